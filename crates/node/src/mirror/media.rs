@@ -171,7 +171,7 @@ struct Porter<'h, 'w> {
     quotas: (u64, u64),
     /// Those that are left of the first.
     left: u64,
-    /// Bytes that come at the cost of older files, and how many may.
+    /// Bytes that come at the cost of older files.
     over: u64,
     space: Option<Space>,
     promise: Promise<'h>,
@@ -387,13 +387,14 @@ impl<'h> Porter<'h, '_> {
             Some(space) => space,
             None => Space::of(self.home, self.account, self.quotas)?,
         };
-        let there = self.space.insert(space).at(date);
-        if there < self.over.saturating_add(size) {
+        let space = self.space.insert(space);
+        // What has come and is not kept yet takes up room, too.
+        if space.at(date) < self.promise.bytes().saturating_add(size) {
             return Ok(false);
         }
-        self.over += size;
-        self.promise.add_at_cost(size);
-        Ok(true)
+        let fits = self.promise.add_within(size, space.under_way(date));
+        self.over += if fits { size } else { 0 };
+        Ok(fits)
     }
 
     /// Makes the files that came durable, if the account is still one that is mirrored: but for those whose post
@@ -422,8 +423,9 @@ impl<'h> Porter<'h, '_> {
             Ok::<_, MirrorError>(())
         })?;
         self.promise.take_back(bytes);
+        self.space = None;
         if self.over > 0 {
-            (self.over, self.space) = (0, None);
+            self.over = 0;
             let used = make_room(self.home, self.account, self.quotas)?;
             self.left = self.quotas.0.saturating_sub(used);
         }

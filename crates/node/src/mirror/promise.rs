@@ -45,6 +45,22 @@ impl<'h> Promise<'h> {
         self.bytes += size;
     }
 
+    /// The same, where no more than `room` is promised then to all together. Gives whether it is.
+    pub(crate) fn add_within(&mut self, size: u64, room: u64) -> bool {
+        let mut promised = self.home.room().promised();
+        let fits = promised.saturating_add(size) <= room;
+        if fits {
+            *promised += size;
+            self.bytes += size;
+        }
+        fits
+    }
+
+    /// How much is promised by this.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
     /// A file does not come, or is kept.
     pub(crate) fn take_back(&mut self, size: u64) {
         let size = size.min(self.bytes);

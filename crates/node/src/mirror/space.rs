@@ -137,8 +137,22 @@ impl Space {
     pub(crate) fn at(&self, date: Millis) -> u64 {
         let own = self.own.iter().filter(|(at, _)| self.pinned || *at >= date);
         let left = self.quota.saturating_sub(own.map(|one| one.1).sum());
+        left.min(self.in_all(date))
+    }
+
+    /// The same of all accounts together, whatever the quota of this one.
+    fn in_all(&self, date: Millis) -> u64 {
         let older = self.all.iter().filter(|(at, _)| *at < date);
-        left.min(self.free.saturating_add(older.map(|one| one.1).sum()))
+        self.free.saturating_add(older.map(|one| one.1).sum())
+    }
+
+    /// Bytes that may be on their way to all accounts for another file to come. What is pinned never gives way, so it
+    /// must not count on room that others fill meanwhile; of anything else, what is too much goes again.
+    pub(super) fn under_way(&self, date: Millis) -> u64 {
+        match self.pinned {
+            true => self.in_all(date),
+            false => u64::MAX,
+        }
     }
 }
 
