@@ -15,7 +15,7 @@ use ourspace_store::{Stage, StoreError, WebFeed};
 
 use super::{address, error::WebFeedError, take::put};
 use crate::{
-    attach::{AttachError, Attacher},
+    attach::{AttachError, Attacher, HEAD},
     home::Home,
     import::{CHAPTERS, chapters_of, web::Episode, written_chapters},
     mirror::{Promise, Quotas, Space, make_room},
@@ -71,7 +71,7 @@ pub(super) async fn fetch(
                     false => home.room().came_in_vain(post, most),
                 }
             }
-            Came::TooLarge => home.room().came_in_vain(post, most),
+            Came::InVain => home.room().came_in_vain(post, most),
             Came::Nothing => fetched.failed = true,
         }
     }
@@ -120,8 +120,8 @@ async fn with_chapters(
 enum Came {
     /// It, in a file without a name on the disk of the home.
     File(File),
-    /// It has more bytes than there is room for.
-    TooLarge,
+    /// It has more bytes than there is room for, or is no sound and no film.
+    InVain,
     Nothing,
 }
 
@@ -140,7 +140,11 @@ async fn download(
         }),
     };
     let file = tempfile::tempfile_in(home.path()).map_err(failed)?;
-    let mut out = io::BufWriter::with_capacity(256 * 1024, file);
+    let mut out = Played {
+        out: io::BufWriter::with_capacity(256 * 1024, file),
+        head: Vec::new(),
+        is_none: false,
+    };
     let ask = WebAsk {
         url: &episode.url,
         accept: "audio/*, video/*;q=0.9, */*;q=0.1",
@@ -153,6 +157,7 @@ async fn download(
         Ok(answer) if answer.status == 200 => {
             out.flush().map_err(failed)?;
             let file = out
+                .out
                 .into_inner()
                 .map_err(|error| failed(error.into_error()))?;
             Ok(Came::File(file))
@@ -163,11 +168,40 @@ async fn download(
         }
         Err(error) => {
             tracing::debug!(url = episode.url, %error, "an episode did not come");
-            Ok(match error.too_large {
-                true => Came::TooLarge,
+            Ok(match error.too_large || out.is_none {
+                true => Came::InVain,
                 false => Came::Nothing,
             })
         }
+    }
+}
+
+/// A file that is written as long as it may be something to play: of what is nothing of the kind, the rest is not
+/// fetched.
+struct Played<W> {
+    out: W,
+    /// How it begins, until that has been looked at.
+    head: Vec<u8>,
+    is_none: bool,
+}
+
+impl<W: io::Write> io::Write for Played<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let missing = HEAD as usize - self.head.len();
+        if missing > 0 {
+            self.head.extend(bytes.iter().take(missing));
+            if bytes.len() >= missing
+                && let Err(why) = ourspace_media::sniff(&self.head)
+            {
+                self.is_none = true;
+                return Err(io::Error::new(io::ErrorKind::InvalidData, why));
+            }
+        }
+        self.out.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.out.flush()
     }
 }
 
