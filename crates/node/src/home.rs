@@ -8,6 +8,7 @@
 //! ```
 
 use std::{
+    io,
     path::{Path, PathBuf},
     sync::OnceLock,
     time::{Duration, Instant},
@@ -101,6 +102,15 @@ impl Home {
         let account = home.account()?;
         tracing::debug!(home = %path.display(), %account, "opened the home to read");
         Ok(home)
+    }
+
+    /// Bytes that are free on the disk that holds the home at a path.
+    ///
+    /// # Errors
+    /// Of the disk.
+    pub fn free(path: &Path) -> io::Result<u64> {
+        let disk = rustix::fs::statvfs(path)?;
+        Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
     }
 
     /// Wraps a store that is already open: for tests with an observer.

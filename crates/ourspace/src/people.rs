@@ -1,10 +1,13 @@
 //! What people read in a terminal: items, dates, sizes; wrapped to its width, and without
 //! anything in a stranger's text that the terminal would obey.
 
-use std::{collections::BTreeMap, fmt::Write as _};
+use std::{collections::BTreeMap, fmt::Write as _, path::Path};
 
 use jiff::{Timestamp, tz::TimeZone};
-use ourspace_node::view::{AttachmentView, ItemView};
+use ourspace_node::{
+    Home,
+    view::{AttachmentView, ItemView},
+};
 use ourspace_protocol::{account::Account, feed::clean::push_size};
 
 /// The widest text that is still read easily.
@@ -36,6 +39,19 @@ pub(crate) fn local_date(rfc3339: &str) -> String {
     };
     let at = TimeZone::system().to_datetime(at);
     at.strftime("%-d %b %Y %H:%M").to_string()
+}
+
+/// Below this, files may not come for want of room.
+const LITTLE: u64 = 64 << 20;
+
+/// What to say where the disk that holds a home is nearly full.
+pub(crate) fn little_room(home: &Path) -> Option<String> {
+    let free = Home::free(home).ok().filter(|free| *free < LITTLE)?;
+    Some(format!(
+        "only {} are free on the disk that holds {}: files that need more stay away until some space is free",
+        size(free),
+        home.display()
+    ))
 }
 
 /// A size: `1.2 MB`.

@@ -239,17 +239,19 @@ fn disk(home: &Path) -> Finding {
         file.write_all(&[0; SPACE])?;
         file.sync_data()
     });
-    let text = match &written {
-        Ok(()) => "there is room for more".to_owned(),
-        Err(error) if error.kind() == io::ErrorKind::StorageFull => format!(
+    let little = people::little_room(home);
+    let text = match (&written, &little) {
+        (Ok(()), None) => "there is room for more".to_owned(),
+        (Ok(()), Some(little)) => little.clone(),
+        (Err(error), _) if error.kind() == io::ErrorKind::StorageFull => format!(
             "the disk that holds {} is full: nothing new is kept until some space is free",
             home.display()
         ),
-        Err(error) => format!("nothing can be written in {}: {error}", home.display()),
+        (Err(error), _) => format!("nothing can be written in {}: {error}", home.display()),
     };
     Finding {
         what: "disk",
-        ok: written.is_ok(),
+        ok: written.is_ok() && little.is_none(),
         text,
     }
 }

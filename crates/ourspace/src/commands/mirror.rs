@@ -106,7 +106,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         wait(arguments, &home, context)?;
     }
     let shown = look(arguments, &home)?;
-    context.output.answer(&shown, text(&shown))?;
+    let mut said = text(&shown);
+    if let Some(little) = people::little_room(&context.home) {
+        push(&mut said, format_args!("\n{little}"));
+    }
+    context.output.answer(&shown, said)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -273,8 +277,13 @@ fn text(shown: &MirrorsView) -> String {
                 people::size(media.media_bytes)
             ),
         );
-        let full = |kept: u64, most: u64| kept > most / 10 * 9;
-        let left_out = one.state.settled && media.media_files_here < media.media_files;
+        let away = media.media_files - media.media_files_here.min(media.media_files);
+        let size = (media.media_bytes - media.media_bytes_here.min(media.media_bytes))
+            .checked_div(away)
+            .unwrap_or(0);
+        // What is free is less than one of them takes, or hardly anything.
+        let full = |kept: u64, most: u64| most.saturating_sub(kept) < size.max(most / 10);
+        let left_out = one.state.settled && away > 0;
         let no_room =
             full(shown.media_bytes, shown.quota) || full(media.media_bytes_here, one.quota);
         let notes = [
