@@ -44,6 +44,8 @@ pub(crate) struct Surroundings {
     pub(crate) local: bool,
     /// Example neighbours, while they are there.
     pub(crate) neighbours: Mutex<Option<Neighbours>>,
+    /// They move in once, from however many pages they are asked to.
+    pub(crate) inviting: tokio::sync::Mutex<()>,
 }
 
 impl Surroundings {
@@ -160,16 +162,21 @@ impl Around for Surroundings {
 
     fn invite(&self) -> BoxFuture<'_, Result<Vec<Account>, String>> {
         Box::pin(async {
+            let _alone = self.inviting.lock().await;
+            if let Some(there) = self.neighbours().as_mut().and_then(Neighbours::who) {
+                return Ok(there);
+            }
             let invited = tokio::task::spawn_blocking(neighbours::invite).await;
             let invited = invited.map_err(|error| error.to_string())?;
-            let (process, people) = invited.map_err(|error| error.to_string())?;
-            for address in people.iter().filter_map(|one| one.listen.first()) {
+            let (neighbours, addresses) = invited.map_err(|error| error.to_string())?;
+            for address in &addresses {
                 if let Err(error) = self.control.node.dial(address.clone()).await {
                     tracing::debug!(%error, "a neighbour is not dialled");
                 }
             }
-            *self.neighbours() = Some(process);
-            Ok(people.iter().map(|one| one.account).collect())
+            let who = neighbours.people.clone();
+            *self.neighbours() = Some(neighbours);
+            Ok(who)
         })
     }
 

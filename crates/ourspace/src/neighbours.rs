@@ -11,11 +11,22 @@ use serde::Deserialize;
 
 /// The demo, which ends when this is dropped: its standard input is closed then.
 #[derive(Debug)]
-pub(crate) struct Neighbours(Option<Child>);
+pub(crate) struct Neighbours {
+    process: Option<Child>,
+    pub(crate) people: Vec<Account>,
+}
+
+impl Neighbours {
+    /// Who they are, if they are still there.
+    pub(crate) fn who(&mut self) -> Option<Vec<Account>> {
+        let runs = matches!(self.process.as_mut()?.try_wait(), Ok(None));
+        runs.then(|| self.people.clone())
+    }
+}
 
 impl Drop for Neighbours {
     fn drop(&mut self) {
-        let Some(mut child) = self.0.take() else {
+        let Some(mut child) = self.process.take() else {
             return;
         };
         drop(child.stdin.take());
@@ -26,10 +37,10 @@ impl Drop for Neighbours {
 
 /// One of them.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Person {
-    pub(crate) account: Account,
+struct Person {
+    account: Account,
     /// Where their node listens.
-    pub(crate) listen: Vec<String>,
+    listen: Vec<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -37,8 +48,8 @@ struct Said {
     people: Vec<Person>,
 }
 
-/// Has them move in; that takes some seconds.
-pub(crate) fn invite() -> io::Result<(Neighbours, Vec<Person>)> {
+/// Has them move in; that takes some seconds. Gives where their nodes listen, too.
+pub(crate) fn invite() -> io::Result<(Neighbours, Vec<String>)> {
     let mut child = Command::new(std::env::current_exe()?)
         .args(["demo", "--attached", "--json"])
         .stdin(Stdio::piped())
@@ -46,11 +57,17 @@ pub(crate) fn invite() -> io::Result<(Neighbours, Vec<Person>)> {
         .stderr(Stdio::null())
         .spawn()?;
     let out = child.stdout.take();
-    let neighbours = Neighbours(Some(child));
+    let mut neighbours = Neighbours {
+        process: Some(child),
+        people: Vec::new(),
+    };
     let mut line = String::new();
     if let Some(out) = out {
         BufReader::new(out).read_line(&mut line)?;
     }
     let said: Said = serde_json::from_str(&line)?;
-    Ok((neighbours, said.people))
+    neighbours.people = said.people.iter().map(|one| one.account).collect();
+    let addresses = said.people.into_iter().map(|one| one.listen);
+    let addresses = addresses.filter_map(|listen| listen.into_iter().next());
+    Ok((neighbours, addresses.collect()))
 }

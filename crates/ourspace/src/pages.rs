@@ -106,6 +106,7 @@ impl Pages {
                     happened: node.happened.clone(),
                     runtime: tokio::runtime::Handle::current(),
                     neighbours: Mutex::default(),
+                    inviting: tokio::sync::Mutex::default(),
                 })
             }
             None => Arc::new(Alone),

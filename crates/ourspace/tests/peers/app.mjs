@@ -71,7 +71,7 @@ await page.click('form .button')
 await page.waitForSelector('#composer')
 
 // Nobody is known yet: example neighbours move in, and go again.
-await page.click('form[action="/look"] button')
+await page.click('form[action="/look"] button', { timeout: 90_000 })
 await page.waitForSelector('.post', { timeout: 90_000 })
 // Their pictures come into the open page a moment after the texts.
 const seen = page.locator('.post .pictures a img').first()

@@ -49,6 +49,12 @@ pub(super) async fn look(call: Call, Form(wanted): Form<Wanted>) -> Response {
 async fn move_in(call: Call) -> Response {
     let invited = call.place.around.invite().await;
     call.answer(move |call| {
+        // Another page has asked for them, too.
+        if let Ok(invited) = &invited
+            && *invited == neighbours(&call.home().store().read()?)?
+        {
+            return Ok(go("/"));
+        }
         // Those of the last time are gone.
         leave(call)?;
         let invited = invited.map_err(Trouble::refused)?;
