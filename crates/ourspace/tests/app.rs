@@ -343,7 +343,7 @@ fn a_program_does_what_its_token_allows() {
     for (line, status) in [
         ("POST /api/v1/items", 403),
         ("GET /api/v1/timeline?limit=0", 400),
-        ("GET /api/v1/timeline?before=x", 404),
+        ("GET /api/v1/timeline?before=x", 400),
         ("GET /api/v1/nothing", 404),
         ("GET /settings", 401),
     ] {

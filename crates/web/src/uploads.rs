@@ -30,6 +30,8 @@ const LASTS: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 pub(crate) enum UploadError {
     #[error("there is no such upload: it was published, taken back, or left alone for a week")]
     Absent,
+    #[error("this file is empty")]
+    Empty,
     #[error("a file has at most {BYTES} bytes")]
     Large,
     #[error("the file has {length} bytes, as was said at first, and more came")]
@@ -59,8 +61,10 @@ pub(crate) struct Upload {
 impl Upload {
     /// Makes room for a file of so many bytes in a home.
     pub(crate) fn begin(home: &Path, length: u64, now: Millis) -> Result<Self, UploadError> {
-        if length > BYTES {
-            return Err(UploadError::Large);
+        match length {
+            0 => return Err(UploadError::Empty),
+            1..=BYTES => {}
+            _ => return Err(UploadError::Large),
         }
         let folder = home.join(FOLDER);
         fs::create_dir_all(&folder)?;
@@ -240,6 +244,10 @@ mod tests {
         assert!(matches!(
             Upload::begin(home.path(), BYTES + 1, 0),
             Err(UploadError::Large)
+        ));
+        assert!(matches!(
+            Upload::begin(home.path(), 0, 0),
+            Err(UploadError::Empty)
         ));
     }
 }

@@ -43,7 +43,8 @@ impl Asked {
             (None, Ok(Target::Item(account, id))) => read::before(self.place.home(), account, id)?,
             _ => None,
         };
-        place.map(Some).ok_or_else(Problem::absent)
+        let why = "`before` is neither a `next` of a page nor an item that is here";
+        place.map(Some).ok_or_else(|| Problem::unreadable(why))
     }
 }
 
@@ -79,10 +80,13 @@ pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
 pub(super) fn items(asked: &Asked) -> Result<Answer, Problem> {
     let (home, account, limit) = (asked.place.home(), asked.account()?, asked.limit()?);
     let before = asked.before()?.map(|before| before.key());
-    let items = read::timeline(home, Some(account), before, limit)?;
-    let next = match items.last() {
-        Some(last) if items.len() == limit => read::before(home, account, last.id)?,
-        _ => None,
+    // One more says whether there is another page.
+    let mut items = read::timeline(home, Some(account), before, limit + 1)?;
+    let more = items.len() > limit;
+    items.truncate(limit);
+    let next = match items.last().filter(|_| more) {
+        Some(last) => read::before(home, account, last.id)?,
+        None => None,
     };
     page(&items, next.map(|next| next.to_string()))
 }

@@ -145,6 +145,8 @@ impl From<UploadError> for Problem {
     fn from(error: UploadError) -> Self {
         let status = match &error {
             UploadError::Absent => StatusCode::NOT_FOUND,
+            // Nor is it a picture, a sound or a video.
+            UploadError::Empty => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             UploadError::Large | UploadError::Longer { .. } => StatusCode::PAYLOAD_TOO_LARGE,
             UploadError::Many => StatusCode::TOO_MANY_REQUESTS,
             UploadError::Elsewhere { .. } => StatusCode::CONFLICT,

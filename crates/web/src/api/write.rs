@@ -128,12 +128,14 @@ impl Asked {
         }
     }
 
-    /// An item of the own feed.
+    /// An item of the own feed that is there.
     fn own_id(&self) -> Result<ItemId, Problem> {
-        match self.account()? == self.place.own() {
-            true => self.id(),
-            false => Err(Problem::forbidden("this item is somebody else's")),
+        let (own, id) = (self.place.own(), self.id()?);
+        if self.account()? != own {
+            return Err(Problem::forbidden("this item is somebody else's"));
         }
+        let there = notices::item(self.place.home(), own, id)?;
+        there.map(|_| id).ok_or_else(Problem::absent)
     }
 
     fn shown(&self, id: ItemId) -> Result<Answer, Problem> {
