@@ -178,6 +178,9 @@ export function tune(within) {
     );
     const post = figure.parentElement;
     if (all(".player", post).length === 1) all(".text, .chapters", post).forEach((text) => lead(text, player));
+    // The whole line of a chapter does.
+    for (const line of all(".chapters li", post))
+      line.addEventListener("click", ({ target }) => target.closest("button") ?? $("button", line)?.click());
   }
 }
 function lead(text, player) {

@@ -103,9 +103,11 @@ async function sent(one) {
   const answer = one.at && (await fetch(one.at, { method: "HEAD" }));
   return answer?.ok ? Number(answer.headers.get("Upload-Offset")) : undefined;
 }
+const refused = async (answer) =>
+  new Error(answer.status === 415 ? composer.dataset.kind : (await answer.json()).detail);
 async function create(size) {
   const answer = await fetch("/api/v1/uploads", { method: "POST", headers: { "Upload-Length": size } });
-  if (!answer.ok) throw new Error((await answer.json()).detail);
+  if (!answer.ok) throw await refused(answer);
   return answer.headers.get("Location");
 }
 async function send(one, bar) {
@@ -124,7 +126,7 @@ async function send(one, bar) {
     const busy = [409, 423].includes(answer.status);
     // Nobody will take it: it need not be tried again.
     if ([413, 415].includes(answer.status)) delete one.at;
-    if (!answer.ok && !busy) throw new Error((await answer.json()).detail);
+    if (!answer.ok && !busy) throw await refused(answer);
     if (busy) await new Promise((done) => setTimeout(done, 500));
     here = (busy ? await sent(one) : Number(answer.headers.get("Upload-Offset"))) ?? one.file.size;
   }

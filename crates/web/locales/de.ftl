@@ -399,3 +399,15 @@ exempted = Wen du trotz des Rats anderer sehen möchtest
 exempted-end = Dem Rat wieder folgen
 delete-not = Behalten
 scan-device = Ein Foto vom QR-Code auf deinem anderen Gerät
+join-answer-wrong = Das ist keine Antwort für dieses Gerät, oder ein Teil fehlt. Kopiere oder scanne sie noch einmal.
+edit-gone = Der Beitrag wurde inzwischen gelöscht. Was du getippt hast, bleibt hier: Kopiere es, um es neu zu schreiben.
+feed-behind = Deine neuesten Beiträge werden noch gesucht, damit keiner verloren geht. Versuch es in einer Minute noch einmal.
+
+reader-checking = Dein Browser prüft, was er bekommen hat …
+reader-genuine = Echt: von diesem Konto unterschrieben am { $x }. Dein Browser hat es geprüft.
+reader-altered = Diese Kopie ist nicht echt. Jemand hat sie verändert, seit ihr Autor sie unterschrieben hat; darum wird nichts davon gezeigt. Vielleicht liegt derselbe Feed unverändert an einem anderen Ort.
+reader-unchecked = Dieser Feed konnte nicht geprüft werden und wird nicht gezeigt. Lade die Seite in einer Weile noch einmal.
+reader-file-altered = Diese Datei wurde verändert und wird nicht gezeigt.
+reader-file-absent = Diese Datei ist nicht hier.
+reader-not-shown = Nicht gezeigt: { $x }
+reader-play = Abspielen

@@ -399,3 +399,15 @@ exempted = People whom you want to see whatever others advise
 exempted-end = Follow the advice again
 delete-not = Keep it
 scan-device = A photo of the QR code on your other device
+join-answer-wrong = This is no answer for this device, or a part of it is missing. Copy or scan it again.
+edit-gone = This post was deleted meanwhile. What you have typed stays here: copy it to write it anew.
+feed-behind = Your newest posts are still being looked for, so that none of them is lost. Try again in a minute.
+
+reader-checking = Your browser checks what it was given…
+reader-genuine = Genuine: signed by this account on { $x }. Your browser has checked it.
+reader-altered = This copy is not genuine. Somebody has changed it since its author signed it, so nothing of it is shown. The same feed may lie elsewhere, unchanged.
+reader-unchecked = This feed could not be checked, and is not shown. Load the page once more in a while.
+reader-file-altered = This file was altered, and is not shown.
+reader-file-absent = This file is not here.
+reader-not-shown = Not shown: { $x }
+reader-play = Play

@@ -399,3 +399,15 @@ exempted = A quién quieres ver aunque otros aconsejen lo contrario
 exempted-end = Seguir de nuevo el consejo
 delete-not = Conservar
 scan-device = Una foto del código QR de tu otro dispositivo
+join-answer-wrong = Esta no es una respuesta para este dispositivo, o falta una parte. Cópiala o escanéala otra vez.
+edit-gone = La publicación se ha eliminado mientras tanto. Lo que has escrito se queda aquí: cópialo para publicarlo de nuevo.
+feed-behind = Todavía se buscan tus publicaciones más recientes, para que no se pierda ninguna. Inténtalo de nuevo en un minuto.
+
+reader-checking = Tu navegador comprueba lo que ha recibido…
+reader-genuine = Auténtico: firmado por esta cuenta el { $x }. Tu navegador lo ha comprobado.
+reader-altered = Esta copia no es auténtica. Alguien la ha cambiado desde que su autor la firmó, así que no se muestra nada de ella. Quizá el mismo feed esté en otro lugar sin cambios.
+reader-unchecked = Este feed no se ha podido comprobar y no se muestra. Vuelve a cargar la página dentro de un rato.
+reader-file-altered = Este archivo se ha alterado y no se muestra.
+reader-file-absent = Este archivo no está aquí.
+reader-not-shown = No se muestra: { $x }
+reader-play = Reproducir

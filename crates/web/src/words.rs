@@ -2,7 +2,7 @@
 //!
 //! What a language does not have is said in English; a test finds such texts.
 
-use std::sync::LazyLock;
+use std::{collections::BTreeMap, sync::LazyLock};
 
 use axum::http::{HeaderMap, header::ACCEPT_LANGUAGE};
 use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentBundle};
@@ -41,6 +41,34 @@ static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
     });
     made.collect()
 });
+
+/// What the page says that checks a feed in anybody's browser. It lies at hosts that know no languages, so it has
+/// all of them with it.
+const READER: [&str; 8] = [
+    "reader-checking",
+    "reader-genuine",
+    "reader-altered",
+    "reader-unchecked",
+    "reader-file-altered",
+    "reader-file-absent",
+    "reader-not-shown",
+    "reader-play",
+];
+
+/// These texts as a script: by language, then by key. `{x}` stands for a name.
+pub(crate) fn of_reader() -> String {
+    let languages = ALL.iter().map(|language| {
+        let words = Words(language);
+        let texts = READER.iter().map(|key| (*key, words.x(key, "{x}")));
+        let direction = ("dir", words.direction().to_owned());
+        let texts: BTreeMap<&str, String> = texts.chain([direction]).collect();
+        (language.tag, texts)
+    });
+    let all: BTreeMap<_, _> = languages.collect();
+    // Maps of strings are always JSON.
+    let all = serde_json::to_string(&all).unwrap_or_default();
+    format!("export default {all};\n")
+}
 
 /// What is counted. Templates lend some numbers and give others.
 pub(crate) trait Number {

@@ -1,7 +1,13 @@
 // Shows a feed, checked byte by byte, to anybody's browser.
 import { Altered, Missing, Site, named } from "./site.js";
+import WORDS from "./words.js";
 
 const $ = (what) => document.querySelector(what);
+const tags = navigator.languages.map((tag) => tag.split("-")[0]);
+const lang = tags.find((tag) => tag in WORDS) ?? "en";
+const say = (key, name) => WORDS[lang]["reader-" + key].replace("{x}", () => name);
+Object.assign(document.documentElement, { lang, dir: WORDS[lang].dir });
+$("#state").textContent = say("checking");
 const feed = new URLSearchParams(location.search).get("feed");
 const site = new Site(new URL(feed ? `../../../feeds/${feed}/` : "../../../", location));
 
@@ -29,9 +35,9 @@ function wrong(error) {
   const line = document.createElement("p");
   line.className = "altered";
   line.textContent =
-    error instanceof Altered ? "This file was altered, and is not shown."
-    : error instanceof Missing ? "This file is not here."
-    : `Not shown: ${error.message}`;
+    error instanceof Altered ? say("file-altered")
+    : error instanceof Missing ? say("file-absent")
+    : say("not-shown", error.message);
   line.title = error.path ?? "";
   return line;
 }
@@ -50,7 +56,7 @@ function media(from) {
   part.controls = true;
   part.ariaLabel = from.getAttribute("aria-label") ?? "";
   const button = document.createElement("button");
-  button.textContent = `▶ ${part.ariaLabel || "Play"}`;
+  button.textContent = `▶ ${part.ariaLabel || say("play")}`;
   button.addEventListener("click", async () => {
     button.disabled = true;
     await load(part);
@@ -79,7 +85,7 @@ function show(item) {
   const post = document.createElement("article");
   const when = document.createElement("time");
   when.dateTime = item.date_published;
-  when.textContent = new Date(item.date_published).toLocaleString();
+  when.textContent = new Date(item.date_published).toLocaleString(lang);
   const body = document.createElement("div");
   body.dir = "auto";
   if (item.language) body.lang = item.language;
@@ -104,16 +110,14 @@ try {
   $("#about").textContent = shown.description ?? "";
   $("#account").textContent = account;
   $("#state").className = "genuine";
-  $("#state").textContent = `Genuine: signed by this account on ${new Date(timestamp).toLocaleString()}. Your browser has checked it.`;
+  $("#state").textContent = say("genuine", new Date(timestamp).toLocaleString(lang));
   $("#posts").append(...shown.items.map(show));
 } catch (error) {
   $("#state").className = "altered";
   // Checks that fail say so by a name of their own.
   const refused = /^[a-z_]+$/.test(error.message) && !OWN.includes(error.message);
   const altered = error instanceof Altered || refused;
-  $("#state").textContent = altered
-    ? "This copy is not genuine. Somebody has changed it since its author signed it, so nothing of it is shown. The same feed may lie elsewhere, unchanged."
-    : "This feed could not be checked, and is not shown. Load the page once more in a while.";
+  $("#state").textContent = say(altered ? "altered" : "unchecked");
   const where = document.createElement("small");
   where.textContent = error.path ?? error.message;
   $("#state").append(document.createElement("br"), where);

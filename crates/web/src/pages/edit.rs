@@ -125,6 +125,9 @@ fn change(call: &Call, id: ItemId, sent: &Fields) -> Result<Response, Trouble> {
     let edit = wanted(sent);
     let bare = |text: &Option<String>| text.as_ref().is_none_or(|text| text.trim().is_empty());
     let item = call.home().store().read()?.item(call.own(), id)?;
+    if item.is_none() {
+        return Err(Trouble::known("edit-gone"));
+    }
     // Changed on another page or device meanwhile: that would be undone without a word.
     let seen: Option<Millis> = sent.get("written").and_then(|at| at.parse().ok());
     if let (Some(item), Some(seen)) = (&item, seen)

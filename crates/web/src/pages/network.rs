@@ -110,7 +110,8 @@ impl Kept {
     ) -> Result<Self, Trouble> {
         let kept = mirror::mirrors(call.home())?;
         let mut mirrors = Vec::new();
-        for one in kept.accounts {
+        let others = kept.accounts.into_iter();
+        for one in others.filter(|one| one.account != call.own()) {
             let transfer = transfers.and_then(|all| all.get(&one.account));
             mirrors.push(Mirror {
                 person: show.person(one.account)?,

@@ -12,7 +12,10 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_media::Qr;
-use ourspace_node::{account, backup, devices};
+use ourspace_node::{
+    account, backup,
+    devices::{self, DevicesError},
+};
 use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore};
 use serde::Deserialize;
 
@@ -272,17 +275,21 @@ async fn take_answer(
     headers: HeaderMap,
     Fields(sent): Fields<Answer>,
 ) -> Response {
-    let joining = Arc::clone(&beginning);
+    let (joining, words) = (Arc::clone(&beginning), Words::wanted(&headers));
+    let why = move |error| match error {
+        DevicesError::Join(_) => words.t("join-answer-wrong"),
+        error => told(error.into(), words),
+    };
     let step = move || {
         let home = joining.begin().map_err(|error| error.to_string())?;
         let joined = devices::join(&home, sent.answer.trim(), None, joining.now());
-        joined.map_err(|error| error.to_string())?;
+        joined.map_err(why)?;
         note_return(&home).map_err(|error| error.to_string())
     };
     let Err(why) = Arc::clone(&beginning).done(step).await else {
         return go("/");
     };
-    match Join::new(&beginning, Words::wanted(&headers), Some(why)).await {
+    match Join::new(&beginning, words, Some(why)).await {
         Ok(shown) => refused(&shown),
         Err(why) => refused(&Return::new(&headers, "device", Some(why))),
     }

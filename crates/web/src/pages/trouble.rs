@@ -158,6 +158,7 @@ known!(
     PublishError: |error| match error {
         PublishError::Expired(_) => Some("device-over"),
         PublishError::ClockBehind { .. } | PublishError::SignedAhead { .. } => Some("clock-wrong"),
+        PublishError::Outdated | PublishError::Behind => Some("feed-behind"),
         PublishError::Refused(Refusal::EpochSuperseded) => Some("device-taken-back"),
         _ => None,
     },

@@ -30,6 +30,8 @@ pub(crate) struct Media {
     pub(crate) title: Option<String>,
     pub(crate) size: u64,
     pub(crate) pixels: Option<(u32, u32)>,
+    /// How long it plays, as `1:02:03`.
+    pub(crate) length: Option<String>,
     /// Smaller sizes: width and address, smallest first.
     sizes: Vec<(u32, String)>,
     pub(crate) poster: Option<String>,
@@ -63,6 +65,7 @@ impl Media {
             title: attachment.title.clone(),
             size: file.size,
             pixels: file.pixels,
+            length: attachment.duration.map(|millis| time(millis / 1000)),
             sizes,
             poster,
             absent: match is_here(reader, file)? {
@@ -101,6 +104,14 @@ impl Media {
     /// What a player or a file is called.
     pub(crate) fn label(&self) -> &str {
         self.title.as_deref().unwrap_or(&self.alt)
+    }
+}
+
+/// Hours, minutes and seconds, as players show them.
+pub(super) fn time(seconds: u64) -> String {
+    match seconds / 3600 {
+        0 => format!("{}:{:02}", seconds / 60, seconds % 60),
+        hours => format!("{hours}:{:02}:{:02}", seconds / 60 % 60, seconds % 60),
     }
 }
 

@@ -18,7 +18,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 
-use super::{Person, Show, ShowError, linked::linked, media::Media, media::Shape};
+use super::{Person, Show, ShowError, linked::linked, media::Media, media::Shape, media::time};
 use crate::{assets, words::Words};
 
 /// Before the path of a picture in a text that was made from Markdown.
@@ -318,12 +318,8 @@ impl Show<'_> {
 
 fn chapters(item: &Item) -> Vec<(String, String)> {
     let all = item.more.get(CHAPTERS).map(|text| Chapter::read(text));
-    let at = |seconds: u64| match seconds / 3600 {
-        0 => format!("{}:{:02}", seconds / 60, seconds % 60),
-        hours => format!("{hours}:{:02}:{:02}", seconds / 60 % 60, seconds % 60),
-    };
     let all = all.unwrap_or_default().into_iter();
-    all.map(|one| (at(one.start as u64), one.title)).collect()
+    all.map(|one| (time(one.start as u64), one.title)).collect()
 }
 
 /// The first words of a post.

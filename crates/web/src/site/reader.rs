@@ -1,7 +1,11 @@
 //! The page with which anybody's browser checks a feed itself: its scripts believe neither this program nor
 //! the host that hands them on.
 
+use std::sync::LazyLock;
+
 use axum::body::Bytes;
+
+use crate::words;
 
 /// Where it lies beside the tree.
 pub(super) const READER: &str = ".well-known/ourspace/reader/";
@@ -22,9 +26,15 @@ static FILES: [(&str, &[u8]); 6] = [
     ("verify.js", include_bytes!("../../assets/reader/verify.js")),
 ];
 
+/// What it says, in all languages.
+static WORDS: LazyLock<Bytes> = LazyLock::new(|| words::of_reader().into());
+
 /// One of its files; the page itself where none is named.
 pub(super) fn part(name: &str) -> Option<(&'static str, Bytes)> {
     let name = if name.is_empty() { "index.html" } else { name };
+    if name == "words.js" {
+        return Some(("words.js", WORDS.clone()));
+    }
     let found = FILES.iter().find(|(own, _)| *own == name);
     found.map(|(name, bytes)| (*name, Bytes::from_static(bytes)))
 }
