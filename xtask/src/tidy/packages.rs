@@ -88,7 +88,12 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (&["anyhow"], &["ourspace", "ourspace-testkit"]),
     (
         &["getrandom"],
-        &["ourspace-wallet", "ourspace-node", "ourspace"],
+        &[
+            "ourspace-wallet",
+            "ourspace-p2p",
+            "ourspace-node",
+            "ourspace",
+        ],
     ),
 ];
 
