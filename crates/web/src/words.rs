@@ -221,7 +221,7 @@ impl Words {
 
 /// The keys of every language, for the test that compares them.
 #[cfg(test)]
-fn keys(texts: &str) -> std::collections::BTreeMap<String, String> {
+fn keys(texts: &str) -> BTreeMap<String, String> {
     let lines = texts.lines();
     let messages = lines.filter(|line| !line.starts_with([' ', '#', '}']) && line.contains('='));
     messages

@@ -22,7 +22,6 @@ pub(crate) enum Shape {
 /// Something attached to a post.
 #[derive(Clone, Debug)]
 pub(crate) struct Media {
-    pub(crate) shape: Shape,
     /// Where the app serves it.
     pub(crate) url: String,
     pub(crate) mime: String,
@@ -58,7 +57,6 @@ impl Media {
             _ => None,
         };
         Ok(Self {
-            shape: shape(&file.mime),
             url: url(account, file),
             mime: file.mime.clone(),
             alt: attachment.alt.clone(),
@@ -73,6 +71,10 @@ impl Media {
                 false => Some(preview(attachment)),
             },
         })
+    }
+
+    pub(crate) fn shape(&self) -> Shape {
+        shape(&self.mime)
     }
 
     pub(crate) fn here(&self) -> bool {
@@ -94,11 +96,11 @@ impl Media {
     }
 
     pub(crate) fn is_video(&self) -> bool {
-        self.shape == Shape::Video
+        self.shape() == Shape::Video
     }
 
     pub(crate) fn is_sound(&self) -> bool {
-        self.shape == Shape::Sound
+        self.shape() == Shape::Sound
     }
 
     /// What a player or a file is called.

@@ -146,12 +146,12 @@ impl Body {
 
     pub(crate) fn pictures(&self) -> Vec<&Media> {
         let all = self.media.iter();
-        all.filter(|one| one.shape == Shape::Picture).collect()
+        all.filter(|one| one.shape() == Shape::Picture).collect()
     }
 
     pub(crate) fn others(&self) -> Vec<&Media> {
         let all = self.media.iter();
-        all.filter(|one| one.shape != Shape::Picture).collect()
+        all.filter(|one| one.shape() != Shape::Picture).collect()
     }
 }
 
