@@ -7,26 +7,17 @@ mod follower;
 mod peer;
 mod place;
 
-use filled::{change, filled, id, item, publish, sound};
-use follower::{LARGE, SMALL, bytes, files, follower, follows};
-use futures::executor::block_on;
+use filled::{filled, item, publish, sound};
+use follower::{LARGE, SMALL, bytes, files, follower};
 use ourspace_node::{
-    follows::{FollowError, Wish, follow, list_all, mark_read, unfollow},
-    mirror::{
-        MirrorError, Purge, Quotas, Taken, evict, index_pages, limit, media, mirrors, pause, purge,
-        unpurge, wanted,
-    },
+    follows::{FollowError, Wish, follow, unfollow},
+    mirror::{MirrorError, Purge, Quotas, Taken, index_pages, purge, unpurge, wanted},
     read,
 };
-use ourspace_protocol::{
-    account::Account,
-    dag::{BlockSource as _, Cid},
-    feed::{model::Tombstone, set::Changes},
-};
+use ourspace_protocol::{account::Account, dag::BlockSource as _, feed::set::Changes};
 use ourspace_testkit::signing::NOW;
-use peer::{Line, Slow, all_blocks, pull, pull_media, root, served, tell};
+use peer::{Line, all_blocks, pull_media, root, served, tell};
 use place::Place;
-
 
 #[test]
 fn what_is_purged_is_gone_for_good() {

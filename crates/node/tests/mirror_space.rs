@@ -9,19 +9,16 @@ mod place;
 
 use filled::{change, filled, id, item, publish, sound};
 use follower::{LARGE, SMALL, bytes, files, follower, follows};
-use futures::executor::block_on;
+use futures::{FutureExt as _, executor::block_on};
 use ourspace_node::{
-    follows::{FollowError, Wish, follow, list_all, mark_read, unfollow},
-    mirror::{
-        MirrorError, Purge, Quotas, Taken, evict, index_pages, limit, media, mirrors, pause, purge,
-        unpurge, wanted,
-    },
+    follows::{Wish, follow, list_all, mark_read},
+    mirror::{MirrorError, Quotas, evict, limit, media, mirrors, pause},
     read,
 };
 use ourspace_protocol::{
-    account::Account,
-    dag::{BlockSource as _, Cid},
+    dag::{Cid, Codec},
     feed::{model::Tombstone, set::Changes},
+    seams::Session as _,
 };
 use ourspace_testkit::signing::NOW;
 use peer::{Line, Slow, all_blocks, pull, pull_media, root, served, tell};
@@ -82,6 +79,45 @@ fn media_are_kept_within_the_quota_newest_first() {
     let done = pull_media(&source, &reader.home, account, of(2_000_000));
     assert!(done.files >= 1, "{done:?}");
     assert!(bytes(&reader) <= 2_000_000 && bytes(&reader) >= newer);
+}
+
+#[test]
+fn a_long_file_comes_whole_and_what_stands_in_it_twice_in_a_row_comes_once() {
+    let author = Place::new();
+    let salts = [1, 1, 2, 1].into_iter().chain(3..22).chain([1]);
+    let mut long: Vec<u8> = salts.flat_map(|salt| vec![salt; 1 << 20]).collect();
+    long.extend(b"and its end");
+    let changes = Changes {
+        items: vec![item(1), item(2)],
+        ..Changes::default()
+    };
+    publish(&author, NOW, changes, std::slice::from_ref(&long));
+    let (reader, source) = (follower(&author, Wish::default()), served(&author.home));
+    let fetch = |line: &mut Line<'_>| {
+        let quotas = Quotas::default();
+        block_on(media(
+            &reader.home,
+            author.account(),
+            quotas,
+            line,
+            &mut |_| {},
+        ))
+        .unwrap()
+    };
+    let piece = |salt| Cid::of(Codec::Raw, &vec![salt; 1 << 20]);
+    let mut line = Line::new(&source);
+    line.hidden.insert(piece(5));
+    assert_eq!((fetch(&mut line).missing, bytes(&reader)), (1, 0));
+    assert!(
+        line.next().now_or_never().is_none(),
+        "the rest is taken back"
+    );
+    let mut line = Line::new(&source);
+    assert_eq!(fetch(&mut line).files, 1);
+    let first = piece(1);
+    assert_eq!(line.came.iter().filter(|cid| **cid == first).count(), 2);
+    assert_eq!(files(&reader), files(&author));
+    all_blocks(&served(&reader.home), files(&reader)[0].0);
 }
 
 #[test]

@@ -1,8 +1,6 @@
 //! A large file that comes block by block, each checked before: it is written as it comes,
 //! and hashed no second time.
 
-use std::{fs::File, os::unix::fs::FileExt as _};
-
 use ourspace_protocol::{
     dag::{Block, Codec},
     limits::CHUNK_BYTES,
@@ -10,6 +8,7 @@ use ourspace_protocol::{
 
 use crate::{
     error::StoreError,
+    piece::{Output, Piece},
     steps::Step,
     volume::{Kind, VolumeId, Volumes},
     whole::{Whole, assemble},
@@ -21,8 +20,9 @@ use crate::{
 pub struct Incoming<'s> {
     volumes: &'s Volumes,
     volume: VolumeId,
-    file: File,
-    size: u64,
+    output: Output,
+    /// Where each piece lies while it is written.
+    room: Piece,
     pieces: Vec<[u8; 32]>,
     /// Whether somebody else answers for the file now.
     given: bool,
@@ -34,8 +34,8 @@ impl<'s> Incoming<'s> {
         Ok(Self {
             volumes,
             volume,
-            file,
-            size: 0,
+            output: Output::new(file, &volumes.path(volume)),
+            room: Piece::new(),
             pieces: Vec::new(),
             given: false,
         })
@@ -44,7 +44,7 @@ impl<'s> Incoming<'s> {
     /// Bytes so far.
     #[must_use]
     pub fn size(&self) -> u64 {
-        self.size
+        self.output.size()
     }
 
     /// Writes the next piece: 1 MiB, the last one less. False for a block that cannot be the
@@ -54,14 +54,14 @@ impl<'s> Incoming<'s> {
     /// [`StoreError::Full`] and the other errors of the disk.
     pub fn push(&mut self, piece: &Block) -> Result<bool, StoreError> {
         let bytes = piece.bytes();
-        let whole = self.size.is_multiple_of(CHUNK_BYTES as u64);
+        let whole = self.size().is_multiple_of(CHUNK_BYTES as u64);
         let fits = !bytes.is_empty() && bytes.len() <= CHUNK_BYTES;
         if piece.cid().codec() != Codec::Raw || !whole || !fits {
             return Ok(false);
         }
-        let written = self.file.write_all_at(bytes, self.size);
+        self.room.fill(&mut &*bytes)?;
+        let written = self.output.push(&self.room);
         written.map_err(StoreError::file("write", &self.volumes.path(self.volume)))?;
-        self.size += bytes.len() as u64;
         self.pieces.push(*piece.cid().digest());
         Ok(true)
     }
@@ -69,10 +69,10 @@ impl<'s> Incoming<'s> {
     /// Syncs it.
     pub(crate) fn finish(mut self) -> Result<Whole, StoreError> {
         self.volumes.observer.reached(Step::WholeWritten);
-        let synced = self.file.sync_data();
+        let synced = self.output.sync();
         synced.map_err(StoreError::file("sync", &self.volumes.path(self.volume)))?;
         self.volumes.observer.reached(Step::WholeSynced);
-        let (dag, nodes) = assemble(&self.pieces, self.size);
+        let (dag, nodes) = assemble(&self.pieces, self.size());
         self.given = true;
         Ok(Whole {
             number: self.volume.number,

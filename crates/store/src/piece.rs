@@ -72,15 +72,15 @@ impl Piece {
 
 /// A new file that is written from its beginning to its end.
 #[derive(Debug)]
-pub(crate) struct Output<'f> {
-    file: &'f File,
+pub(crate) struct Output {
+    file: File,
     /// The same file, written past the page cache; none where the system cannot.
     direct: Option<File>,
     size: u64,
 }
 
-impl<'f> Output<'f> {
-    pub(crate) fn new(file: &'f File, path: &Path) -> Self {
+impl Output {
+    pub(crate) fn new(file: File, path: &Path) -> Self {
         Self {
             file,
             direct: open_direct(path),
@@ -174,7 +174,7 @@ mod tests {
                 .truncate(true)
                 .open(&path)
                 .unwrap();
-            let mut output = Output::new(&file, &path);
+            let mut output = Output::new(file, &path);
             if !direct {
                 output.direct = None;
             }
@@ -193,7 +193,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("file");
         let file = File::create(&path).unwrap();
-        let mut output = Output::new(&file, &path);
+        let mut output = Output::new(file, &path);
         // As a disk with larger sectors would say.
         let mut odd = piece(&vec![9; CHUNK_BYTES]);
         odd.room.rotate_right(1);

@@ -10,13 +10,18 @@ use std::{
     collections::{BTreeMap, HashMap, HashSet},
     fs::{self, File, OpenOptions},
     io,
-    os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt},
+    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
 use rusqlite::{Connection, params};
+
+use rustix::{
+    buffer::spare_capacity,
+    io::{pread, retry_on_intr},
+};
 
 use crate::{
     error::StoreError,
@@ -355,10 +360,14 @@ fn make(folder: &Path, home: &Path) -> Result<(), StoreError> {
 
 /// Reads exactly `length` bytes at `start`; `None` when the file is shorter.
 pub(crate) fn read_at(file: &File, start: u64, length: usize) -> io::Result<Option<Vec<u8>>> {
-    let mut bytes = vec![0; length];
-    match file.read_exact_at(&mut bytes, start) {
-        Ok(()) => Ok(Some(bytes)),
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
-        Err(error) => Err(error),
+    // Not into zeros: for a mebibyte of them the allocator gets new pages of the kernel.
+    let mut bytes = Vec::with_capacity(length);
+    while bytes.len() < length {
+        let at = start + bytes.len() as u64;
+        if retry_on_intr(|| pread(file, spare_capacity(&mut bytes), at))? == 0 {
+            return Ok(None);
+        }
     }
+    bytes.truncate(length);
+    Ok(Some(bytes))
 }

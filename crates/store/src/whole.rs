@@ -50,7 +50,7 @@ pub(crate) fn write(
     input: &mut dyn Read,
 ) -> Result<Whole, StoreError> {
     let (volume, file) = volumes.create(Kind::Whole)?;
-    let written = write_to(volumes, (volume, &file), begin, input);
+    let written = write_to(volumes, (volume, file), begin, input);
     if written.is_err()
         && let Err(error) = volumes.remove(volume)
     {
@@ -61,7 +61,7 @@ pub(crate) fn write(
 
 fn write_to(
     volumes: &Volumes,
-    (volume, file): (VolumeId, &File),
+    (volume, file): (VolumeId, File),
     begin: [Piece; 2],
     input: &mut dyn Read,
 ) -> Result<Whole, StoreError> {
@@ -146,7 +146,7 @@ struct Pump {
 impl Pump {
     fn run(
         &mut self,
-        output: &mut Output<'_>,
+        output: &mut Output,
         begin: [Piece; 2],
         input: &mut dyn Read,
     ) -> Result<(), PumpError> {
@@ -168,7 +168,7 @@ impl Pump {
         }
     }
 
-    fn piece(&mut self, output: &mut Output<'_>, piece: Piece) -> Result<(), PumpError> {
+    fn piece(&mut self, output: &mut Output, piece: Piece) -> Result<(), PumpError> {
         let at = self.digests.len();
         self.digests.push([0; 32]);
         // Hashed while it is being written would be better still, but a piece has one

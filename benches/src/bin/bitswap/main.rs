@@ -10,6 +10,7 @@
 
 mod node;
 mod pack;
+mod programs;
 
 use std::{
     env, fs,
@@ -89,6 +90,7 @@ fn write_files(folder: &Path) -> Result<(PathBuf, PathBuf)> {
     let (large, small) = (folder.join("large"), folder.join("small"));
     fs::create_dir(&large)?;
     let mut file = fs::File::create(large.join("file"))?;
+    file.write_all(&programs::wav_head(u32::try_from(LARGE)?))?;
     for _ in 0..LARGE / (1024 * 1024) {
         file.write_all(&noise(&mut random, 1024 * 1024))?;
     }
@@ -192,7 +194,8 @@ struct Case<'a> {
     cpu: f64,
 }
 
-fn compare(case: &Case<'_>) -> Result<()> {
+/// Gives what Kubo takes from Kubo.
+fn compare(case: &Case<'_>) -> Result<Fetch> {
     let mut ours = give(Who::Ours, case.folder)?;
     let mut kubo = give(Who::Kubo, case.folder)?;
     let mut all: [Vec<Fetch>; 4] = Default::default();
@@ -227,11 +230,37 @@ fn compare(case: &Case<'_>) -> Result<()> {
             say("duplicates", fetch.duplicates, "%");
         }
     }
-    goals(case, &middles);
+    let [ours, kubo, from_kubo, _] = middles;
+    goals(case, &ours, &kubo);
+    let name = format!("{}: ours from Kubo, Kubo from Kubo = 1", case.what);
+    line(
+        &name,
+        kubo.wall / from_kubo.wall,
+        "times",
+        Some(Goal::AtLeast(1.0)),
+    );
+    Ok(kubo)
+}
+
+fn compare_programs(case: &Case<'_>, kubo: &Fetch) -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let author = programs::Author::new(&folder.path().join("home"), &case.folder.join("file"))?;
+    for by in ["tcp", "quic"] {
+        let fetches: Result<Vec<Fetch>> = (0..ROUNDS).map(|_| author.followed(by)).collect();
+        let ours = middle(&fetches?);
+        let what = &format!("{}, whole programs by {by}", case.what);
+        line(
+            &format!("{what}: speed"),
+            case.count / ours.wall,
+            "MB/s",
+            None,
+        );
+        goals(&Case { what, ..*case }, &ours, kubo);
+    }
     Ok(())
 }
 
-fn goals(case: &Case<'_>, [ours, kubo, ..]: &[Fetch; 4]) {
+fn goals(case: &Case<'_>, ours: &Fetch, kubo: &Fetch) {
     let say = |what: &str, figure: f64, unit: &str, goal| {
         line(&format!("{}: {what}", case.what), figure, unit, Some(goal));
     };
@@ -266,14 +295,15 @@ fn main() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let (large, small) = write_files(folder.path())?;
     println!("{TABLE}");
-    compare(&Case {
+    let large = Case {
         folder: &large,
         what: "one file of 512 MiB",
         count: 536.870_912,
         unit: "MB",
         wall: 5.0,
         cpu: 1.0 / 3.0,
-    })?;
+    };
+    compare_programs(&large, &compare(&large)?)?;
     compare(&Case {
         folder: &small,
         what: "10,000 files of 4 KiB",
@@ -281,5 +311,6 @@ fn main() -> Result<()> {
         unit: "files",
         wall: 20.0,
         cpu: 1.0 / 3.0,
-    })
+    })?;
+    Ok(())
 }

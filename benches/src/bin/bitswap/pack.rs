@@ -4,7 +4,6 @@ use std::{
     collections::HashMap,
     fs::{self, File},
     io::{BufWriter, Write as _},
-    os::unix::fs::FileExt as _,
     path::Path,
 };
 
@@ -12,6 +11,7 @@ use anyhow::{Context as _, Result};
 use ourspace_protocol::dag::{
     Block, BlockSink, BlockSource, Change, Cid, FileBuilder, Leaf, Link, SourceError, update_tree,
 };
+use rustix::{buffer::spare_capacity, io::pread};
 
 /// Writes blocks.
 pub(crate) struct Writer {
@@ -75,10 +75,10 @@ impl BlockSource for Pack {
         let Some((start, length)) = self.places.get(cid) else {
             return Ok(None);
         };
-        let mut bytes = vec![0; *length];
-        self.file
-            .read_exact_at(&mut bytes, *start)
-            .map_err(SourceError::new)?;
+        // As the store reads: not into zeros. What came short would not be the block.
+        let mut bytes = Vec::with_capacity(*length);
+        pread(&self.file, spare_capacity(&mut bytes), *start).map_err(SourceError::new)?;
+        bytes.truncate(*length);
         Ok(Some(bytes))
     }
 

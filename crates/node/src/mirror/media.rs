@@ -21,9 +21,9 @@ use ourspace_store::{Reader, Stage, Tree, TreeState};
 
 use super::{
     error::MirrorError,
+    large,
     pause::is_paused,
-    pieces::pieces,
-    pool::{ask, there},
+    pool::there,
     promise::Promise,
     quotas::Quotas,
     space::{Space, cut, make_room},
@@ -35,8 +35,8 @@ use crate::home::Home;
 const POSTS: usize = 200;
 /// Bytes that are kept in one change.
 const BATCH_BYTES: u64 = 16 << 20;
-/// Small files, or pieces of a large one, that are asked for at once: a mebibyte each at most.
-const PIECES: usize = 16;
+/// Small files that are asked for at once: a mebibyte each at most.
+const AT_ONCE: usize = 16;
 
 /// What became of the media of a feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -243,7 +243,7 @@ impl<'h> Porter<'h, '_> {
         let is_small = |(_, cid, _): &Wanted| cid.codec() == Codec::Raw;
         let (small, large): (Vec<Wanted>, Vec<Wanted>) = files.into_iter().partition(is_small);
         let mut come = Come::nothing(self.home)?;
-        for some in small.chunks(PIECES) {
+        for some in small.chunks(AT_ONCE) {
             self.small(some, &mut come, session).await?;
         }
         let roots: Vec<Cid> = large.iter().map(|(_, cid, _)| *cid).collect();
@@ -334,7 +334,7 @@ impl<'h> Porter<'h, '_> {
             self.done.left_out += 1;
             return Ok(());
         }
-        match one((self.home, &mut come.stage), (&file, cid), session).await {
+        match large::fetch((self.home, &mut come.stage), (&file, cid), session).await {
             Ok(true) => {
                 self.left = self.left.saturating_sub(file.size);
                 self.came((cid, file.size), come);
@@ -432,45 +432,6 @@ impl<'h> Porter<'h, '_> {
         (self.watch)(self.done);
         Ok(())
     }
-}
-
-/// Fetches one large file; false for what is no file of this size by the profile.
-async fn one(
-    (home, stage): (&Home, &mut Stage<'_>),
-    (file, cid): (&File, Cid),
-    session: &mut dyn Session,
-) -> Result<bool, MirrorError> {
-    let path: Arc<str> = Arc::from(file.path.as_str());
-    let Some(pieces) = pieces((cid, file.size), session).await? else {
-        return Ok(false);
-    };
-    let mut incoming = stage.receive()?;
-    let mut start = 0;
-    for some in pieces.chunks(PIECES) {
-        if is_paused(home)? {
-            return Err(MirrorError::Paused);
-        }
-        if home.store().read()?.denies(&cid)? {
-            return Ok(false);
-        }
-        let mut wants = Vec::with_capacity(some.len());
-        for (cid, size) in some {
-            wants.push(Want {
-                cid: *cid,
-                place: Some((Arc::clone(&path), start)),
-            });
-            start += size;
-        }
-        let came = ask(session, wants).await;
-        came.complete()?;
-        for (cid, _) in some {
-            let block = came.blocks.iter().find(|block| block.cid() == *cid);
-            if !block.map_or(Ok(false), |block| incoming.push(block))? {
-                return Ok(false);
-            }
-        }
-    }
-    Ok(incoming.size() == file.size && stage.received(incoming, cid)?)
 }
 
 /// Whether media of a tree may still be to come.

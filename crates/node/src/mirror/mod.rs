@@ -18,6 +18,7 @@ mod batch;
 mod error;
 mod fetch;
 mod index;
+mod large;
 mod media;
 mod over;
 mod own;

@@ -114,6 +114,19 @@ impl Served {
         if reader.denies(cid)? {
             return Ok(None);
         }
+        // The store checks what it reads of media, which is nearly all that is ever served.
+        if cid.codec() == Codec::Raw
+            && reader.is_open_file(self.own, cid)?
+            && let Some(bytes) = reader.get(cid)?
+        {
+            return Ok(Some(bytes));
+        }
+        let found = self.of_feed(reader, cid)?;
+        Ok(found.filter(|bytes| cid.matches(bytes)))
+    }
+
+    /// A directory, an inner node or a page; not checked yet.
+    fn of_feed(&self, reader: Reader<'_>, cid: &Cid) -> Result<Option<Vec<u8>>, ServeError> {
         if let Some(bytes) = assets().get(cid) {
             return Ok(Some(bytes.clone()));
         }
@@ -204,7 +217,7 @@ impl Served {
         if let Some(bytes) = reader.open_node(cid)? {
             return Ok(Some(bytes));
         }
-        if reader.is_open_file(self.own, cid)? {
+        if cid.codec() == Codec::DagPb && reader.is_open_file(self.own, cid)? {
             return Ok(reader.get(cid)?);
         }
         Ok(reader.foreign_block(self.own, cid)?)
@@ -222,8 +235,7 @@ impl Served {
 
 impl BlockSource for Served {
     fn get(&self, cid: &Cid) -> Result<Option<Vec<u8>>, SourceError> {
-        let found = self.find(cid).map_err(SourceError::new)?;
-        Ok(found.filter(|bytes| cid.matches(bytes)))
+        self.find(cid).map_err(SourceError::new)
     }
 }
 

@@ -4,7 +4,10 @@ use ourspace_node::follows::{Wish, follow};
 use ourspace_protocol::dag::Cid;
 use ourspace_testkit::signing::NOW;
 
-use crate::{peer::{pull, served, tell}, place::Place};
+use crate::{
+    peer::{pull, served, tell},
+    place::Place,
+};
 
 pub(crate) fn follower(author: &Place, wish: Wish<'_>) -> Place {
     let place = Place::of("follower");
@@ -38,4 +41,3 @@ pub(crate) fn bytes(place: &Place) -> u64 {
 
 pub(crate) const SMALL: u64 = 3_000;
 pub(crate) const LARGE: u64 = 1_100_000;
-

@@ -111,11 +111,10 @@ where
     let mut bytes = vec![0; length.min(SMALL)];
     fill(reader, &mut bytes, gate).await?;
     if length > SMALL {
-        // Who has sent this much is believed about the rest; the zeros cost nothing.
-        let mut whole = vec![0; length];
-        whole[..SMALL].copy_from_slice(&bytes);
-        fill(reader, &mut whole[SMALL..], gate).await?;
-        bytes = whole;
+        // Who has sent this much is believed about the rest. Asked for as many zeros, the allocator
+        // would get new pages of the kernel for each message.
+        bytes.resize(length, 0);
+        fill(reader, &mut bytes[SMALL..], gate).await?;
     }
     let message = Message::decode(Bytes::from(bytes)).map_err(Broken::Message)?;
     Ok(Some((message, length)))

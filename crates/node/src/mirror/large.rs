@@ -1,0 +1,125 @@
+//! One file of several pieces: the next ones are under way while the first is written, so neither the
+//! line nor the disk waits for the other.
+
+use std::{
+    collections::{HashMap, VecDeque, hash_map::Entry},
+    sync::Arc,
+};
+
+use ourspace_protocol::{
+    dag::{Block, Cid},
+    feed::model::File,
+    seams::{Arrival, Session, Want},
+};
+use ourspace_store::Stage;
+
+use super::{error::MirrorError, pause::is_paused, pieces::pieces};
+use crate::home::Home;
+
+/// Pieces that are asked for and not written yet: a mebibyte each.
+const WINDOW: usize = 16;
+/// So many are asked for in one message.
+const STEP: usize = 4;
+
+/// Fetches it into a stage; false for what is no file of this size by the profile, or is denied meanwhile.
+pub(super) async fn fetch(
+    (home, stage): (&Home, &mut Stage<'_>),
+    (file, cid): (&File, Cid),
+    session: &mut dyn Session,
+) -> Result<bool, MirrorError> {
+    let Some(pieces) = pieces((cid, file.size), session).await? else {
+        return Ok(false);
+    };
+    let mut incoming = stage.receive()?;
+    let mut window = Window::new(session, &file.path);
+    let mut steps = pieces.chunks(STEP);
+    loop {
+        while window.order.len() + STEP <= WINDOW
+            && let Some(step) = steps.next()
+        {
+            if is_paused(home)? {
+                return Err(MirrorError::Paused);
+            }
+            if home.store().read()?.denies(&cid)? {
+                return Ok(false);
+            }
+            window.want(step);
+        }
+        match window.first().await? {
+            Some(piece) if incoming.push(&piece)? => {}
+            Some(_) => return Ok(false),
+            None => return Ok(incoming.size() == file.size && stage.received(incoming, cid)?),
+        }
+    }
+}
+
+/// The pieces that are asked for. Dropped, it takes back those that have not come.
+struct Window<'s> {
+    session: &'s mut dyn Session,
+    path: Arc<str>,
+    /// Where in the file the next one begins that is asked for.
+    start: u64,
+    /// As they stand in the file, where one may stand twice: silence, say.
+    order: VecDeque<Cid>,
+    blocks: HashMap<Cid, Option<Block>>,
+}
+
+impl<'s> Window<'s> {
+    fn new(session: &'s mut dyn Session, path: &str) -> Self {
+        Self {
+            session,
+            path: Arc::from(path),
+            start: 0,
+            order: VecDeque::new(),
+            blocks: HashMap::new(),
+        }
+    }
+
+    fn want(&mut self, pieces: &[(Cid, u64)]) {
+        let mut wants = Vec::new();
+        for &(cid, size) in pieces {
+            if let Entry::Vacant(new) = self.blocks.entry(cid) {
+                new.insert(None);
+                let place = Some((Arc::clone(&self.path), self.start));
+                wants.push(Want { cid, place });
+            }
+            self.order.push_back(cid);
+            self.start += size;
+        }
+        self.session.want(wants);
+    }
+
+    /// Waits for the first of them, and takes it out.
+    async fn first(&mut self) -> Result<Option<Block>, MirrorError> {
+        let Some(first) = self.order.pop_front() else {
+            return Ok(None);
+        };
+        while self.awaits(&first) {
+            match self.session.next().await {
+                Arrival::Block(block) if self.awaits(&block.cid()) => {
+                    self.blocks.insert(block.cid(), Some(block));
+                }
+                Arrival::Missing(cid) if self.awaits(&cid) => {
+                    return Err(MirrorError::Missing(cid));
+                }
+                Arrival::Block(_) | Arrival::Missing(_) => {}
+            }
+        }
+        Ok(match self.order.contains(&first) {
+            true => self.blocks.get(&first).cloned().flatten(),
+            false => self.blocks.remove(&first).flatten(),
+        })
+    }
+
+    fn awaits(&self, cid: &Cid) -> bool {
+        matches!(self.blocks.get(cid), Some(None))
+    }
+}
+
+impl Drop for Window<'_> {
+    fn drop(&mut self) {
+        let open = self.blocks.keys().filter(|cid| self.awaits(cid));
+        let open: Vec<Cid> = open.copied().collect();
+        self.session.cancel(&open);
+    }
+}
