@@ -8,7 +8,7 @@ use libp2p::{
     connection_limits::{self, ConnectionLimits},
     dcutr, identify,
     identity::Keypair,
-    kad, mdns, ping, relay,
+    kad, mdns, memory_connection_limits, ping, relay,
     swarm::{NetworkBehaviour, behaviour::toggle::Toggle},
     upnp,
 };
@@ -50,7 +50,7 @@ const OWN_DIALS: u32 = 64;
 /// All of them.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
-    limits: connection_limits::Behaviour,
+    limits: Limits,
     pub(crate) ping: ping::Behaviour,
     pub(crate) identify: identify::Behaviour,
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
@@ -60,6 +60,13 @@ pub(crate) struct Behaviour {
     pub(crate) ipfs: Toggle<dht::ipfs::Behaviour>,
     pub(crate) lines: lines::Behaviour,
     pub(crate) bitswap: bitswap::Behaviour,
+}
+
+/// What says no to a connection.
+#[derive(NetworkBehaviour)]
+pub(crate) struct Limits {
+    connections: connection_limits::Behaviour,
+    memory: Toggle<memory_connection_limits::Behaviour>,
 }
 
 /// What makes a node behind a router reachable.
@@ -93,8 +100,12 @@ impl Behaviour {
             .with_agent_version(AGENT.to_owned())
             .with_interval(IDENTIFY)
             .with_push_listen_addr_updates(true);
+        let memory = || memory_connection_limits::Behaviour::with_max_bytes(config.budget.memory);
         Ok(Self {
-            limits: connection_limits::Behaviour::new(limits(config.budget)),
+            limits: Limits {
+                connections: connection_limits::Behaviour::new(limits(config.budget)),
+                memory: real.then(memory).into(),
+            },
             ping: ping::Behaviour::new(ping::Config::new().with_interval(PING)),
             identify: identify::Behaviour::new(identify),
             mdns: mdns.into(),

@@ -119,6 +119,9 @@ pub struct Budget {
     pub replicas: NonZeroUsize,
     /// Rows of the DHT.
     pub rows: Room,
+    /// Bytes of memory of the whole process, above which no new connection is made. It does not hold
+    /// for nodes that speak over memory alone: these share their process.
+    pub memory: usize,
 }
 
 impl Default for Budget {
@@ -127,6 +130,7 @@ impl Default for Budget {
             connections: 150,
             replicas: NonZeroUsize::MIN.saturating_add(19),
             rows: Room::default(),
+            memory: 2 << 30,
         }
     }
 }

@@ -159,3 +159,30 @@ async fn whom_many_have_dialled_can_still_dial_for_a_question() {
     })
     .await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn who_follows_no_longer_does_not_go_on_saying_so() {
+    let nodes = net(2, 8).await;
+    let (node, account) = (&nodes[0].node, TestKey::named("author").address());
+    let provided = async || node.status().await.unwrap().counts["keys_provided"];
+    node.join(account, Heads::new(), false).await;
+    until("it is said", async || provided().await == 1).await;
+    node.leave(account).await;
+    assert_eq!(provided().await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_without_memory_to_spare_lets_nobody_in() {
+    let by_tcp = |number, memory| {
+        let mut config = config(number, 8);
+        config.listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned()];
+        config.budget.memory = memory;
+        start(config)
+    };
+    let (full, other) = (by_tcp(1, 1 << 20).await, by_tcp(2, usize::MAX).await);
+    other.node.dial(full.address.clone()).await.unwrap();
+    let status = async || full.node.status().await.unwrap();
+    let denied = async || status().await.counts.contains_key("connections_denied");
+    until("it is denied", denied).await;
+    assert!(status().await.peers.is_empty());
+}

@@ -218,3 +218,23 @@ fn what_comes_while_nobody_is_there_is_done_when_somebody_is() {
     assert!(done.contains(&(met, Task::Put(account(0)))), "{done:?}");
     assert!(done.contains(&(met, Task::Look(account(0)))), "{done:?}");
 }
+
+#[test]
+fn of_many_keepers_some_twenty_say_so_and_the_others_when_these_are_gone() {
+    for swarm in [40, 150, 1_000] {
+        let mut at_first = 0;
+        for seed in 0..swarm {
+            let mut upkeep = Upkeep::new(Dice::new(seed as u64));
+            upkeep.join(account(1), false, START);
+            let said = count(&run(&mut upkeep, START + HOUR, (swarm - 1, 20)), is_provide);
+            at_first += said;
+            // The DHT still names twenty, of whom none is there.
+            upkeep.mind(START + HOUR, |_| 0);
+            let alone = run(&mut upkeep, START + HOUR + MINUTE, (0, 20));
+            assert_eq!(said + count(&alone, is_provide), 1, "{seed} of {swarm}");
+        }
+        assert!((10..35).contains(&at_first), "{at_first} of {swarm}");
+    }
+    let own = run(&mut following(1), START + MINUTE, (1_000, 20));
+    assert_eq!(count(&own, is_provide), 1, "an author always does");
+}

@@ -22,7 +22,8 @@ use std::{
 };
 
 use libp2p::{
-    Multiaddr, PeerId, Swarm, core::upgrade::Version, identity::Keypair, multiaddr::Protocol,
+    Multiaddr, PeerId, Swarm, core::upgrade::Version, identity::Keypair,
+    kad::store::RecordStore as _, multiaddr::Protocol,
 };
 use ourspace_protocol::{
     account::Account,
@@ -225,6 +226,7 @@ impl Task {
             Command::Leave(account) => {
                 let key = rows::key_of(account);
                 self.rows().store_mut().set_followed(key, false);
+                self.rows().stop_providing(&swarm::row_key(account));
                 self.upkeep.leave(account);
                 self.offer_no_more(account);
                 let out = self.talk.leave(account, now);
@@ -428,6 +430,8 @@ impl Task {
         let named = self.desk.reach.again.named();
         let away = named.filter(|peer| !self.swarm.is_connected(peer)).count();
         counts.insert("named_away", away as u64);
+        let provided = self.rows().store_mut().provided().count();
+        counts.insert("keys_provided", provided as u64);
         let lines = &self.swarm.behaviour().lines;
         let peers = self.peers.iter().map(|(id, peer)| status::Peer {
             peer: id.to_string(),

@@ -2,7 +2,7 @@
 
 use libp2p::{
     PeerId, identify, kad, mdns, ping, relay,
-    swarm::{ConnectionId, SwarmEvent},
+    swarm::{ConnectionId, ListenError, SwarmEvent},
 };
 use ourspace_protocol::machine::rows;
 
@@ -46,6 +46,10 @@ impl Task {
                     self.peers.gone(&peer_id);
                 }
             }
+            SwarmEvent::IncomingConnectionError {
+                error: ListenError::Denied { .. },
+                ..
+            } => self.count("connections_denied", 1),
             SwarmEvent::ListenerClosed { listener_id, .. } => self.relay_gone(listener_id),
             SwarmEvent::ExternalAddrConfirmed { .. } | SwarmEvent::ExternalAddrExpired { .. } => {
                 self.moved();

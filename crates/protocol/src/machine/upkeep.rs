@@ -5,7 +5,7 @@
 //! for, and put again when fewer than half of the nodes that should hold it do; the more
 //! nodes follow the account, the less likely it is this one that does so. So what each of
 //! them sends does not grow with how many they are. The same goes for saying who keeps a
-//! feed: twenty are enough.
+//! feed: twenty are enough, and whoever left it to them says it when they are gone.
 //!
 //! Each of these costs some twenty questions, so a home of hundreds of follows must not do them
 //! all at its start, nor often: nobody is searched for before those who are known already had
@@ -82,6 +82,9 @@ struct Care {
     accompanied: bool,
     /// It was the time to search at least once.
     searched: bool,
+    own: bool,
+    /// It has left it to others to say who keeps the feed, for they were enough.
+    silent: bool,
 }
 
 /// Of whom this node has not said yet that it keeps their feeds.
@@ -112,8 +115,11 @@ impl Unsaid {
         self.accounts.push((since, account));
     }
 
-    fn remove(&mut self, account: Account) {
+    /// Gives whether it was still to be said.
+    fn remove(&mut self, account: Account) -> bool {
+        let before = self.accounts.len();
         self.accounts.retain(|(_, one)| *one != account);
+        self.accounts.len() < before
     }
 
     fn wake(&self) -> Option<Millis> {
@@ -189,6 +195,8 @@ impl Upkeep {
             searches: 0,
             accompanied: false,
             searched: false,
+            own,
+            silent: false,
         };
         if self.lately.1 > MANY {
             self.unsaid.others_at = now + BEGIN_MANY;
@@ -239,12 +247,11 @@ impl Upkeep {
     /// A search has found so many nodes that say that they keep the feed. Where there are none,
     /// nobody will tell of news: the row is looked for.
     pub fn kept_by(&mut self, account: Account, keepers: usize) {
-        let needed = KEEPERS > self.dice.below(keepers as u64 + 1) && (keepers as u64) < KEEPERS;
         let Some(care) = self.accounts.get_mut(&account) else {
             return;
         };
-        if !needed {
-            self.unsaid.remove(account);
+        if keepers as u64 >= KEEPERS && !care.own {
+            care.silent |= self.unsaid.remove(account);
         }
         if keepers == 0 && !care.accompanied {
             care.look_at = 0;
@@ -316,6 +323,9 @@ impl Upkeep {
                 care.search_at = now + least + self.dice.below(pause);
                 if members < ENOUGH && !first {
                     tasks.push(Task::Search(*account));
+                    if std::mem::take(&mut care.silent) {
+                        self.unsaid.put(*account, care.own, now);
+                    }
                 }
                 // Those who were found the last time are not there.
                 if members == 0 && care.searches > 0 {
@@ -328,14 +338,24 @@ impl Upkeep {
                 };
             }
         }
-        while tasks.len() < AT_ONCE
-            && let Some(account) = self.unsaid.take(now, &mut self.dice)
-        {
-            tasks.push(Task::Provide(account));
-        }
+        self.say(now, members, &mut tasks);
         if !tasks.is_empty() {
             self.pause = now + MOMENT;
         }
         tasks
+    }
+
+    /// Whose feeds this node says now that it keeps: of many who keep one, some twenty do.
+    fn say(&mut self, now: Millis, members: impl Fn(Account) -> usize, tasks: &mut Vec<Task>) {
+        while tasks.len() < AT_ONCE
+            && let Some(account) = self.unsaid.take(now, &mut self.dice)
+            && let Some(care) = self.accounts.get_mut(&account)
+        {
+            let swarm = members(account) as u64 + 1;
+            care.silent = !care.own && swarm > KEEPERS && self.dice.below(swarm) >= KEEPERS;
+            if !care.silent {
+                tasks.push(Task::Provide(account));
+            }
+        }
     }
 }
