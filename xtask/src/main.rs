@@ -71,7 +71,7 @@ const TASKS: &[Task] = &[
     Task {
         name: "soak",
         arguments: "",
-        about: "kill the store a thousand times and look at what is left",
+        about: "kill the store a thousand times; exchange large trees with Kubo and Helia",
         run: soak::run,
     },
 ];

@@ -17,11 +17,17 @@ use bitswap_support::{
 use ourspace_protocol::dag::Cid;
 use ourspace_testkit::peers::IpfsNode;
 
-/// Large enough for several layers and many messages; Helia's own speed bounds the folder.
-const LARGE: usize = 64 << 20;
-
 /// Whoever takes no block for so long will never go on. Kubo asks again after half of it.
 const STALL: Duration = Duration::from_secs(60);
+
+/// One file that is large enough for many messages, and as many small ones as the peer moves in some
+/// seconds. `cargo xtask soak` has the time for 512 MiB and 10,000 with each.
+fn files(small: usize) -> Files {
+    match std::env::var_os("OURSPACE_SOAK_TREES") {
+        Some(_) => tree::files(512 << 20, 10_000),
+        None => tree::files(64 << 20, small),
+    }
+}
 
 fn write(folder: &Path, files: &Files) {
     for (name, bytes) in files {
@@ -56,7 +62,7 @@ fn cid(text: &str) -> Cid {
 
 /// The peer fetches a tree of ours.
 async fn from_us(mut peer: IpfsNode, small: usize) {
-    let files = tree::files(LARGE, small);
+    let files = files(small);
     let (blocks, root) = tree::build(&files);
     let node = Node::with(Way::Tcp, &blocks).await;
     let address = node.address.clone();
@@ -93,7 +99,7 @@ async fn stall(node: &Node, all: u64) {
 
 /// We fetch a tree of the peer.
 async fn from_them(mut peer: IpfsNode, small: usize) {
-    let files = tree::files(LARGE, small);
+    let files = files(small);
     let folder = tempfile::tempdir().unwrap();
     write(folder.path(), &files);
     let (peer, root) = tokio::task::spawn_blocking(move || {
