@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures::AsyncWriteExt as _;
-use ourspace_p2p::bitswap::message::{Ask, Entry, Message as Bitswap, Name, Version};
+use ourspace_p2p::bitswap::message::{Ask, Entry, Message as Bitswap, Name, Payload, Version};
 use ourspace_protocol::{
     account::Account,
     cbor::Writer,
@@ -32,23 +32,27 @@ use ourspace_testkit::{
 use self::stranger::Stranger;
 
 /// What comes: connections, requests for blocks that nobody has, forged news, forged notices,
-/// forged rows, and questions for nodes.
-pub(crate) const KINDS: [&str; 6] = [
+/// forged rows, questions for nodes, blocks that nobody asked for, and requests of those who never read
+/// the answer.
+pub(crate) const KINDS: [&str; 8] = [
     "connections",
     "wants",
     "news",
     "notices",
     "rows",
     "questions",
+    "blocks",
+    "slow readers",
 ];
 
 /// No flood at all, and as much work for the core that it would be made on.
 pub(crate) const NOTHING: &str = "nothing";
 
+const BITSWAP: &str = "/ipfs/bitswap/1.2.0";
 const TASKS: usize = 4;
 
-/// Never ends by itself.
-pub(crate) fn flood(kind: &str, address: &str, account: Account) -> Result<()> {
+/// Never ends by itself. `kept` are blocks that the program has.
+pub(crate) fn flood(kind: &str, address: &str, account: Account, kept: &[Cid]) -> Result<()> {
     if kind == NOTHING {
         let mut hash = [0; 32];
         loop {
@@ -61,11 +65,11 @@ pub(crate) fn flood(kind: &str, address: &str, account: Account) -> Result<()> {
         .build()?;
     runtime.block_on(async {
         let tasks = (0..TASKS).map(|_| {
-            let (kind, address) = (kind.to_owned(), address.to_owned());
+            let (kind, address, kept) = (kind.to_owned(), address.to_owned(), kept.to_vec());
             tokio::spawn(async move {
                 loop {
-                    let one = tokio::spawn(once(kind.clone(), address.clone(), account));
-                    drop(one.await);
+                    let one = once(kind.clone(), address.clone(), account, kept.clone());
+                    drop(tokio::spawn(one).await);
                     tokio::time::sleep(Duration::from_millis(1)).await;
                 }
             })
@@ -76,11 +80,13 @@ pub(crate) fn flood(kind: &str, address: &str, account: Account) -> Result<()> {
 }
 
 /// One connection, until the program ends it.
-async fn once(kind: String, address: String, account: Account) {
+async fn once(kind: String, address: String, account: Account, kept: Vec<Cid>) {
     let mut stranger = Stranger::dial(&address).await;
     let (protocol, pieces) = match kind.as_str() {
         "connections" => return,
-        "wants" => ("/ipfs/bitswap/1.2.0", wants()),
+        "wants" => (BITSWAP, wants(&absent())),
+        "slow readers" => (BITSWAP, wants(&kept)),
+        "blocks" => (BITSWAP, blocks()),
         "news" => (
             "/ourspace/peer/1",
             frames(
@@ -109,12 +115,15 @@ async fn once(kind: String, address: String, account: Account) {
     };
     let answers = kind == "questions";
     let mut stream = stranger.open(protocol).await;
-    let mut at = 0;
+    let (mut at, mut unread) = (0, None);
     loop {
         let piece = &pieces[at % pieces.len()];
         at += 1;
         if stream.write_all(piece).await.is_err() || stream.flush().await.is_err() {
             return;
+        }
+        if kind == "slow readers" && unread.is_none() {
+            unread = Some(stranger.accept(BITSWAP).await);
         }
         if answers {
             let mut answer = [0; 4096];
@@ -128,23 +137,40 @@ async fn once(kind: String, address: String, account: Account) {
     }
 }
 
-fn wants() -> Vec<Vec<u8>> {
-    let entry = |n: usize| Entry {
-        name: Name::Known {
-            cid: Cid::of(Codec::Raw, &n.to_le_bytes()),
-            v0: false,
-        },
+fn absent() -> Vec<Cid> {
+    let cid = |n: u32| Cid::of(Codec::Raw, &n.to_le_bytes());
+    (0..10_000).map(cid).collect()
+}
+
+fn wants(cids: &[Cid]) -> Vec<Vec<u8>> {
+    let entry = |&cid: &Cid| Entry {
+        name: Name::Known { cid, v0: false },
         priority: 1,
         ask: Ask::Block,
         send_dont_have: true,
     };
-    let message = |part: usize| Bitswap {
-        entries: (part * 500..(part + 1) * 500).map(entry).collect(),
+    let message = |part: &[Cid]| Bitswap {
+        entries: part.iter().map(entry).collect(),
         ..Bitswap::default()
     };
-    (0..20)
+    let parts = cids.chunks(500);
+    parts
         .map(|part| message(part).encode(Version::V1_2).concat())
         .collect()
+}
+
+/// Wrong bytes are a block that nobody asked for: each is as large as it is still read.
+fn blocks() -> Vec<Vec<u8>> {
+    let block = Payload {
+        codec: Codec::Raw,
+        v0: false,
+        data: vec![7; 1_000_000].into(),
+    };
+    let message = Bitswap {
+        blocks: vec![block],
+        ..Bitswap::default()
+    };
+    vec![message.encode(Version::V1_2).concat()]
 }
 
 /// Records of an account that others than its devices have signed, each another one.

@@ -54,11 +54,12 @@ const OPEN: usize = 64;
 
 fn main() -> Result<()> {
     let arguments: Vec<String> = env::args().collect();
-    if let [_, flag, kind, address, account] = &arguments[..]
+    if let [_, flag, kind, address, account, kept @ ..] = &arguments[..]
         && flag == "--flood"
     {
         stay_on(HOSTILE)?;
-        return hostile::flood(kind, address, account.parse()?);
+        let kept: Result<Vec<Cid>, _> = kept.iter().map(|cid| cid.parse()).collect();
+        return hostile::flood(kind, address, account.parse()?, &kept?);
     }
     let program = program::build()?;
     let [_, flag, outside] = &arguments[..] else {
@@ -233,10 +234,10 @@ async fn measure(running: &Running, peer: &Peer, address: &str) -> Result<()> {
     for kind in hostile::KINDS {
         let (mut kept, mut waits, mut costs) = (Vec::new(), Vec::new(), Vec::new());
         for _ in 0..ROUNDS {
-            let nothing = Flood::start(hostile::NOTHING, address, peer.account)?;
+            let nothing = Flood::start(hostile::NOTHING, address, peer)?;
             let (alone, _) = peer.round(&node).await?;
             drop(nothing);
-            let flood = Flood::start(kind, address, peer.account)?;
+            let flood = Flood::start(kind, address, peer)?;
             tokio::time::sleep(SWELL).await;
             let (begin, before) = (Instant::now(), running.cpu()?);
             tokio::time::sleep(ROUND).await;
@@ -277,9 +278,10 @@ fn counted(running: &Running) -> Result<()> {
 struct Flood(Child);
 
 impl Flood {
-    fn start(kind: &str, address: &str, account: Account) -> Result<Self> {
+    fn start(kind: &str, address: &str, peer: &Peer) -> Result<Self> {
         let mut own = Command::new(env::current_exe()?);
-        own.args(["--flood", kind, address, &account.to_string()])
+        own.args(["--flood", kind, address, &peer.account.to_string()])
+            .args(peer.wants.iter().take(2_000).map(Cid::to_string))
             .stdin(Stdio::null());
         Ok(Self(own.spawn()?))
     }
