@@ -18,7 +18,8 @@ use std::{
 
 use nodes::{Node, until};
 use ourspace_testkit::web_host::WebHost;
-use served::{Guest, after, sound};
+use serde_json::json;
+use served::{Guest, Program, after, sound};
 
 #[test]
 fn marks_and_mutes_are_for_oneself() {
@@ -79,6 +80,12 @@ fn whom_friends_follow_is_suggested() {
     until("the suggestion", || guest.page("/people").contains("Cara"));
     let page = guest.page(&format!("/at/{stranger}?tab=followers"));
     assert!(page.contains(&format!("/at/{}", friend.account)), "{page}");
+    let program = Program::new(&guest, &[("name", "r")]);
+    let get = |path: &str| program.json(&format!("GET /api/v1{path}"), "", "");
+    let cara = json!({ "account": stranger, "friends": 1, "friend": friend.account });
+    assert_eq!(get("/suggestions"), json!({ "suggestions": [cara] }));
+    let followers = get(&format!("/accounts/{stranger}/followers"));
+    assert_eq!(followers, json!({ "followers": [friend.account] }));
     // Who is followed is no suggestion any more.
     guest.send("/do/follow", &[("account", stranger), ("back", "/people")]);
     assert!(!guest.page("/people").contains("Cara"));
@@ -162,6 +169,37 @@ fn one_hides_what_somebody_else_advises_to_hide() {
     assert!(thread().contains("sells pills"));
     guest.send("/do/unsubscribe", &[("account", &judge.account)]);
     assert!(!guest.page("/settings").contains("/do/unsubscribe"));
+}
+
+#[test]
+fn programs_publish_lists_subscribe_and_block() {
+    let (judge, reader) = (Node::new(), Node::new());
+    let guests = [&judge, &reader].map(|node| Guest::enter(&node.app));
+    let token = |guest| Program::new(guest, &[("name", "w"), ("writes", "1")]);
+    let [judges, readers] = guests.each_ref().map(token);
+    let treat = |by: &Program<'_>, whom: &str, how: &str| {
+        by.call(&format!("PATCH /api/v1/moderation/{whom}"), "", how)
+            .status
+    };
+    let seen = |what: &str| readers.json("GET /api/v1/moderation", "", "")[what].clone();
+    let spammer = "0x52908400098527886E0F7030069857D2E4169EE7";
+    assert_eq!(treat(&judges, spammer, r#"{"advice": "sells pills"}"#), 204);
+    let subscribe = || treat(&readers, &judge.account, r#"{"subscribed": true}"#);
+    assert_eq!(subscribe(), 422, "not followed");
+    reader.follow(&judge.account, &judge);
+    assert_eq!(subscribe(), 204);
+    let what = format!("ourspace:{spammer}");
+    let row = json!([{ "what": what, "by": judge.account, "reason": "sells pills" }]);
+    until("the advice", || seen("hidden") == row);
+    treat(&readers, spammer, r#"{"exempt": true}"#);
+    assert_eq!(seen("hidden"), json!([]));
+    treat(&readers, spammer, r#"{"exempt": false, "blocked": true}"#);
+    assert_eq!((seen("hidden"), seen("blocked")), (row, json!([spammer])));
+    treat(&readers, spammer, r#"{"blocked": false}"#);
+    assert_eq!(seen("blocked"), json!([]));
+    assert_eq!(treat(&judges, spammer, r#"{"advice": null}"#), 204);
+    until("its end", || seen("hidden") == json!([]));
+    assert_eq!(treat(&judges, &judge.account, r#"{"blocked": true}"#), 422);
 }
 
 #[test]

@@ -24,7 +24,7 @@ const MOST: usize = 5_000;
 const PAGE: usize = 200;
 
 /// What a list advises to hide.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Subject {
     Account(Account),
     Item(Account, ItemId),
@@ -163,7 +163,18 @@ impl Advice {
         )
     }
 
-    /// The same for all that somebody posts.
+    /// All that is hidden by advice, in order, each with who advises it and why.
+    pub(crate) fn all(&self) -> Vec<(Subject, Advised)> {
+        let subjects = self.lists.iter().flat_map(|list| list.rows.keys());
+        let subjects: BTreeSet<Subject> = subjects.copied().collect();
+        let advised = |subject| {
+            let (Subject::Account(whose) | Subject::Item(whose, _)) = subject;
+            Some((subject, self.find(whose, &[subject])?))
+        };
+        subjects.into_iter().filter_map(advised).collect()
+    }
+
+    /// Who advises to hide all that somebody posts, and why.
     pub(crate) fn on_person(&self, account: Account) -> Option<Advised> {
         self.find(account, &[Subject::Account(account)])
     }

@@ -5,7 +5,7 @@
 //! door    who may use the app: names of this machine, origins, the key in the cookie
 //! words   the languages of the app
 //! show    people and posts as pages show them
-//! following, lists, uploads, files   what pages and programs do in the same way
+//! following, lists, moderation, uploads, files   what pages and programs do in the same way
 //! pages   the pages, and what their buttons do
 //! api     the same for other programs: JSON, with tokens
 //! front   the one router that a browser talks to, before and after there is an account
@@ -27,6 +27,7 @@ mod following;
 mod front;
 mod lists;
 mod live;
+mod moderation;
 mod moving;
 mod pages;
 mod place;

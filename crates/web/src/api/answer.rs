@@ -14,7 +14,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Asked, ROUTES, Route, method};
-use crate::{door::Refusal, following::FollowingError};
+use crate::{door::Refusal, following::FollowingError, moderation::ModerationError};
 
 /// Of those who change something: one of them may do so only where it is as it was read.
 static TURN: Mutex<()> = Mutex::new(());
@@ -226,6 +226,15 @@ problems!(failed: ourspace_node::HomeError, ourspace_store::StoreError, ourspace
     ourspace_node::webfeeds::WebFeedError, std::io::Error);
 problems!(refused: ourspace_node::publish::PublishError, ourspace_node::attach::AttachError,
     ourspace_node::follows::FollowError);
+
+impl From<ModerationError> for Problem {
+    fn from(error: ModerationError) -> Self {
+        match error {
+            ModerationError::Store(error) => Self::failed(error),
+            error => Self::refused(error),
+        }
+    }
+}
 
 impl From<FollowingError> for Problem {
     fn from(error: FollowingError) -> Self {

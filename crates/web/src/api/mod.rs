@@ -6,6 +6,7 @@
 
 mod answer;
 mod describe;
+mod people;
 mod personal;
 mod read;
 mod tokens;
@@ -307,6 +308,38 @@ const ROUTES: &[Route] = &[
             personal::unsilence,
         ),
         "silence",
+    ),
+    route(
+        ("GET", "/moderation"),
+        "Who is blocked, whose moderation lists count, and what these hide and why. Pages of items hold what \
+         is hidden or muted, too: each program folds it or leaves it out as it likes.",
+        Some("moderation"),
+        people::moderated,
+    ),
+    taking(
+        route(
+            ("PATCH", "/moderation/{account}"),
+            "Blocks somebody, subscribes to their list, shows them in spite of lists, or puts them on the own \
+             list; or no longer. What is left out stays.",
+            None,
+            people::treat,
+        ),
+        "treatment",
+    ),
+    asking(
+        route(
+            ("GET", "/suggestions"),
+            "Whom those follow whom the home follows, the most followed first.",
+            Some("suggestions"),
+            people::suggestions,
+        ),
+        LIMIT,
+    ),
+    route(
+        ("GET", "/accounts/{account}/followers"),
+        "Who follows somebody in public, as far as it is seen from here.",
+        Some("followers"),
+        people::followers,
     ),
     route(
         ("GET", "/lists"),

@@ -1,7 +1,5 @@
 //! The buttons below a post and on somebody's page.
 
-use std::collections::BTreeMap;
-
 use askama::Template;
 use axum::{
     Form,
@@ -10,8 +8,6 @@ use axum::{
 };
 use ourspace_node::{
     compose::{self, Draft, Relation},
-    follows,
-    mirror::{self, Purge},
     notices,
 };
 use ourspace_protocol::{
@@ -27,8 +23,9 @@ use super::{
     trouble::Trouble,
 };
 use crate::{
-    advice::{self, Subject},
+    advice,
     following::{self, How},
+    moderation,
     words::Words,
 };
 
@@ -217,33 +214,20 @@ fn keep_away(
     account: Account,
     (what, days): (&str, Option<u64>),
 ) -> Result<(), Trouble> {
-    let (home, now) = (call.home(), call.place.around.now());
-    let muted = Muted::Account(account);
+    let place = &call.place;
     match what {
         "mute" => {
-            let until = until(now, days);
-            home.store().write(|writer| writer.mute(&muted, until))?;
+            let (muted, until) = (Muted::Account(account), until(place.around.now(), days));
+            place
+                .home()
+                .store()
+                .write(|writer| writer.mute(&muted, until))?;
+            place.looks_different();
         }
-        "unmute" => {
-            home.store().write(|writer| writer.unmute(&muted))?;
-            // Nor are others advised any longer.
-            let advised = advice::about(&home.store().read()?, call.own(), account)?;
-            if !advised.is_empty() {
-                compose::delete(home, now, &advised)?;
-                call.place.around.changed();
-            }
-        }
-        "unblock" => {
-            mirror::unpurge(home, Purge::Account(account))?;
-            call.place.around.again();
-        }
-        _ => {
-            mirror::purge(home, Purge::Account(account))?;
-            follows::unlist(home, now, account)?;
-            call.place.around.purged();
-        }
+        "unmute" => moderation::unmute(place, account)?,
+        "unblock" => moderation::unblock(place, account)?,
+        _ => moderation::block(place, account)?,
     }
-    call.place.looks_different();
     Ok(())
 }
 
@@ -273,19 +257,11 @@ pub(super) struct Row {
 /// Advises those who have subscribed to the own list to hide somebody, and hides them here.
 pub(super) async fn advise(call: Call, Form(row): Form<Row>) -> Response {
     call.answer(move |call| {
-        let (home, now) = (call.home(), call.place.around.now());
-        let whom = call.show(&home.store().read()?)?.person(row.account)?.name;
-        let draft = Draft {
-            // For those who read the feed as it is.
-            title: Some(call.words.x("advised-title", &whom)),
-            text: row.reason,
-            more: BTreeMap::from([Subject::Account(row.account).written()]),
-            ..Draft::default()
-        };
-        compose::post(home, now, draft, None)?;
-        home.store()
-            .write(|writer| writer.mute(&Muted::Account(row.account), None))?;
-        call.place.around.changed();
+        let whom = call
+            .show(&call.home().store().read()?)?
+            .person(row.account)?;
+        let title = call.words.x("advised-title", &whom.name);
+        moderation::advise(&call.place, row.account, (title, row.reason))?;
         Ok(go(&format!("/at/{}", row.account)))
     })
     .await

@@ -13,7 +13,8 @@ use ourspace_store::StoreError;
 use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::JoinError};
 
 use crate::{
-    following::FollowingError, show::ShowError, site::FindError, uploads::UploadError, words::Words,
+    following::FollowingError, moderation::ModerationError, show::ShowError, site::FindError,
+    uploads::UploadError, words::Words,
 };
 
 /// Why there is no page, or why something was not done.
@@ -191,6 +192,16 @@ impl From<AttachError> for Trouble {
             _ => return Self::refused(error),
         };
         Self::known(key).because(&error)
+    }
+}
+
+impl From<ModerationError> for Trouble {
+    fn from(error: ModerationError) -> Self {
+        match error {
+            ModerationError::Store(error) => error.into(),
+            ModerationError::Publish(error) => error.into(),
+            error => Self::refused(error),
+        }
     }
 }
 
