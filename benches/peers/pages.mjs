@@ -1,8 +1,9 @@
 // A browser on a home of a million posts. Prints figures by their names. The argument is the job as JSON:
-// {modules, app, thread, posts}.
+// {modules, lighthouse, app, thread, posts}.
 import { Agent, get } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 
 const job = JSON.parse(process.argv.at(-1))
 const { chromium } = createRequire(join(job.modules, 'x.js'))('playwright-core')
@@ -130,4 +131,25 @@ const photo = await page.evaluate(async () => {
 })
 figures['the same with a photo of 12 megapixels'] = await publish('A large photo', page, Buffer.from(photo))
 await browser.close()
+
+// As on a phone with a slow line: the middle of three runs for each page, and of the pages the worst.
+const own = (name) => import(pathToFileURL(createRequire(join(job.lighthouse, 'x.js')).resolve(name)))
+const { default: lighthouse } = await own('lighthouse')
+const { default: puppeteer } = await own('puppeteer-core')
+const phone = await puppeteer.launch({
+  executablePath: '/usr/bin/chromium',
+  args: ['--disable-gpu', ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]
+})
+const judged = await phone.newPage()
+await judged.goto(job.app)
+const onlyCategories = ['performance', 'accessibility', 'best-practices']
+for (const path of ['/', `/at/${job.thread.split('/')[0]}`, `/at/${job.thread}`, '/people']) {
+  const runs = []
+  for (let n = 0; n < 3; n++) runs.push((await lighthouse(at(path), { onlyCategories }, undefined, judged)).lhr.categories)
+  for (const what of onlyCategories) {
+    const name = `Lighthouse, ${what}`
+    figures[name] = Math.min(figures[name] ?? 100, middle(runs.map((run) => run[what].score * 100)))
+  }
+}
+await phone.close()
 console.log(JSON.stringify(figures))

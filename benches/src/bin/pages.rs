@@ -216,9 +216,17 @@ fn suggestions(home: &Path) -> Result<()> {
 
 /// Asks for pages as a browser does, then goes through ten thousand posts in Chromium.
 fn pages(running: &Running, thread: &str) -> Result<()> {
-    let peers = env::var_os("OURSPACE_PEERS").context("run it by `cargo xtask bench pages`")?;
-    let modules = PathBuf::from(peers).join("node/node_modules");
-    let job = json!({ "modules": modules, "app": running.app, "thread": thread, "posts": 10_000 });
+    let modules = |variable| -> Result<PathBuf> {
+        let peers = env::var_os(variable).context("run it by `cargo xtask bench pages`")?;
+        Ok(PathBuf::from(peers).join("node/node_modules"))
+    };
+    let job = json!({
+        "modules": modules("OURSPACE_PEERS")?,
+        "lighthouse": modules("OURSPACE_BENCH_PEERS")?,
+        "app": running.app,
+        "thread": thread,
+        "posts": 10_000,
+    });
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("peers/pages.mjs");
     let done = Command::new("node")
         .arg(script)
@@ -227,6 +235,10 @@ fn pages(running: &Running, thread: &str) -> Result<()> {
     let complaint = String::from_utf8_lossy(&done.stderr);
     ensure!(done.status.success(), "{complaint}");
     let said: Value = serde_json::from_slice(&done.stdout)?;
+    let figure = |name: &str| {
+        let figure = said[name].as_f64();
+        figure.with_context(|| format!("no {name} in {said}"))
+    };
     for (name, unit, most) in [
         ("timeline, 95 %", "ms", 10.0),
         ("older posts, 95 %", "ms", 10.0),
@@ -243,9 +255,14 @@ fn pages(running: &Running, thread: &str) -> Result<()> {
         ("a post until it stands in another open page", "ms", 200.0),
         ("the same with a photo of 12 megapixels", "ms", 1_500.0),
     ] {
-        let figure = said[name].as_f64();
-        let figure = figure.with_context(|| format!("no {name} in {said}"))?;
-        line(name, figure, unit, Some(Goal::AtMost(most)));
+        line(name, figure(name)?, unit, Some(Goal::AtMost(most)));
+    }
+    for (name, least) in [
+        ("Lighthouse, performance", 95.0),
+        ("Lighthouse, accessibility", 100.0),
+        ("Lighthouse, best-practices", 100.0),
+    ] {
+        line(name, figure(name)?, "", Some(Goal::AtLeast(least)));
     }
     Ok(())
 }

@@ -14,6 +14,7 @@ const VARIABLE: &str = "OURSPACE_BENCH_PEERS";
 pub(super) fn parts(bench: &str) -> Result<Vec<Part>> {
     match bench {
         "ingest" => Ok(vec![pypi::ingest()?, npm::ingest()?]),
+        "pages" => Ok(vec![npm::lighthouse()?]),
         _ => Ok(Vec::new()),
     }
 }

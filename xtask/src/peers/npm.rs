@@ -18,6 +18,12 @@ const INGEST: [&str; 3] = [
     "benches/peers/package-lock.json",
     "benches/peers/.npmrc",
 ];
+/// Those of the bench of pages.
+const LIGHTHOUSE: [&str; 3] = [
+    "benches/peers/lighthouse/package.json",
+    "benches/peers/lighthouse/package-lock.json",
+    "benches/peers/.npmrc",
+];
 
 pub(super) fn modules() -> Result<Part> {
     Part::new(
@@ -36,6 +42,14 @@ pub(super) fn ingest() -> Result<Part> {
         ("ssb", "npm", "10 MB download, 50 MB on disk"),
         &INGEST,
         |folder| modules_of(&folder.join("node"), &INGEST),
+    )
+}
+
+pub(super) fn lighthouse() -> Result<Part> {
+    Part::new(
+        ("lighthouse", "npm", "30 MB download, 180 MB on disk"),
+        &LIGHTHOUSE,
+        |folder| modules_of(&folder.join("node"), &LIGHTHOUSE),
     )
 }
 
@@ -84,7 +98,7 @@ mod tests {
 
     #[test]
     fn the_lock_files_name_no_host_that_serves_them() {
-        for file in [FILES[1], INGEST[1]] {
+        for file in [FILES[1], INGEST[1], LIGHTHOUSE[1]] {
             let lock: Value = serde_json::from_slice(&fs::read(pin(file)).unwrap()).unwrap();
             let packages = lock["packages"].as_object().unwrap();
             assert!(packages.len() > 100, "{file}");
@@ -103,7 +117,7 @@ mod tests {
         let read = |name: &str| -> Value {
             serde_json::from_slice(&fs::read(pin(name)).unwrap()).unwrap()
         };
-        for [asked, locked, _] in [FILES, INGEST] {
+        for [asked, locked, _] in [FILES, INGEST, LIGHTHOUSE] {
             let (asked, locked) = (read(asked), read(locked));
             for (name, version) in asked["dependencies"].as_object().unwrap() {
                 let found = &locked["packages"][&format!("node_modules/{name}")]["version"];
