@@ -123,10 +123,13 @@ impl Candidates {
         }
     }
 
-    /// This machine is no longer at an address: it is in another network. Those that worked, and
-    /// may work no longer.
+    /// This machine is no longer at an address. Those that worked, and may work no longer: that
+    /// one, and what a router may have made of it. Addresses of IPv6 come and go every day.
     pub(super) fn moved(&mut self, from: IpAddr, now: Instant) -> Vec<Multiaddr> {
+        let translated = from.is_ipv4() && !is_public(from);
+        let depends = |ip: IpAddr| ip == from || translated && ip.is_ipv4();
         let all = self.all.iter_mut().filter(|(_, one)| one.works);
+        let all = all.filter(|(address, _)| dialling::ip(address).is_some_and(depends));
         let doubtful = all.map(|(address, one)| {
             one.works = false;
             one.due = now;
@@ -179,7 +182,7 @@ impl Candidates {
         }
     }
 
-    /// Whom to ask for what now: the addresses first that most peers have seen.
+    /// Whom to ask for what now: first what works, then what most peers have seen.
     pub(super) fn due(&mut self, now: Instant) -> Vec<(Server, DialRequest)> {
         for one in self.all.values_mut() {
             if one.asked.is_some_and(|asked| asked.until <= now) {
@@ -193,7 +196,7 @@ impl Candidates {
         let mut due: Vec<_> = due
             .filter(|(_, one)| one.asked.is_none() && one.due <= now)
             .collect();
-        due.sort_unstable_by_key(|(_, one)| u32::MAX - one.seen);
+        due.sort_unstable_by_key(|(_, one)| (!one.works, u32::MAX - one.seen));
         let mut requests = Vec::new();
         for (address, one) in due {
             if busy.len() >= OPEN || self.lately.len() >= IN_A_WHILE {
@@ -228,7 +231,7 @@ impl Candidates {
     }
 
     /// A server says whether it reached this node, or has not tried. Nothing is learnt where it
-    /// says that it did, and nobody came.
+    /// says that it did and nobody came, or the other way round.
     pub(super) fn answered(
         &mut self,
         nonce: u64,
@@ -241,7 +244,7 @@ impl Candidates {
             Some((address, one, asked))
         })?;
         let worked = one.works;
-        match works.filter(|works| !works || asked.dialled_back) {
+        match works.filter(|works| *works == asked.dialled_back) {
             None => {
                 one.refused(now);
                 return None;
@@ -372,6 +375,7 @@ mod tests {
         let tried = all.answered(nonce, Some(false), now).unwrap();
         assert!(!tried.works && tried.changed);
         all.confirmed(&address(), now);
+        assert_eq!(all.moved("fe80::1".parse().unwrap(), now), []);
         assert_eq!(all.moved(IpAddr::from([10, 0, 0, 2]), now), [address()]);
         assert!(works(&mut all, now).changed, "it is tried at once");
         assert_eq!(all.moved(IpAddr::from([11, 1, 0, 1]), now), [address()]);
@@ -397,6 +401,10 @@ mod tests {
         let (_, third) = one(&mut all, now + LOST + 4 * REFUSED);
         let tried = all.answered(third, Some(false), now).unwrap();
         assert_eq!(tried.failed, 1);
+        // It says that it was not here, and was.
+        let (_, fourth) = one(&mut all, now + PAUSES[1]);
+        assert!(all.dialled_back(fourth));
+        assert!(all.answered(fourth, Some(false), now).is_none());
     }
 
     #[test]
