@@ -238,3 +238,10 @@ fn of_many_keepers_some_twenty_say_so_and_the_others_when_these_are_gone() {
     let own = run(&mut following(1), START + MINUTE, (1_000, 20));
     assert_eq!(count(&own, is_provide), 1, "an author always does");
 }
+
+#[test]
+fn keepers_that_are_named_and_gone_silence_nobody_for_good() {
+    let mut upkeep = following(100);
+    let said = run(&mut upkeep, START + 30 * HOUR, (0, 20));
+    assert_eq!(count(&said, is_provide), 100);
+}

@@ -8,7 +8,7 @@
 //! passes on connections itself.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
     net::IpAddr,
     time::Duration,
 };
@@ -310,7 +310,14 @@ impl Task {
 
     /// Whoever looks for what this node provides is told the addresses that it has now.
     fn tell_addresses(&mut self) {
+        if self.desk.reach.untold.is_empty() {
+            return;
+        }
+        // What was left meanwhile must not be said again.
+        let provided = self.rows().store_mut().provided();
+        let provided: HashSet<RecordKey> = provided.map(|record| record.key.clone()).collect();
         let untold = &mut self.desk.reach.untold;
+        untold.retain(|key| provided.contains(key));
         let turn = untold.split_off(untold.len().saturating_sub(TOLD));
         for key in turn {
             if let Err(error) = self.rows().start_providing(key) {

@@ -82,9 +82,18 @@ struct Care {
     accompanied: bool,
     /// It was the time to search at least once.
     searched: bool,
-    own: bool,
-    /// It has left it to others to say who keeps the feed, for they were enough.
-    silent: bool,
+    voice: Voice,
+}
+
+/// Whether a node says that it keeps a feed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Voice {
+    /// Unless enough others do.
+    Willing,
+    /// It has left it to them.
+    Silent,
+    /// Whatever the DHT says: the feed is its own, or those others are gone.
+    Firm,
 }
 
 /// Of whom this node has not said yet that it keeps their feeds.
@@ -195,8 +204,7 @@ impl Upkeep {
             searches: 0,
             accompanied: false,
             searched: false,
-            own,
-            silent: false,
+            voice: if own { Voice::Firm } else { Voice::Willing },
         };
         if self.lately.1 > MANY {
             self.unsaid.others_at = now + BEGIN_MANY;
@@ -250,8 +258,9 @@ impl Upkeep {
         let Some(care) = self.accounts.get_mut(&account) else {
             return;
         };
-        if keepers as u64 >= KEEPERS && !care.own {
-            care.silent |= self.unsaid.remove(account);
+        if keepers as u64 >= KEEPERS && care.voice == Voice::Willing && self.unsaid.remove(account)
+        {
+            care.voice = Voice::Silent;
         }
         if keepers == 0 && !care.accompanied {
             care.look_at = 0;
@@ -323,8 +332,9 @@ impl Upkeep {
                 care.search_at = now + least + self.dice.below(pause);
                 if members < ENOUGH && !first {
                     tasks.push(Task::Search(*account));
-                    if std::mem::take(&mut care.silent) {
-                        self.unsaid.put(*account, care.own, now);
+                    if care.voice == Voice::Silent {
+                        care.voice = Voice::Firm;
+                        self.unsaid.put(*account, false, now);
                     }
                 }
                 // Those who were found the last time are not there.
@@ -352,8 +362,10 @@ impl Upkeep {
             && let Some(care) = self.accounts.get_mut(&account)
         {
             let swarm = members(account) as u64 + 1;
-            care.silent = !care.own && swarm > KEEPERS && self.dice.below(swarm) >= KEEPERS;
-            if !care.silent {
+            let spare = care.voice == Voice::Willing && swarm > KEEPERS;
+            if spare && self.dice.below(swarm) >= KEEPERS {
+                care.voice = Voice::Silent;
+            } else {
                 tasks.push(Task::Provide(account));
             }
         }
