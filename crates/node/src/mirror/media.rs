@@ -384,8 +384,8 @@ impl<'h> Porter<'h, '_> {
             return Ok(false);
         }
         let space = match self.space.take() {
-            Some(space) => space,
-            None => Space::of(self.home, self.account, self.quotas)?,
+            Some(space) if space.holds(self.home)? => space,
+            _ => Space::of(self.home, self.account, self.quotas)?,
         };
         let space = self.space.insert(space);
         // What has come and is not kept yet takes up room, too.

@@ -106,6 +106,8 @@ pub(crate) struct Space {
     own: Vec<(Millis, u64)>,
     /// Nothing of the account gives way.
     pinned: bool,
+    /// Bytes that were in the home when it was looked through.
+    kept: u64,
     free: u64,
     /// Kept media of all, by date.
     all: Vec<(Millis, u64)>,
@@ -124,13 +126,20 @@ impl Space {
         let reader = home.store().read()?;
         let own = media_of(&reader, account)?.into_iter();
         let all = others(&reader, &|_| 0)?.into_iter();
+        let kept = reader.kept()?.bytes;
         Ok(Self {
             quota,
+            kept,
             own: own.map(|kept| (kept.2, kept.1)).collect(),
             pinned: reader.follow(account)?.is_some_and(|follow| follow.pinned),
-            free: for_all(total).saturating_sub(reader.kept()?.bytes),
+            free: for_all(total).saturating_sub(kept),
             all: all.map(|one| (one.date, one.size)).collect(),
         })
+    }
+
+    /// Whether it may still be counted on: not for what is pinned, once others have kept something.
+    pub(super) fn holds(&self, home: &Home) -> Result<bool, MirrorError> {
+        Ok(!self.pinned || home.store().read()?.kept()?.bytes == self.kept)
     }
 
     /// Bytes that may come of posts of this date: when they are here, older files go.
