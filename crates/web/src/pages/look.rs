@@ -16,6 +16,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Reader, StoreError};
 use serde::Deserialize;
+use tokio::sync::Mutex;
 
 use super::{
     call::{Call, broken, go},
@@ -24,6 +25,9 @@ use super::{
 
 /// The setting that holds who they are, while they are there.
 const NEIGHBOURS: &str = "web.neighbours";
+
+/// Of the pages that ask for them.
+static TURN: Mutex<()> = Mutex::const_new(());
 
 /// Whether they shall go.
 #[derive(Debug, Deserialize)]
@@ -47,16 +51,14 @@ pub(super) async fn look(call: Call, Form(wanted): Form<Wanted>) -> Response {
 }
 
 async fn move_in(call: Call) -> Response {
+    let _turn = TURN.lock().await;
     let invited = call.place.around.invite().await;
     call.answer(move |call| {
-        // Another page has asked for them, too.
-        if let Ok(invited) = &invited
-            && *invited == neighbours(&call.home().store().read()?)?
-        {
-            return Ok(go("/"));
+        // Those of the last time are gone, unless another page has just asked for them.
+        let there = neighbours(&call.home().store().read()?)?;
+        if !invited.as_ref().is_ok_and(|invited| *invited == there) {
+            leave(call)?;
         }
-        // Those of the last time are gone.
-        leave(call)?;
         let invited = invited.map_err(Trouble::refused)?;
         let (home, now) = (call.home(), call.place.around.now());
         let quiet = Wish {
