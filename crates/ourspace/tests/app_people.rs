@@ -183,7 +183,10 @@ fn programs_publish_lists_subscribe_and_block() {
     };
     let seen = |what: &str| readers.json("GET /api/v1/moderation", "", "")[what].clone();
     let spammer = "0x52908400098527886E0F7030069857D2E4169EE7";
+    assert_eq!(treat(&judges, spammer, r#"{"advice": "sells pins"}"#), 204);
     assert_eq!(treat(&judges, spammer, r#"{"advice": "sells pills"}"#), 204);
+    let published = guests[0].page(&format!("/at/{}", judge.account));
+    assert!(published.contains("sells pills") && !published.contains("sells pins"));
     let subscribe = || treat(&readers, &judge.account, r#"{"subscribed": true}"#);
     assert_eq!(subscribe(), 422, "not followed");
     reader.follow(&judge.account, &judge);

@@ -19,6 +19,10 @@ use crate::{
 /// Why it was not done.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ModerationError {
+    #[error(
+        "this is a feed of the ordinary web, and your list would tell everybody that you read it: mute it instead"
+    )]
+    WebFeed,
     #[error(transparent)]
     Mirror(#[from] MirrorError),
     #[error(transparent)]
@@ -47,12 +51,17 @@ pub(crate) fn unblock(place: &Place, account: Account) -> Result<(), ModerationE
 }
 
 /// Advises those who have subscribed to the own list to hide somebody, and hides them here. The title is for
-/// those who read the feed as it is.
+/// those who read the feed as it is. It takes the place of earlier advice about them.
 pub(crate) fn advise(
     place: &Place,
     account: Account,
     (title, reason): (String, String),
 ) -> Result<(), ModerationError> {
+    let store = place.home().store();
+    if store.read()?.web_feed(account)?.is_some() {
+        return Err(ModerationError::WebFeed);
+    }
+    let earlier = advice::about(&store.read()?, place.own(), account)?;
     let draft = Draft {
         title: Some(title),
         text: reason,
@@ -60,11 +69,22 @@ pub(crate) fn advise(
         ..Draft::default()
     };
     compose::post(place.home(), place.around.now(), draft, None)?;
-    let store = place.home().store();
+    if !earlier.is_empty() {
+        compose::delete(place.home(), place.around.now(), &earlier)?;
+    }
     store.write(|writer| writer.mute(&Muted::Account(account), None))?;
     place.around.changed();
     place.looks_different();
     Ok(())
+}
+
+/// Takes advice back, with the mute that came with it. Who was muted without any stays so.
+pub(crate) fn retract(place: &Place, account: Account) -> Result<(), ModerationError> {
+    let advised = advice::about(&place.home().store().read()?, place.own(), account)?;
+    match advised.is_empty() {
+        true => Ok(()),
+        false => unmute(place, account),
+    }
 }
 
 /// Shows somebody again; nor are others advised any longer.

@@ -66,7 +66,7 @@ pub(super) fn treat(asked: &Asked) -> Result<Answer, Problem> {
     }
     // What may be refused comes first, so that nothing else is done then.
     match wanted.advice {
-        Some(reason) if reason.trim().is_empty() => moderation::unmute(place, account)?,
+        Some(reason) if reason.trim().is_empty() => moderation::retract(place, account)?,
         Some(reason) => {
             let title = Words::wanted(&asked.headers).x("advised-title", &account.to_string());
             moderation::advise(place, account, (title, reason))?;
