@@ -91,21 +91,26 @@ pub fn read_code(bytes: &[u8]) -> Result<Option<String>, MediaError> {
     let _one_at_a_time = DECODER.lock().unwrap_or_else(PoisonError::into_inner);
     let stripped = open(bytes)?;
     let photo = decode::still(&stripped)?.fit(WIDE)?.finish(&stripped)?;
-    // What is blurred, or taken from a screen, is read better where it is smaller.
-    Ok(match find_code(&photo) {
+    // A module of three pixels is read only where it is made larger, and a blurred one where all is black or white.
+    let photo = photo.scale(WIDE)?;
+    let mut ways = [None, Some(110), Some(140)].into_iter();
+    Ok(match ways.find_map(|white| find_code(&photo, white)) {
         Some(text) => Some(text),
-        None => find_code(&photo.fit(WIDE / 2)?),
+        // What is taken from a screen is read better where it is smaller.
+        None => find_code(&photo.fit(WIDE / 2)?, None),
     })
 }
 
-fn find_code(photo: &Pixels) -> Option<String> {
+/// From `white` on a grey counts as white, and below it as black; without, what is around it decides.
+fn find_code(photo: &Pixels, white: Option<u8>) -> Option<String> {
     let (width, height) = (photo.width as usize, photo.height as usize);
     let channels = usize::from(photo.channels);
     qr::read((width, height), |x, y| {
         let at = (y * width + x) * channels;
         let colours = photo.data.get(at..at + 3).unwrap_or(&[255; 3]);
         let sum: u32 = colours.iter().map(|colour| u32::from(*colour)).sum();
-        u8::try_from(sum / 3).unwrap_or(255)
+        let grey = u8::try_from(sum / 3).unwrap_or(255);
+        white.map_or(grey, |white| u8::from(grey >= white) * 255)
     })
 }
 

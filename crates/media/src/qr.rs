@@ -125,6 +125,8 @@ pub(crate) fn read(
 
 #[cfg(test)]
 mod tests {
+    use image::imageops;
+
     use super::*;
 
     const TEXT: &str = "ethereum:0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266@1";
@@ -164,6 +166,21 @@ mod tests {
         assert!(edge.into_iter().all(|(_, _, pixel)| pixel.0 == [255]));
         assert_eq!(picture.get_pixel(quiet, quiet).0, [0]);
         assert_eq!(read(&picture), TEXT);
+    }
+
+    #[test]
+    fn a_long_link_is_read_in_a_small_and_blurred_photo() {
+        let link = TEXT.repeat(6);
+        let code = image::load_from_memory(&Qr::of(&link).unwrap().png().unwrap()).unwrap();
+        for side in [200, 230, 260] {
+            let mut photo = GrayImage::from_pixel(640, 480, Luma([128]));
+            let small = code.resize(side, side, imageops::Lanczos3).blur(0.7);
+            imageops::overlay(&mut photo, &small.to_luma8(), 150, 100);
+            let mut bytes = Cursor::new(Vec::new());
+            photo.write_to(&mut bytes, ImageFormat::Png).unwrap();
+            let read = crate::read_code(bytes.get_ref()).unwrap();
+            assert_eq!(read.as_ref(), Some(&link), "{side}");
+        }
     }
 
     #[test]

@@ -17,24 +17,27 @@ async function look(canvas) {
   return answer.headers.get("Location");
 }
 
+// The same button switches it off.
+let stream;
+const stop = () => stream?.getTracks().forEach((track) => track.stop());
 button.addEventListener("click", async () => {
-  button.disabled = true;
-  let stream;
+  if (button.ariaPressed === "true") return stop();
+  button.ariaPressed = true;
   try {
-    stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" } });
+    // Unasked, cameras give too few pixels for a code with addresses in it.
+    stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment", width: 1600 } });
     video.srcObject = stream;
     video.hidden = false;
     await video.play();
     const canvas = document.createElement("canvas");
     let found;
-    while (!(found = await look(canvas))) await new Promise((done) => setTimeout(done, 200));
-    location.assign(found);
+    while (stream.active && !(found = await look(canvas))) await new Promise((done) => setTimeout(done, 200));
+    if (found) location.assign(found);
   } catch (error) {
     // No camera, or none that this page may use.
     say(error instanceof DOMException ? form.dataset.scan : why(error));
-    video.hidden = true;
-    button.disabled = false;
-  } finally {
-    for (const track of stream?.getTracks() ?? []) track.stop();
   }
+  stop();
+  video.hidden = true;
+  button.ariaPressed = false;
 });

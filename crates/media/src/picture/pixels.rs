@@ -44,8 +44,14 @@ impl Pixels {
 
     /// Makes the longer side at most `side` pixels; never enlarges.
     pub(crate) fn fit(self, side: u32) -> Result<Self, MediaError> {
+        let side = side.min(self.width.max(self.height));
+        self.scale(side)
+    }
+
+    /// Makes the longer side so long, be that more or less.
+    pub(crate) fn scale(self, side: u32) -> Result<Self, MediaError> {
         let longer = self.width.max(self.height);
-        if longer <= side {
+        if longer == side {
             return Ok(self);
         }
         let scale = f64::from(side) / f64::from(longer);
