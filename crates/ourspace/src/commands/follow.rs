@@ -29,7 +29,7 @@ use crate::{
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A follow is public: your feed says so, and your node tells others that it keeps theirs. A \
-quiet one is known to nobody but this home; as nobody is told, new posts come some minutes later,
+quiet one is known to nobody but this home; as nobody is told, new posts come up to 25 minutes later,
 when the node looks for them. Where you follow somebody already, what you do not \
 name stays as it is.
 
@@ -157,7 +157,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     )?;
     if quiet && !web {
         text.push_str(
-            "\nnobody is told of it, so new posts come some minutes after they were published",
+            "\nnobody is told of it, so new posts come up to 25 minutes after they were published",
         );
     }
     context.output.done(&answer, &text)?;

@@ -209,6 +209,12 @@ fn wait(arguments: &Arguments, home: &Home, context: &Context) -> Result<(), Fai
             bar.finish_and_clear();
             return Ok(());
         }
+        if quiet >= SETTLED && shown.paused {
+            bar.finish_and_clear();
+            return Err(Failure::refused(
+                "media are paused; `ourspace mirror --resume` goes on with them",
+            ));
+        }
         if quiet >= PATIENCE {
             bar.finish_and_clear();
             return Err(nothing_comes(shown));

@@ -56,14 +56,9 @@ struct Answer {
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let what = named(&arguments.what)?;
     let home = context.open()?;
+    let (denied, is_whole) = known(&home, what)?;
     match arguments.undo {
         true => {
-            let reader = home.store().read()?;
-            let denied = match what {
-                Purge::Account(account) => reader.denies_account(account)?,
-                Purge::Cid(cid) => reader.denies(&cid)?,
-            };
-            drop(reader);
             if !denied {
                 let what = &arguments.what;
                 return Err(Failure::refused(format!("{what} is not on the deny-list")));
@@ -99,6 +94,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     let text = match arguments.undo {
         true => "it is off the deny-list",
+        false if !is_whole => {
+            "it will be neither fetched nor served. No file of a post has this CID here; a post or a file \
+             that it is a part of stays: purge that file, or the account"
+        }
         false if at_once => "it is gone, and will not be fetched again",
         false => {
             "it is neither shown nor served nor fetched any more; its bytes go from the disk when \
@@ -107,6 +106,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     context.output.done(&answer, text)?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Whether it is on the deny-list, and whether it can be dropped by itself: a page or a piece of a file cannot.
+fn known(home: &Home, what: Purge) -> Result<(bool, bool), Failure> {
+    let reader = home.store().read()?;
+    Ok(match what {
+        Purge::Account(account) => (reader.denies_account(account)?, true),
+        Purge::Cid(cid) => (reader.denies(&cid)?, reader.has_file(cid)?),
+    })
 }
 
 /// Waits until the node that runs has rewritten its packs; says whether it has.
