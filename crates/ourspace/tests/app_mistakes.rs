@@ -118,6 +118,7 @@ fn who_was_away_is_new_when_they_come() {
     });
     let newest = after(&guest.page("/"), "data-post=\"").to_owned();
     assert_eq!(guest.send("/read", &[("newest", &newest)]).status, 204);
+    guest.catch_up();
     assert!(!guest.page("/catch-up").contains("Later, in town"));
     late.start();
     until("what was late", || {

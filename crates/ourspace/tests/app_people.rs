@@ -108,9 +108,11 @@ fn people_are_put_on_lists_and_what_was_missed_is_told() {
     assert!(guest.page("/?list=Friends+%26+co").contains("For the list"));
     assert_eq!(guest.get("/?list=nobody").status, 404);
     assert!(guest.page("/catch-up").contains("For the list"));
-    // The page was left; what was there is nothing new.
+    // The timeline was left; the digest stays until one has caught up.
     let newest = after(&guest.page("/"), "data-post=\"").to_owned();
     assert_eq!(guest.send("/read", &[("newest", &newest)]).status, 204);
+    assert!(guest.page("/catch-up").contains("For the list"));
+    guest.catch_up();
     assert!(!guest.page("/catch-up").contains("For the list"));
     author.post(&["Something new"]);
     until("the news", || {
@@ -185,7 +187,7 @@ fn programs_publish_lists_subscribe_and_block() {
     let spammer = "0x52908400098527886E0F7030069857D2E4169EE7";
     assert_eq!(treat(&judges, spammer, r#"{"advice": "sells pins"}"#), 204);
     assert_eq!(treat(&judges, spammer, r#"{"advice": "sells pills"}"#), 204);
-    let published = guests[0].page(&format!("/at/{}", judge.account));
+    let published = guests[0].page("/api/v1/timeline");
     assert!(published.contains("sells pills") && !published.contains("sells pins"));
     let subscribe = || treat(&readers, &judge.account, r#"{"subscribed": true}"#);
     assert_eq!(subscribe(), 422, "not followed");

@@ -231,6 +231,17 @@ impl Guest {
         self.ask(&format!("POST {path}"), &headers, body.as_bytes())
     }
 
+    /// Marks what the digest holds as read.
+    pub(crate) fn catch_up(&self) {
+        let page = self.page("/catch-up");
+        let fields = page.split("<input type=\"hidden\"").skip(1);
+        let fields = fields.map(|field| (after(field, "name=\""), after(field, "value=\"")));
+        assert_eq!(
+            self.send("/catch-up", &fields.collect::<Vec<_>>()).status,
+            303
+        );
+    }
+
     /// Follows an author by the link that they give away.
     pub(crate) fn follow(&self, author: &Place) {
         let who = author.json(&["whoami"]);

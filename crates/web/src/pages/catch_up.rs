@@ -10,7 +10,7 @@ use ourspace_store::Hit;
 
 use super::{
     call::{Call, Shell, html},
-    reading,
+    reading::{self, Visit},
     timeline::Tab,
 };
 use crate::show::{Named, Person};
@@ -34,6 +34,7 @@ struct Page {
 struct New {
     person: Person,
     posts: usize,
+    newest: Millis,
     first: Vec<Named>,
 }
 
@@ -41,9 +42,8 @@ pub(super) async fn catch_up(call: Call) -> Response {
     call.answer(|call| {
         let reader = call.home().store().read()?;
         let show = call.show(&reader)?;
-        let read = reading::read(&reader)?.map(|read| read.newest);
-        let since = read.unwrap_or(show.now.saturating_sub(DAY));
-        let here = reading::here(&reader)?;
+        let Visit { newest, here, .. } = reading::visit(&reader, show.now)?;
+        let since = newest.unwrap_or(show.now.saturating_sub(DAY));
         let is_new = |hit: &&Hit| hit.item.date > here.get(&hit.account).copied().unwrap_or(since);
         let found = reader.home_timeline(call.own(), None, POSTS)?;
         let mut people: Vec<New> = Vec::new();
@@ -57,6 +57,7 @@ pub(super) async fn catch_up(call: Call) -> Response {
                 people.push(New {
                     person: show.person(hit.account)?,
                     posts: 0,
+                    newest: hit.item.date,
                     first: Vec::new(),
                 });
             }

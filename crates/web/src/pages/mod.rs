@@ -60,7 +60,10 @@ pub(crate) fn router(place: Arc<Place>) -> Router {
     Router::new()
         .route("/", get(timeline::timeline))
         .route("/newest", get(timeline::newest))
-        .route("/catch-up", get(catch_up::catch_up))
+        .route(
+            "/catch-up",
+            get(catch_up::catch_up).post(reading::caught_up),
+        )
         .route("/lists", post(lists::put))
         .route("/scan", post(scan::scan).layer(files()))
         .route(
