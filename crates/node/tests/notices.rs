@@ -17,6 +17,7 @@ use ourspace_node::{
     follows::{Wish, follow},
     network::Happenings,
     notices::{Letter, Mailroom, notifications, thread},
+    publish::publish,
     read::name,
 };
 use ourspace_protocol::{
@@ -27,10 +28,14 @@ use ourspace_protocol::{
         set::Changes,
     },
     hash::sha256,
+    heads::Heads,
     limits,
+    machine::rows,
     message::Mail,
-    seams::{BoxFuture, Mailer, Member},
+    seams::{BoxFuture, Mailer, Member, RowShelf as _},
+    verify::{Context, KnownGrants, verify},
 };
+use ourspace_store::{Cursor, NetworkStore};
 use ourspace_testkit::signing::{NOW, TestKey, record, sign_record};
 use place::Place;
 use tokio::sync::mpsc;
@@ -130,6 +135,7 @@ fn room(place: Place, name: &str, wires: &Arc<Mutex<Wires>>, of: Option<Account>
     });
     let (mailroom, letters) = Mailroom::new(
         Arc::clone(&home),
+        Arc::new(NetworkStore::open(home.path()).unwrap()),
         carrier,
         Arc::new(|| NOW + 1_000),
         Happenings::new(),
@@ -156,7 +162,11 @@ fn room(place: Place, name: &str, wires: &Arc<Mutex<Wires>>, of: Option<Account>
 
 /// A reply by a key of its own, as a stranger would hand it over.
 fn reply(by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
-    let key = TestKey::named(by);
+    reply_in((&TestKey::named(by), 0), by, to)
+}
+
+/// The same in an epoch.
+fn reply_in((key, epoch): (&TestKey, u64), by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
     let mut item = Item::new(ItemId::of_import(by), NOW - 70_000, format!("by {by}"));
     item.kind = Kind::Reply;
     item.about = Some(About {
@@ -173,14 +183,16 @@ fn reply(by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
         changes,
     };
     let delta = delta.to_bytes().unwrap();
-    let mut record = record(&key);
-    record.delta = sha256(&delta);
-    (sign_record(record, None, &key).to_bytes(), delta)
+    let mut record = record(key);
+    (record.delta, record.epoch) = (sha256(&delta), epoch);
+    (sign_record(record, None, key).to_bytes(), delta)
 }
 
 fn letter(by: &str, to: (Account, ItemId), origin: u64) -> Letter {
-    let (record, delta) = reply(by, to);
-    let target = to.0;
+    envelope(reply(by, to), to.0, origin)
+}
+
+fn envelope((record, delta): (Vec<u8>, Vec<u8>), target: Account, origin: u64) -> Letter {
     Letter::Mail {
         from: "a stranger".to_owned(),
         origin,
@@ -236,7 +248,7 @@ async fn a_flood_of_strangers_displaces_no_friend_and_forgers_are_named() {
     let all = 1 + limits::MAILBOX_STRANGERS;
     until("a full share", || waiting(&author, to.0) == all).await;
     let seen = |by: &str| {
-        let all = notifications(&author.home, 1_000).unwrap();
+        let all = notifications(&author.home, None, 1_000).unwrap();
         all.iter().any(|one| {
             let item = one.item.as_ref();
             item.is_some_and(|item| item.content.content_text == by)
@@ -244,6 +256,9 @@ async fn a_flood_of_strangers_displaces_no_friend_and_forgers_are_named() {
     };
     until("the honest stranger", || seen("by an honest stranger")).await;
     assert!(seen("well done"));
+    let page = |before, limit| notifications(&author.home, before, limit).unwrap();
+    let first = page(None, 10);
+    assert_eq!(page(Cursor::parse(&first[4].cursor), 5), first[5..]);
     assert_eq!(waiting(&author, to.0), all);
     // A signature that is another's, a delta that is another's, and what concerns nobody here.
     assert!(wires.lock().unwrap().faults.is_empty());
@@ -322,4 +337,79 @@ async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
     // Nothing was sent again and again.
     let sent = wires.lock().unwrap().notices;
     assert!(sent < 200, "{sent} notices were sent");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_an_ended_epoch_says_counts_for_nobody_who_knows_of_its_end() {
+    let author = room(Place::of("author"), "author", &Arc::default(), None);
+    let home = &author.home;
+    let to = (home.account().unwrap(), post(home, "well?", Relation::Post));
+    let [by_notice, by_row, by_feed] = ["a", "b", "c"].map(TestKey::named);
+    let revocation = |key| {
+        let context = Context {
+            now: NOW,
+            highest_epoch: 0,
+        };
+        verify(
+            &reply_in((key, 1), "", to).0,
+            context,
+            &mut KnownGrants::new(),
+        )
+        .unwrap()
+    };
+    let mut row = Heads::new();
+    row.insert(revocation(&by_row));
+    let memory = NetworkStore::open(home.path()).unwrap();
+    memory.put(&rows::key_of(by_row.address()), &rows::encode(&row));
+    for (signer, by) in [
+        ((&by_notice, 1), "the owner"),
+        ((&by_notice, 0), "a thief"),
+        ((&by_row, 0), "another thief"),
+        ((&by_feed, 0), "an early thief"),
+    ] {
+        let letter = envelope(reply_in(signer, by, to), to.0, 1);
+        author.letters.send(letter).await.unwrap();
+    }
+    let shown = || -> Vec<String> {
+        let all = notifications(home, None, 10).unwrap().into_iter();
+        all.map(|one| one.item.unwrap().content.content_text)
+            .collect()
+    };
+    until("the last", || shown().concat().contains("early")).await;
+    let head = revocation(&by_feed);
+    home.store()
+        .write(|writer| writer.put_record(&head))
+        .unwrap();
+    assert_eq!(shown(), ["by the owner"]);
+}
+
+#[test]
+fn who_was_answered_hears_of_a_deletion_among_a_thousand() {
+    let place = Place::of("author");
+    let (home, other) = (&place.home, TestKey::named("other").address());
+    let item = |at: u64| {
+        Item::new(
+            ItemId::of_import(&at.to_string()),
+            NOW - at * 3_600_000,
+            "old".to_owned(),
+        )
+    };
+    let items: Vec<Item> = (1..1_000).map(item).collect();
+    let mut ids: Vec<ItemId> = items.iter().map(|item| item.id).collect();
+    publish(home, NOW, |_| {
+        Ok(Changes {
+            items,
+            ..Changes::default()
+        })
+    })
+    .unwrap();
+    let answer = post(home, "no", Relation::Reply(Target::Item(other, ids[0])));
+    ids.push(answer);
+    compose::delete(home, NOW + 1_000, &ids).unwrap();
+    let told = home
+        .store()
+        .read()
+        .unwrap()
+        .notice(other, (place.account(), answer));
+    assert!(told.unwrap().unwrap().entry.gone);
 }

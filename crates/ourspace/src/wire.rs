@@ -88,8 +88,13 @@ pub(crate) fn start(home: &Arc<Home>, wishes: &Wishes) -> Result<Running, Failur
     let parts = parts(home, &node, wishes.local, &transfers)?;
     let (runtime, inputs, happened) = Runtime::new(parts.clone())?;
     let mailer = Arc::new(node.clone());
-    let (mailroom, letters) =
-        Mailroom::new(Arc::clone(home), mailer, Arc::new(now), happened.clone());
+    let (mailroom, letters) = Mailroom::new(
+        Arc::clone(home),
+        Arc::clone(&memory),
+        mailer,
+        Arc::new(now),
+        happened.clone(),
+    );
     let meeting = Meeting::new(
         node.clone(),
         home.account()?,

@@ -49,6 +49,7 @@ mod renewal;
 mod rows;
 mod schema;
 mod search;
+mod senders;
 mod served;
 mod settings;
 mod shared;

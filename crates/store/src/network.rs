@@ -183,6 +183,16 @@ impl NetworkStore {
         Ok(rows.iter().filter_map(|row| row.parse().ok()).collect())
     }
 
+    /// A row of the DHT that is kept here, in its encoding.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn row(&self, key: &[u8; 32]) -> Result<Option<Vec<u8>>, StoreError> {
+        let conn = self.conn();
+        let mut find = conn.prepare_cached("SELECT value FROM row WHERE key = ?")?;
+        Ok(find.query_row([key], |row| row.get(0)).optional()?)
+    }
+
     fn put_row(&self, key: &[u8; 32], value: &[u8]) -> Result<(), StoreError> {
         let conn = self.conn();
         conn.prepare_cached("INSERT OR REPLACE INTO row (key, value) VALUES (?, ?)")?

@@ -9,11 +9,11 @@ use ourspace_protocol::{
     notice::Reason,
     time::Millis,
 };
-use rusqlite::{Connection, OptionalExtension as _, Row, ToSql, params};
+use rusqlite::{Connection, Row, ToSql, params};
 
 use crate::{
-    edges::is_near, error::StoreError, reader::Reader, rows::instant, writer::Writer,
-    writer::number,
+    edges::is_near, error::StoreError, reader::Reader, rows::instant, timeline::Cursor,
+    writer::Writer, writer::number,
 };
 
 /// A notice as it is kept.
@@ -128,18 +128,13 @@ fn owed(conn: &Connection, rest: &str, values: &[&dyn ToSql]) -> Result<Vec<Owed
     Ok(rows.collect::<Result<_, _>>()?)
 }
 
-fn told_name(conn: &Connection, account: Account) -> Result<Option<String>, StoreError> {
-    let mut find = conn.prepare_cached("SELECT name FROM stranger WHERE address = ?")?;
-    Ok(find.query_row([account.0], |row| row.get(0)).optional()?)
-}
-
 fn last(conn: &Connection, target: Account) -> Result<Option<Millis>, StoreError> {
     let mut find = conn.prepare_cached("SELECT max(came) FROM notice WHERE target = ?")?;
     let last: Option<i64> = find.query_row([target.0], |row| row.get(0))?;
     Ok(last.map(i64::unsigned_abs))
 }
 
-fn most(limit: usize) -> i64 {
+pub(crate) fn most(limit: usize) -> i64 {
     i64::try_from(limit).unwrap_or(i64::MAX)
 }
 
@@ -214,27 +209,31 @@ impl Reader<'_> {
     /// # Errors
     /// [`StoreError`] of the database.
     pub fn notices(&self, target: Account, limit: usize) -> Result<Vec<KeptNotice>, StoreError> {
-        let rest = "target = ? AND reason IS NOT NULL ORDER BY date DESC, item LIMIT ?";
-        kept(self.conn()?, rest, &[&target.0, &most(limit)])
+        self.notices_before(target, None, limit)
     }
 
-    /// What somebody calls themselves, as their notices say; none where they have said nothing.
+    /// The same from a place on.
     ///
     /// # Errors
     /// [`StoreError`] of the database.
-    pub fn told_name(&self, account: Account) -> Result<Option<String>, StoreError> {
-        told_name(self.conn()?, account)
-    }
-
-    /// People of whom notices have told a name, at most `limit`.
-    ///
-    /// # Errors
-    /// [`StoreError`] of the database.
-    pub fn named_strangers(&self, limit: usize) -> Result<Vec<Account>, StoreError> {
-        let sql = "SELECT address FROM stranger ORDER BY address LIMIT ?";
-        let mut find = self.conn()?.prepare_cached(sql)?;
-        let rows = find.query_map([most(limit)], |row| row.get(0).map(Account))?;
-        Ok(rows.collect::<Result<_, _>>()?)
+    pub fn notices_before(
+        &self,
+        target: Account,
+        before: Option<Cursor>,
+        limit: usize,
+    ) -> Result<Vec<KeptNotice>, StoreError> {
+        let Cursor { key, account } = before.unwrap_or(Cursor::NEWEST);
+        let rest = "target = ?1 AND reason IS NOT NULL
+            AND date <= ?2 AND (date < ?2 OR (item, sender) > (?3, ?4))
+            ORDER BY date DESC, item, sender LIMIT ?5";
+        let values = params![
+            target.0,
+            instant(key.date)?,
+            key.id.0,
+            account.0,
+            most(limit)
+        ];
+        kept(self.conn()?, rest, values)
     }
 
     /// When the last of an account's notices came here.
@@ -396,32 +395,6 @@ impl Writer<'_> {
         let rest = "SELECT 1 FROM notice WHERE target = ? AND sender = ? AND item = ?";
         let mut find = self.conn.prepare_cached(rest)?;
         Ok(find.exists(params![target.0, key.0.0, key.1.0])?)
-    }
-
-    /// What somebody calls themselves, as their notices say; none where they have said nothing.
-    ///
-    /// # Errors
-    /// [`StoreError`] of the database.
-    pub fn told_name(&self, account: Account) -> Result<Option<String>, StoreError> {
-        told_name(self.conn, account)
-    }
-
-    /// Notes what somebody calls themselves, if they have not said anything later.
-    ///
-    /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
-    pub fn tell_name(
-        &self,
-        account: Account,
-        name: &str,
-        written: Millis,
-    ) -> Result<(), StoreError> {
-        let mut put = self.conn.prepare_cached(
-            "INSERT INTO stranger (address, name, written) VALUES (?1, ?2, ?3)
-             ON CONFLICT DO UPDATE SET name = ?2, written = ?3 WHERE written < ?3",
-        )?;
-        put.execute(params![account.0, name, instant(written)?])?;
-        Ok(())
     }
 
     /// Drops what somebody has sent, whomever it was for, and what waits for them.

@@ -27,12 +27,12 @@ use crate::{
 /// A place in the timeline: what is older comes after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Cursor {
-    key: ItemKey,
-    account: Account,
+    pub(crate) key: ItemKey,
+    pub(crate) account: Account,
 }
 
 impl Cursor {
-    const NEWEST: Self = Self {
+    pub(crate) const NEWEST: Self = Self {
         key: ItemKey {
             date: Millis::MAX >> 1,
             id: ItemId([255; 10]),

@@ -12,13 +12,17 @@ use ourspace_protocol::{
         state::{FeedState as _, StateError},
     },
     limits,
-    machine::mailbox::{Entry, Mailbox, Offered, Standing},
+    machine::{
+        mailbox::{Entry, Mailbox, Offered, Standing},
+        rows,
+    },
     message::Answer,
     notice::{self, FOLLOW, Matter, Notice, State},
+    record::SignedRecord,
     time::Millis,
     verify::{Context, KnownGrants},
 };
-use ourspace_store::{Feed, KeptNotice, StoreError, Writer};
+use ourspace_store::{Feed, KeptNotice, NetworkStore, StoreError, Writer};
 
 use crate::{
     home::{Home, HomeError},
@@ -134,7 +138,7 @@ pub fn unheard(home: &Home, since: Millis) -> Result<bool, HomeError> {
 
 /// Takes in what was handed over for an account whose mailbox this home keeps.
 pub(crate) fn take(
-    writer: &Writer<'_>,
+    (writer, memory): (&Writer<'_>, &NetworkStore),
     own: Account,
     handed: &Handed,
     place: &mut Place,
@@ -158,7 +162,7 @@ pub(crate) fn take(
         }
     };
     let (sender, target) = (notice.sender(), handed.target);
-    if sender == target || writer.denies_account(sender)? || is_revoked(writer, &notice)? {
+    if sender == target || writer.denies_account(sender)? || is_revoked(writer, memory, &notice)? {
         return Ok(Taken::answered(Answer::Passed));
     }
     let standing = if sender == own {
@@ -225,10 +229,27 @@ fn put_all(
     })
 }
 
-/// Whether the sender's account has revoked the epoch of the record, as far as is known here.
-fn is_revoked(writer: &Writer<'_>, notice: &Notice) -> Result<bool, StoreError> {
-    let heads = writer.heads(notice.sender())?;
-    Ok(heads.epoch() > notice.announcement().record().record().epoch)
+/// Whether the sender's account has revoked the epoch of the record, as far as is known here: by their feed, their
+/// row in the DHT, or another notice.
+fn is_revoked(
+    writer: &Writer<'_>,
+    memory: &NetworkStore,
+    notice: &Notice,
+) -> Result<bool, StoreError> {
+    let (sender, epoch) = (
+        notice.sender(),
+        notice.announcement().record().record().epoch,
+    );
+    let row = memory.row(&rows::key_of(sender))?.unwrap_or_default();
+    let told = writer.last_told(sender)?;
+    // These were verified when they came, and nothing is believed or shown for their sake.
+    let is_later =
+        |bytes| SignedRecord::from_bytes(bytes).is_ok_and(|one| one.record.epoch > epoch);
+    let mut seen = rows::decode(&row)
+        .unwrap_or_default()
+        .into_iter()
+        .chain(told.as_deref());
+    Ok(seen.any(is_later) || writer.heads(sender)?.epoch() > epoch)
 }
 
 fn entry(notice: &Notice, matter: &Matter, standing: Standing) -> Entry {

@@ -48,13 +48,15 @@ impl<'r, 's> Desk<'r, 's> {
         if let Some(item) = self.reader.item(account, id)? {
             return Ok(Some(Some(item)));
         }
-        Ok(self.of_notice(kept).map(Some))
+        // What a revocation has not kept in the feed is the thief's.
+        let epoch = self.reader.heads(account)?.epoch();
+        Ok(self.of_notice(kept, epoch).map(Some))
     }
 
-    fn of_notice(&mut self, kept: &KeptNotice) -> Option<Item> {
+    fn of_notice(&mut self, kept: &KeptNotice, highest_epoch: u64) -> Option<Item> {
         let context = Context {
             now: MAX_MILLIS,
-            highest_epoch: 0,
+            highest_epoch,
         };
         let delta = Some(kept.delta.as_slice());
         let announcement = Announcement::check(&kept.record, delta, context, &mut self.known);

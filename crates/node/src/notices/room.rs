@@ -14,6 +14,7 @@ use ourspace_protocol::{
     account::Account, announcement::Announcement, hash::sha256, machine::dice::Dice, message::Mail,
     notice::Notice, seams::Mailer, time::Millis, verify::KnownGrants,
 };
+use ourspace_store::NetworkStore;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
@@ -72,8 +73,9 @@ pub struct Mailroom {
 }
 
 /// What taking notices needs beside the home.
-#[derive(Default)]
 struct Desk {
+    /// For the rows of the DHT that are here: they tell of revocations.
+    memory: Arc<NetworkStore>,
     known: std::sync::Mutex<KnownGrants>,
     /// Bytes that came since all were bounded.
     came: std::sync::atomic::AtomicU64,
@@ -93,6 +95,7 @@ impl Mailroom {
     #[must_use]
     pub fn new(
         home: Arc<Home>,
+        memory: Arc<NetworkStore>,
         mailer: Arc<dyn Mailer>,
         clock: Clock,
         happened: Happenings,
@@ -113,7 +116,11 @@ impl Mailroom {
             owing: Owing::default(),
             outgoing: Outgoing::default(),
             rounds: Rounds::new(now, dice),
-            desk: Arc::new(Desk::default()),
+            desk: Arc::new(Desk {
+                memory,
+                known: KnownGrants::new().into(),
+                came: 0.into(),
+            }),
         };
         (room, give)
     }

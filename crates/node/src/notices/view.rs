@@ -2,10 +2,10 @@
 
 use ourspace_protocol::{
     account::Account,
-    feed::model::{ItemId, Target},
+    feed::model::{ItemId, ItemKey, Target},
     time::{Millis, rfc3339},
 };
-use ourspace_store::{KeptNotice, Reader};
+use ourspace_store::{Cursor, KeptNotice, Reader};
 use serde::Serialize;
 
 use crate::{
@@ -34,6 +34,8 @@ pub struct NotificationView {
     pub date: String,
     /// Whether it came after the last time that notifications were marked as read.
     pub unread: bool,
+    /// Its place among them, for whoever wants the older ones.
+    pub cursor: String,
     /// Your item that it is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub about: Option<Target>,
@@ -42,15 +44,35 @@ pub struct NotificationView {
     pub item: Option<ItemView>,
 }
 
-/// What concerns the own account, the newest first, at most `limit`.
+/// What concerns the own account, the newest first or from a place on, at most `limit`.
 ///
 /// # Errors
 /// [`ReadError`].
-pub fn notifications(home: &Home, limit: usize) -> Result<Vec<NotificationView>, ReadError> {
+pub fn notifications(
+    home: &Home,
+    mut before: Option<Cursor>,
+    limit: usize,
+) -> Result<Vec<NotificationView>, ReadError> {
     let reader = home.store().read()?;
     let read: Millis = reader.setting(READ)?.unwrap_or(0);
-    let all = reader.notices(home.account()?, limit)?;
-    views(home, &reader, all, read)
+    let mut found = Vec::new();
+    // Some are not shown: of what was deleted, or taken back with a device.
+    while found.len() < limit {
+        let some = reader.notices_before(home.account()?, before, limit)?;
+        let is_last = some.len() < limit;
+        before = some.last().map(cursor);
+        found.extend(views(home, &reader, some, read)?);
+        if is_last {
+            break;
+        }
+    }
+    found.truncate(limit);
+    Ok(found)
+}
+
+fn cursor(kept: &KeptNotice) -> Cursor {
+    let ((account, id), date) = (kept.key, kept.entry.date);
+    Cursor::new(account, ItemKey { date, id })
 }
 
 /// Those that were not read, in the order in which they came, at most `limit`; and what to
@@ -120,6 +142,7 @@ fn views(
             near: reader.is_in(&circle, account)?,
             date: rfc3339(kept.entry.written),
             unread: kept.came > read,
+            cursor: cursor(&kept).to_string(),
             about: about.map(|id| Target::Item(own, id)),
             item: item.map(|item| ItemView::new(account, &item)),
         });

@@ -41,7 +41,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let (all, until) = notices::unread(&home, arguments.limit)?;
             (all, Some(until))
         }
-        false => (notices::notifications(&home, arguments.limit)?, None),
+        false => (notices::notifications(&home, None, arguments.limit)?, None),
     };
     if arguments.mark_read {
         notices::mark_read(&home, until)?;

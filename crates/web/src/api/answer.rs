@@ -168,6 +168,22 @@ pub(super) async fn answer(asked: Asked, route: &'static Route) -> Response {
     response
 }
 
+/// What is refused before a route sees it, as a body that is too long, is a problem like any other.
+pub(super) async fn explained(response: Response) -> Response {
+    let (status, kind) = (response.status(), response.headers().get(CONTENT_TYPE));
+    let plain = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/plain"));
+    if !plain
+        || !matches!(
+            status,
+            StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE
+        )
+    {
+        return response;
+    }
+    let why = axum::body::to_bytes(response.into_body(), 4096).await;
+    Problem::new(status, String::from_utf8_lossy(&why.unwrap_or_default())).response()
+}
+
 /// By which a program knows an answer again.
 fn tag(body: &str) -> HeaderValue {
     let digest = sha256(body.as_bytes());

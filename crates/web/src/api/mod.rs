@@ -68,6 +68,10 @@ const PAGE: &[(&str, &str)] = &[
     ("limit", "How many at most: 1 to 100, else 20."),
 ];
 const LIMIT: &[(&str, &str)] = &[("limit", "How many at most: 1 to 100, else 20.")];
+const OLDER: &[(&str, &str)] = &[
+    ("before", "Go on here: `cursor` of the last one."),
+    ("limit", "How many at most: 1 to 100, else 20."),
+];
 const SEARCH: &[(&str, &str)] = &[
     ("q", "Words that must all be there, \"phrases\", #tags."),
     ("from", "Go on here: `next` of the page before."),
@@ -174,7 +178,7 @@ const ROUTES: &[Route] = &[
             Some("notifications"),
             read::notifications,
         ),
-        LIMIT,
+        OLDER,
     ),
     route(
         ("POST", "/notifications/read"),
@@ -443,7 +447,7 @@ async fn door(State(place): State<Arc<Place>>, request: Request, next: Next) -> 
         None => place.door.check_program(&parts).map_err(Problem::from),
     };
     safe(match let_in {
-        Ok(()) => next.run(Request::from_parts(parts, body)).await,
+        Ok(()) => answer::explained(next.run(Request::from_parts(parts, body)).await).await,
         Err(problem) => problem.response(),
     })
 }

@@ -101,7 +101,11 @@ pub(super) fn search(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn notifications(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&notices::notifications(asked.place.home(), asked.limit()?)?)
+    Answer::of(&notices::notifications(
+        asked.place.home(),
+        asked.before()?,
+        asked.limit()?,
+    )?)
 }
 
 pub(super) fn follows(asked: &Asked) -> Result<Answer, Problem> {

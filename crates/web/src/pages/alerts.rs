@@ -52,9 +52,9 @@ pub(super) async fn alerts(call: Call) -> Response {
         let (mut alerts, mut strangers) = (Vec::new(), Vec::new());
         let hidden = reasons::hidden(&reader)?;
         let told = |one: &NotificationView| !hidden.iter().any(|hidden| hidden == one.reason);
-        let mut found = notices::notifications(call.home(), SHOWN)?;
+        let mut found = notices::notifications(call.home(), None, SHOWN)?;
         if found.len() == SHOWN && !(hidden.is_empty() && show.hides_nothing()) {
-            found = notices::notifications(call.home(), LOOKED_THROUGH)?;
+            found = notices::notifications(call.home(), None, LOOKED_THROUGH)?;
         }
         for one in found.iter().filter(|one| told(one)) {
             if alerts.len() + strangers.len() == SHOWN {

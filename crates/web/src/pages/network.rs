@@ -178,7 +178,7 @@ pub(super) async fn network(call: Call) -> Response {
         let kept = Kept::new(call, &show, transfers)?;
         let port = call.place.around.shared();
         let followers = reader.followers(call.own(), FOLLOWERS)?;
-        let told = notices::notifications(call.home(), FOLLOWERS)?.into_iter();
+        let told = notices::notifications(call.home(), None, FOLLOWERS)?.into_iter();
         let told = told.filter(|one| one.reason == "follow");
         let keep: BTreeSet<_> = told.map(|one| one.account).chain(followers).collect();
         let shared = port.map(|port| addresses(network.as_ref(), port));

@@ -218,7 +218,7 @@ impl Work {
             let mut taken = Vec::with_capacity(notices.len());
             for (_, handed) in &notices {
                 let by = (&mut *known, self.now);
-                let one = book::take(writer, own, handed, &mut place, by)?;
+                let one = book::take((writer, &self.desk.memory), own, handed, &mut place, by)?;
                 let bytes = one.rows * (handed.record.len() + handed.delta.len());
                 self.desk.came.fetch_add(bytes as u64, Ordering::Relaxed);
                 taken.push(one);
