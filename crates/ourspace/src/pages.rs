@@ -39,9 +39,7 @@ impl Pages {
         home: Option<&Home>,
         stop: CancellationToken,
     ) -> Result<Self, Failure> {
-        let mut random = [0; 32];
-        getrandom::fill(&mut random).map_err(|error| Failure::refused(error.to_string()))?;
-        let mut key = Key::new(random);
+        let mut key = new_key()?;
         if let Some(home) = home {
             key = key.of(home)?;
         }
@@ -128,4 +126,11 @@ impl Pages {
             drop(task.await);
         }
     }
+}
+
+/// A key of the app that nobody knows.
+pub(crate) fn new_key() -> Result<Key, Failure> {
+    let mut random = [0; 32];
+    getrandom::fill(&mut random).map_err(|error| Failure::refused(error.to_string()))?;
+    Ok(Key::new(random))
 }

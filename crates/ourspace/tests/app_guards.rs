@@ -124,3 +124,39 @@ fn a_token_opens_nothing_under_another_name() {
         assert_eq!(send(&guest.host, other.as_bytes()).status, 421, "{line}");
     }
 }
+
+#[test]
+fn no_other_page_listens() {
+    let place = Place::new();
+    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let guest = Guest::enter(&server.app);
+    for line in ["GET /", "GET /live", "GET /api/v1/events"] {
+        let reply = guest.ask(line, &["Origin: http://127.0.0.1:1"], b"");
+        assert_eq!(reply.status, 403, "{line}");
+    }
+}
+
+#[test]
+fn what_no_route_can_read_is_a_problem_too() {
+    let place = Place::new();
+    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let reply = Guest::enter(&server.app).get("/api/v1/items/%ff/x");
+    has(&reply, &[("content-type", "application/problem+json")]);
+}
+
+#[test]
+fn a_new_link_locks_out_whoever_came_by_the_old_one() {
+    let place = Place::new();
+    // The cookie follows from the same key as the link's code.
+    let code = |more: &[&str]| {
+        let server = Server::start(
+            &place,
+            &[&["--port", "0", "--feed-port", "0"], more].concat(),
+        );
+        let code = server.app.rsplit('/').next().map(str::to_owned);
+        server.stop();
+        code
+    };
+    let codes = [code(&[]), code(&["--new-link"]), code(&[])];
+    assert!(codes[0] != codes[1] && codes[1] == codes[2]);
+}

@@ -21,7 +21,7 @@ use crate::{
     context::Context,
     failure::Failure,
     meet::MeetingWishes,
-    pages::Pages,
+    pages::{Pages, new_key},
     parse,
     people::push,
     port::Port,
@@ -42,6 +42,9 @@ pub(crate) struct Arguments {
     /// Serve the own feed, as others see it, at this port [default: 7879, or any that is free]
     #[arg(long, value_name = "PORT", value_parser = parse::port)]
     feed_port: Option<u16>,
+    /// Make a new link to the app, and lock out every browser that came by the old one
+    #[arg(long)]
+    new_link: bool,
     #[command(flatten)]
     network: Network,
 }
@@ -198,6 +201,9 @@ async fn serve(arguments: &Arguments, context: &Context, opened: Option<Opened>)
     // Listened for before anything is told, so that no signal is missed.
     let stop = stopping()?;
     let home = opened.as_ref().map(|(home, _)| &**home);
+    if let Some(home) = home.filter(|_| arguments.new_link) {
+        new_key()?.replace(home)?;
+    }
     let mut pages = Pages::listen(arguments.app_port(), home, stop.clone()).await?;
     let opened = match opened {
         Some(opened) => Some(opened),

@@ -35,14 +35,19 @@ impl Key {
         if let Some(key) = home.store().read()?.setting(SETTING)? {
             return Ok(Self(key));
         }
-        let kept = home.store().write(|writer| {
-            writer.put_setting(SETTING, &self.0)?;
-            Ok(())
-        });
-        match kept {
+        match self.replace(home) {
             Ok(()) | Err(StoreError::ReadersOnly) => Ok(self),
             Err(error) => Err(error),
         }
+    }
+
+    /// Makes this the key of a home: no earlier link or cookie lets anybody in. Tokens of programs stay.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database, also of one that can only be read.
+    pub fn replace(&self, home: &Home) -> Result<(), StoreError> {
+        home.store()
+            .write(|writer| writer.put_setting(SETTING, &self.0))
     }
 
     /// The code that stands in the link.

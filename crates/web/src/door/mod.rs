@@ -28,7 +28,7 @@ const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 pub(crate) enum Refusal {
     /// It is meant for another host.
     Misdirected,
-    /// Another site's page wants to change something.
+    /// Another site's page wants to change or read something.
     Foreign,
     /// It shows no key.
     Locked,
@@ -53,7 +53,10 @@ impl Door {
     /// everybody who comes by a right name.
     pub(crate) fn check(&self, request: &Parts, open: bool) -> Result<(), Refusal> {
         self.called_rightly(request)?;
-        if !matches!(request.method, Method::GET | Method::HEAD) && !self.is_own(request) {
+        // Browsers name an origin where a script of another one reads, as from a stream of events.
+        let only_looks = matches!(request.method, Method::GET | Method::HEAD)
+            && !request.headers.contains_key(ORIGIN);
+        if !only_looks && !self.is_own(request) {
             return Err(Refusal::Foreign);
         }
         match open || self.shows_key(request) {
