@@ -112,6 +112,7 @@ fn a_wallet_in_the_browser_signs_once_and_for_each_device() {
     let said = report["said"].as_array().unwrap();
     assert!(said[0].as_str().unwrap().contains("nothing was signed"));
     assert!(said[1].as_str().unwrap().contains("0x"), "{said:?}");
+    assert!(report["asleep"].as_str().unwrap().contains("is locked"));
     assert_eq!(further.json(&["whoami"])["account"], report["account"]);
     let devices = place.json(&["device", "list"]);
     let devices = devices.as_array().unwrap();
@@ -124,6 +125,8 @@ fn a_wallet_in_the_browser_signs_once_and_for_each_device() {
 fn anybodys_browser_checks_a_feed() {
     let author = Node::new();
     author.place.run(&["profile", "--name", "Ada"]).ok();
+    std::fs::write(author.place.folder().join("tone.wav"), served::sound()).unwrap();
+    author.post(&["A tone", "--media", "tone.wav"]);
     let own = Path::new(env!("CARGO_MANIFEST_DIR"));
     let picture = own.join("demo/lake.jpg");
     author.post(&[
@@ -155,6 +158,7 @@ fn anybodys_browser_checks_a_feed() {
     assert_eq!(altered["record"], json!(["altered"]), "{report:#}");
     assert_eq!(altered["feed"], json!(["altered"]));
     assert_eq!(altered["picture"][1], 0, "{report:#}");
+    assert_eq!(altered["sound"], "altered");
     // A block by its CID, as gateways give it; and nothing when it is switched off.
     let root = author.place.json(&["status"])["root"].clone();
     let host = site.split('/').nth(2).unwrap();

@@ -13,6 +13,24 @@ export function say(text) {
 // Why something did not work: where the node is not there, in the words of the page.
 export const why = (error) => (error instanceof TypeError && $("#away")?.textContent) || error.message;
 
+// Puts something in the place of what was there. Whoever goes by keys goes on from where they were.
+export function replace(old, fresh) {
+  const stops = (part) => [part, ...all("a, button, summary", part)];
+  const at = stops(old).indexOf(document.activeElement);
+  old.replaceWith(fresh);
+  if (at < 0) return;
+  const same = stops(fresh)[at] ?? fresh;
+  (same.closest(".menu")?.firstElementChild ?? same).focus({ preventScroll: true });
+}
+// Where only the buttons of a post are different, only they change: what plays or is unfolded in it stays so.
+export function recount(old, fresh) {
+  const [was, is] = [old, fresh].map((post) => post?.dataset.state?.split(".")[0]);
+  if (!was || was !== is || old.dataset.by !== fresh.dataset.by) return false;
+  replace($(":scope > footer", old), $(":scope > footer", fresh));
+  old.dataset.state = fresh.dataset.state;
+  return true;
+}
+
 // What a button has changed, or what one has come to: the node's answer stands in its place.
 async function swap(old, url, body) {
   const headers = { "X-Part": "1" };
@@ -22,6 +40,7 @@ async function swap(old, url, body) {
     page.innerHTML = await answer.text();
     if (!answer.ok) throw new Error(page.content.textContent);
     const came = [...page.content.children];
+    if (recount(old, came[0])) return;
     const held = old.contains(document.activeElement);
     old.replaceWith(...came);
     came.forEach(ready);
@@ -101,6 +120,16 @@ for (const form of all("form[data-stay]"))
   });
 if (sessionStorage.getItem("saved")) say(sessionStorage.getItem("saved"));
 sessionStorage.removeItem("saved");
+
+// A password that nobody can set anew can be looked at.
+for (const button of all("[data-reveal]")) {
+  button.hidden = false;
+  button.addEventListener("click", () => {
+    const field = button.form.elements.password;
+    button.ariaPressed = field.type === "password";
+    field.type = field.type === "password" ? "text" : "password";
+  });
+}
 
 // What takes some seconds says so.
 for (const button of all("[data-busy]"))

@@ -1,6 +1,6 @@
 // What comes while a page is open stands there at once, each in its place. What one reads stays where it is:
 // browsers hold the place, and the text that is being written is not touched.
-import { $, all, ready, takeBack, tune } from "./app.js";
+import { $, all, ready, recount, replace, takeBack, tune } from "./app.js";
 
 const posts = $("[data-live]");
 // A post may stand there for itself, and because somebody has passed it on.
@@ -8,10 +8,19 @@ const key = (post) => post.dataset.post + (post.dataset.by ?? "");
 // Those of the first part: what was read on stands in further ones.
 const known = (within) => new Map(all("[data-post]:not(.part ~ .part *)", within).map((post) => [key(post), post]));
 // What somebody is doing in a post is not taken from them.
-const busy = (post) =>
-  post.contains(document.activeElement) ||
-  $(".menu[open]", post) ||
-  all("audio, video", post).some((player) => !player.paused);
+const inUse = (post) => $(".menu[open]", post) || all("audio, video", post).some((player) => !player.paused);
+const busy = (part) => part.contains(document.activeElement) || inUse(part);
+// Then the change waits for them.
+let retry;
+function waits(post) {
+  if (!inUse(post)) return false;
+  clearTimeout(retry);
+  retry = setTimeout(happened, 3000);
+  return true;
+}
+// Whether a post that stands there can stay, if need be with new counts.
+const stays = (old, fresh) =>
+  old.dataset.state === fresh.dataset.state || (!$(".menu[open]", old) && recount(old, fresh)) || waits(old);
 
 // What strangers say stays as it was opened or closed.
 function unfold(old, fresh) {
@@ -44,11 +53,11 @@ async function newer() {
   for (const post of came) {
     const old = there.get(key(post));
     there.delete(key(post));
-    if (old && (old.dataset.state === post.dataset.state || busy(old))) {
+    if (old && stays(old, post)) {
       last = old;
       continue;
     }
-    if (old) old.replaceWith(post);
+    if (old) replace(old, post);
     else if (last) last.after(post);
     else posts.prepend(post);
     ready(post);
@@ -56,7 +65,7 @@ async function newer() {
   }
   // Of what stands further down the answer says nothing, unless it holds all that there is.
   const before = (post) => last && post.compareDocumentPosition(last) & Node.DOCUMENT_POSITION_FOLLOWING;
-  for (const gone of there.values()) if ((!more || before(gone)) && !busy(gone)) gone.remove();
+  for (const gone of there.values()) if ((!more || before(gone)) && !waits(gone)) gone.remove();
   // Browsers that do not hold the place by themselves.
   if (scrollY > 0 && !CSS.supports("overflow-anchor", "auto"))
     scrollBy(0, document.documentElement.scrollHeight - height);
@@ -90,17 +99,16 @@ async function again(path = location.href) {
   for (const part of all("[data-thread]")) {
     const fresh = $(`[data-thread=${part.dataset.thread}]`, page);
     if (!fresh || looks(part) === looks(fresh)) continue;
-    if (all("[data-post]", part).some(busy)) {
-      setTimeout(happened, 3000);
-      continue;
-    }
     const there = known(part);
-    for (const post of all("[data-post]", fresh)) {
-      const old = there.get(key(post));
-      if (old?.dataset.state === post.dataset.state) post.replaceWith(old);
-    }
+    const same = all("[data-post]", fresh).filter((post) => there.has(key(post)) && stays(there.get(key(post)), post));
+    if (looks(part) === looks(fresh) || waits(part)) continue;
+    const held = document.activeElement;
+    // Players that went to another document and back would begin anew.
+    document.adoptNode(fresh);
+    for (const post of same) post.replaceWith(there.get(key(post)));
     unfold(part, fresh);
     part.replaceChildren(...fresh.childNodes);
+    if (part.contains(held)) held.focus({ preventScroll: true });
     ready(part);
   }
   return page;

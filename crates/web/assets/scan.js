@@ -22,13 +22,14 @@ let stream;
 const stop = () => stream?.getTracks().forEach((track) => track.stop());
 button.addEventListener("click", async () => {
   if (button.ariaPressed === "true") return stop();
-  button.ariaPressed = true;
+  button.ariaPressed = button.disabled = true;
   try {
     // Unasked, cameras give too few pixels for a code with addresses in it.
     stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment", width: 1600 } });
     video.srcObject = stream;
     video.hidden = false;
     await video.play();
+    button.disabled = false;
     const canvas = document.createElement("canvas");
     let found;
     while (stream.active && !(found = await look(canvas))) await new Promise((done) => setTimeout(done, 200));
@@ -39,5 +40,5 @@ button.addEventListener("click", async () => {
   }
   stop();
   video.hidden = true;
-  button.ariaPressed = false;
+  button.ariaPressed = button.disabled = false;
 });

@@ -5,19 +5,22 @@ const list = document.querySelector("[data-wallets]");
 const sign = document.querySelector("[data-sign]");
 const wallets = new Map();
 
-function say(error, rejected) {
-  // 4001: the person said no.
-  said.textContent = error?.code === 4001 ? rejected : (error?.message ?? String(error));
+// 4001: the person said no. 4100: it gives nothing away; -32002: it waits for its password still.
+const LOCKED = [4100, -32002];
+function say(error, { rejected, locked }) {
+  said.textContent =
+    error?.code === 4001 ? rejected : LOCKED.includes(error?.code) ? locked : (error?.message ?? String(error));
 }
 
 async function connect(provider, name) {
   try {
     const [account] = await provider.request({ method: "eth_requestAccounts" });
+    if (!account) throw { code: 4100 };
     sessionStorage.setItem("wallet", name);
     list.elements.account.value = account;
     list.submit();
   } catch (error) {
-    say(error, list.dataset.rejected);
+    say(error, list.dataset);
   }
 }
 
@@ -57,6 +60,6 @@ sign?.addEventListener("submit", async (event) => {
     sign.elements.signature.value = signatures.join(" ");
     sign.submit();
   } catch (error) {
-    say(error, sign.dataset.rejected);
+    say(error, sign.dataset);
   }
 });

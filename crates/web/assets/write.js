@@ -15,6 +15,8 @@ const warning = $("[name=warning]", composer);
 const stored = () => JSON.parse(localStorage.getItem(draft) ?? "{}");
 const saved = stored();
 const alts = saved.alts ?? {};
+// A link whose card was left out.
+let { unwanted } = saved;
 const grow = () => {
   text.style.height = "auto";
   text.style.height = text.scrollHeight + "px";
@@ -31,6 +33,7 @@ addEventListener("storage", ({ key, newValue }) => {
   if (key !== draft) return;
   const there = stored();
   take(there);
+  unwanted = there.unwanted;
   for (const [name, address] of there.people ?? []) people.set(name, address);
   Object.assign(alts, there.alts);
   for (const alt of all("[data-number]", composer))
@@ -73,7 +76,7 @@ function written() {
 
 function keep() {
   for (const alt of all("[data-number]", composer)) alts[alt.dataset.number] = alt.value;
-  localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts }));
+  localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted }));
 }
 composer.addEventListener("input", () => {
   grow();
@@ -225,19 +228,30 @@ begin();
 
 // What the first linked page is: the own node asks it, once, when one has gone on writing.
 const card = $("[data-card]", composer);
+// Brackets belong to it in pairs only: it may stand in brackets itself.
+const LINK = /https?:\/\/(?:[^\s<>()]|\([^\s<>()]*\))+(?<![.,;:!?'"])/;
 let linked, pause;
+async function preview() {
+  const [url] = text.value.match(LINK) ?? [];
+  if (url === linked) return;
+  linked = url;
+  const answer = url && url !== unwanted && (await fetch("/card", { method: "POST", headers: { "X-Part": "1" }, body: new URLSearchParams({ url }) }));
+  const came = answer?.ok ? await answer.text() : "";
+  if (url !== linked) return;
+  card.innerHTML = came;
+  $("button", card)?.addEventListener("click", () => {
+    card.replaceChildren();
+    unwanted = url;
+    keep();
+  });
+}
 text.addEventListener("input", () => {
   clearTimeout(pause);
-  pause = setTimeout(async () => {
-    const [url] = text.value.match(/https?:\/\/[^\s<>()]+[^\s<>().,;:!?'"]/) ?? [];
-    if (url === linked) return;
-    linked = url;
-    const answer = url && (await fetch("/card", { method: "POST", headers: { "X-Part": "1" }, body: new URLSearchParams({ url }) }));
-    if (url !== linked) return;
-    card.innerHTML = answer?.ok ? await answer.text() : "";
-    $("button", card)?.addEventListener("click", () => card.replaceChildren());
-  }, 700);
+  pause = setTimeout(preview, 700);
 });
+// That of a draft, when one turns to it: not with every page that shows it.
+text.addEventListener("focus", preview, { once: true });
+if (location.pathname === "/write") text.focus();
 
 const chooser = $("[data-choose]", composer);
 const add = $("[data-add]", composer);
@@ -252,8 +266,12 @@ text.addEventListener("paste", (event) => {
   event.preventDefault();
   choose([...event.clipboardData.files]);
 });
+// Files may be dropped anywhere; a picture of this page that was moved a little is none.
+let lifted = false;
+for (const kind of ["dragstart", "dragend"]) addEventListener(kind, () => (lifted = kind === "dragstart"));
 for (const kind of ["dragenter", "dragover", "dragleave", "drop"])
-  composer.addEventListener(kind, (event) => {
+  addEventListener(kind, (event) => {
+    if (lifted || !event.dataTransfer.types.includes("Files")) return;
     event.preventDefault();
     composer.classList.toggle("dropping", kind.startsWith("drage") || kind === "dragover");
     if (kind === "drop") choose([...event.dataTransfer.files]);
@@ -301,7 +319,7 @@ composer.addEventListener("submit", async (event) => {
     composer.reset();
     files.replaceChildren();
     card.replaceChildren();
-    linked = undefined;
+    linked = unwanted = undefined;
     asked = false;
     grow();
     setTimeout(() => move(PUBLISHED), 11_000);

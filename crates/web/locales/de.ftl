@@ -83,7 +83,7 @@ profile-picture = Bild
 profile-parts = Was sie veröffentlicht haben
 profile-empty = Hier sind keine Beiträge.
 profile-coming = Ihre Beiträge werden gesucht. Sie kommen, sobald jemand da ist, der sie aufbewahrt.
-profile-unknown = Von ihnen ist nichts hier. Folge ihnen, um zu holen, was sie veröffentlicht haben.
+profile-unknown = Von dieser Person ist nichts hier. Folge ihr, um zu holen, was sie veröffentlicht hat.
 posts-count = { $n ->
     [one] 1 Beitrag
    *[other] { $n } Beiträge
@@ -99,8 +99,8 @@ people-nobody = Das ist keine Adresse, kein Link und keine Seite im Web.
 
 spoken-of = Hier im Gespräch
 spoken-of-why = { $n ->
-    [one] Jemand hier antwortet ihnen oder gibt sie weiter
-   *[other] { $n } Leute hier antworten ihnen oder geben sie weiter
+    [one] Jemand hier antwortet dieser Person oder gibt ihre Beiträge weiter
+   *[other] { $n } Leute hier antworten dieser Person oder geben ihre Beiträge weiter
 }
 scan = Ein Foto vom QR-Code von jemandem
 scan-camera = Die Kamera benutzen
@@ -183,6 +183,7 @@ start-return-text = Wie kommt es hierher?
 start-list = Deine Wörter
 start-name = Wie heißt du?
 start-password = Ein Passwort für diesen Rechner
+password-show = Passwort zeigen
 start-password-text = Es schützt deinen Schlüssel hier. Niemand kann dir ein neues schicken.
 start-no-password = Ein leeres Passwort schützt nichts.
 start-new = Ein neues Konto anlegen
@@ -223,13 +224,14 @@ edit-kept = Die ältere Fassung bleibt neben der neuen.
 edit-changed = Der Beitrag wurde inzwischen anderswo geändert. Öffne ihn neu, um zu sehen, wie er jetzt ist; was du getippt hast, bleibt hier.
 history = Alle Fassungen
 keep-away = Stummschalten oder sperren
+profile-choices = Stummschalten, sperren und mehr
 mute = Stummschalten
 mute-week = Eine Woche stummschalten
 mute-thread = Diese Unterhaltung stummschalten
 advised-by = Ausgeblendet von { $x }:
 advised-anyway = Trotzdem zeigen
 advise = Ausblenden und anderen dazu raten
-advise-text = Wer abonniert hat, was du ausblendest, sieht auch nichts von ihnen, und warum. Dein Feed sagt es allen.
+advise-text = Wer abonniert hat, was du ausblendest, sieht auch von dieser Person nichts, und erfährt, warum. Dein Feed sagt es allen.
 advise-reason = Warum?
 subscribe = Blende für mich aus, was sie ausblenden
 unsubscribe = Nicht mehr ausblenden, was sie ausblenden
@@ -237,7 +239,7 @@ unmute = Wieder zeigen
 muted = Was du nicht sehen möchtest
 muted-word = Ein Wort
 block = Sperren
-block-sure = Alles von ihnen wird hier gelöscht, und nichts wird wieder geholt.
+block-sure = Alles von dieser Person wird hier gelöscht, und nichts wird wieder geholt.
 people-qr = Dein eigener Link als QR-Code
 look = Umsehen
 look-text = Fünf Beispielnachbarn können einziehen, nur auf diesem Rechner. Ein Klick, und sie sind weg.
@@ -249,24 +251,26 @@ programs = Andere Programme
 programs-text = Programme auf diesem Rechner können für dich lesen und schreiben, mit einem Schlüssel, den du zurücknehmen kannst.
 token-name = Wie heißt das Programm?
 token-writes = Es darf in deinem Namen veröffentlichen
+token-reads = Es darf nur lesen
 token-make = Schlüssel erstellen
 token-revoke = Zurücknehmen
 token-made = Ein Schlüssel
 token-text = Gib ihn dem Programm. Er wird nur jetzt gezeigt.
 
-followers = Folgen ihnen
+followers = Gefolgt von
 published = Veröffentlicht.
 published-waits = Wer dir folgt, bekommt es, sobald ihr verbunden seid.
 undo = Rückgängig
 people-suggested = Leute, die du vielleicht kennst
-followed-by = { $x } folgt ihnen
-followed-by-some = { $n } Leute, denen du folgst, folgen ihnen
+followed-by = { $x } folgt dieser Person
+followed-by-some = { $n } Leute, denen du folgst, folgen dieser Person
 wallet-title = Meine Wallet verwenden
 wallet-text = Dein Ethereum-Konto ist hier dein Name. Die Wallet unterschreibt einmal, dass dieses Gerät ein Jahr lang veröffentlichen darf; Geld bewegen kann es nicht.
 wallet-none = In diesem Browser wurde keine Wallet gefunden. Eine wie MetaMask zeigt sich hier.
 wallet-sign = Mit meiner Wallet unterschreiben
 wallet-sign-text = Die Wallet zeigt dir, was sie unterschreibt: Dieses Gerät darf ein Jahr lang in deinem Namen veröffentlichen.
 wallet-rejected = Du hast abgelehnt, und nichts wurde unterschrieben.
+wallet-locked = Die Wallet ist gesperrt oder wartet auf dich. Öffne sie und versuche es noch einmal.
 wallet-wrong = Die Wallet hat keine Unterschrift dieses Kontos gegeben. Ist sie gesperrt, oder bei einem anderen Konto? Versuche es noch einmal.
 wallet-other = Ein anderes Konto wählen
 wallet-again = Wähle das Konto noch einmal: Dieses Programm wurde inzwischen neu gestartet.
@@ -286,7 +290,7 @@ device-this = dieses
 device-valid = darf veröffentlichen
 device-ended = seine Zeit ist um
 device-revoked = zurückgenommen
-follow-how = Wie du ihnen folgst
+follow-how = Wie du dieser Person folgst
 follow-quiet = Still: niemand sonst erfährt davon
 follow-text = Nur Text: keine Bilder, Töne und Videos
 follow-pinned = Alles für immer behalten
@@ -354,7 +358,7 @@ muted-days = { $n ->
    *[other] { $n } Tage
 }
 post-of = Ein Beitrag von { $x }
-blocked-them = Du hast sie blockiert: nichts von ihnen wird geholt oder gezeigt.
+blocked-them = Du hast diese Person gesperrt: Nichts von ihr wird geholt oder gezeigt.
 write-nothing = Es ist noch nichts darin: schreib etwas, oder füge ein Bild hinzu.
 write-quote = Was sagst du dazu?
 file-kind = Diese Art von Datei geht nicht. Bilder, Ton und Video gehen.
@@ -411,3 +415,4 @@ reader-file-altered = Diese Datei wurde verändert und wird nicht gezeigt.
 reader-file-absent = Diese Datei ist nicht hier.
 reader-not-shown = Nicht gezeigt: { $x }
 reader-play = Abspielen
+reader-follow = Zum Folgen füge diese Adresse in deinem OurSpace unter Leute ein.

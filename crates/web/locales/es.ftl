@@ -99,8 +99,8 @@ people-nobody = Esto no es una dirección, ni un enlace, ni una página web.
 
 spoken-of = De quienes se habla aquí
 spoken-of-why = { $n ->
-    [one] Una persona aquí les responde o los comparte
-   *[other] { $n } personas aquí les responden o los comparten
+    [one] Una persona aquí le responde o comparte lo que publica
+   *[other] { $n } personas aquí le responden o comparten lo que publica
 }
 scan = Una foto del código QR de alguien
 scan-camera = Usar la cámara
@@ -183,6 +183,7 @@ start-return-text = ¿Cómo llega aquí?
 start-list = Tus palabras
 start-name = ¿Cómo te llamas?
 start-password = Una contraseña para este ordenador
+password-show = Mostrar la contraseña
 start-password-text = Protege tu clave aquí. Nadie puede enviarte otra.
 start-no-password = Una contraseña vacía no protege nada.
 start-new = Crear una cuenta nueva
@@ -223,6 +224,7 @@ edit-kept = La versión anterior se conserva junto a la nueva.
 edit-changed = La publicación se ha cambiado mientras tanto en otro lugar. Ábrela de nuevo para ver cómo está ahora; lo que has escrito se queda aquí.
 history = Todas las versiones
 keep-away = Silenciar o bloquear
+profile-choices = Silenciar, bloquear y más
 mute = Silenciar
 mute-week = Silenciar una semana
 mute-thread = Silenciar esta conversación
@@ -249,6 +251,7 @@ programs = Otros programas
 programs-text = Los programas de este ordenador pueden leer y escribir por ti, con una clave que puedes retirar.
 token-name = ¿Cómo se llama el programa?
 token-writes = Puede publicar en tu nombre
+token-reads = Solo puede leer
 token-make = Crear una clave
 token-revoke = Retirar
 token-made = Una clave
@@ -267,6 +270,7 @@ wallet-none = No se ha encontrado ningún monedero en este navegador. Uno como M
 wallet-sign = Firmar con mi monedero
 wallet-sign-text = El monedero te muestra lo que firma: este dispositivo puede publicar en tu nombre durante un año.
 wallet-rejected = Has dicho que no, y no se ha firmado nada.
+wallet-locked = El monedero está bloqueado o te espera. Ábrelo e inténtalo de nuevo.
 wallet-wrong = El monedero no ha dado una firma de esta cuenta. ¿Está bloqueado, o en otra cuenta? Inténtalo otra vez.
 wallet-other = Elegir otra cuenta
 wallet-again = Elige la cuenta de nuevo: este programa se ha reiniciado entretanto.
@@ -286,7 +290,7 @@ device-this = este
 device-valid = puede publicar
 device-ended = su plazo ha terminado
 device-revoked = retirado
-follow-how = Cómo les sigues
+follow-how = Cómo sigues a esta persona
 follow-quiet = En silencio: nadie más lo sabe
 follow-text = Solo texto: sin imágenes, sonido ni vídeo
 follow-pinned = Conservarlo todo para siempre
@@ -411,3 +415,4 @@ reader-file-altered = Este archivo se ha alterado y no se muestra.
 reader-file-absent = Este archivo no está aquí.
 reader-not-shown = No se muestra: { $x }
 reader-play = Reproducir
+reader-follow = Para seguir, pega esta dirección en Personas, en tu OurSpace.

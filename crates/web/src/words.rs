@@ -44,7 +44,7 @@ static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
 
 /// What the page says that checks a feed in anybody's browser. It lies at hosts that know no languages, so it has
 /// all of them with it.
-const READER: [&str; 8] = [
+const READER: [&str; 9] = [
     "reader-checking",
     "reader-genuine",
     "reader-altered",
@@ -53,6 +53,7 @@ const READER: [&str; 8] = [
     "reader-file-absent",
     "reader-not-shown",
     "reader-play",
+    "reader-follow",
 ];
 
 /// These texts as a script: by language, then by key. `{x}` stands for a name.

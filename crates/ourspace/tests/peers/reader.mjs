@@ -65,6 +65,12 @@ const altered = {
   feed: await state(/feed\.json$|blocks/),
   picture: await state(/\.webp$|blocks\/bafkrei/)
 }
+// Sound is checked when somebody wants it.
+alters = /\.wav$|blocks\/bafkrei/
+const tab = await browser.newPage()
+await tab.goto(page)
+await tab.click('article button')
+altered.sound = await tab.locator('article', { hasText: 'A tone' }).locator('audio, .altered').getAttribute('class')
 await browser.close()
 host.close()
 console.log(JSON.stringify({ vectors, barriers, genuine, altered }))

@@ -1,16 +1,19 @@
-// A wallet in the browser, which signs as MetaMask does: first its person says no, then it signs with
-// another account, then with the right one. A further device joins, and is taken back. Prints {account, said, complaints}:
+// A wallet in the browser, which signs as MetaMask does: first it is locked, then its person says no, then it signs with
+// another account, then with the right one. A further device joins, and is taken back. Prints {account, asleep, said, complaints}:
 // the last are barriers (axe) on pages that one sees once.
 // The argument is the job as JSON: {modules, app, further}.
 import { createRequire } from 'node:module'
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 
 const job = JSON.parse(process.argv.at(-1))
 const require = createRequire(join(job.modules, 'x.js'))
 const { chromium } = require('playwright-core')
 const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
 const { generatePrivateKey, privateKeyToAccount } = require('viem/accounts')
+// MetaMask's own check of a request is not among the exports of its package.
+const controller = dirname(require.resolve('@metamask/signature-controller/package.json'))
+const { validateTypedSignatureRequest } = require(join(controller, 'dist/utils/validation.cjs'))
 
 const own = privateKeyToAccount(generatePrivateKey())
 const other = privateKeyToAccount(generatePrivateKey())
@@ -33,9 +36,18 @@ const look = async (what, page) => {
     }
 }
 let signs = null
+let unlocked = false
 await page.exposeFunction('ask', async (method, params) => {
+  if (!unlocked) return { error: { code: -32002, message: 'Already processing eth_requestAccounts.' } }
   if (method === 'eth_requestAccounts') return { result: [own.address] }
   if (method !== 'eth_signTypedData_v4') return { error: { code: 4200, message: method } }
+  validateTypedSignatureRequest({
+    currentChainId: '0x1',
+    internalAccounts: [own.address],
+    messageData: { from: params[0], data: params[1] },
+    request: { origin: new URL(job.app).origin },
+    version: 'V4'
+  })
   if (!signs) return { error: { code: 4001, message: 'User rejected the request.' } }
   const { domain, types, primaryType, message } = JSON.parse(params[1])
   delete types.EIP712Domain
@@ -65,6 +77,10 @@ const choose = async () => {
 await page.goto(job.app)
 await page.goto(new URL('/finish', job.app).href)
 await look('finish', page)
+await page.goto(new URL('/wallet', job.app).href)
+await page.getByText('Test Wallet').click()
+const asleep = await page.textContent('#said:not(:empty)')
+unlocked = true
 await choose()
 await look('sign', page)
 await page.click('form .button')
@@ -113,4 +129,4 @@ const locked = await stranger.newPage()
 await locked.goto(at('/'))
 await look('locked', locked)
 await browser.close()
-console.log(JSON.stringify({ account: own.address, said, complaints }))
+console.log(JSON.stringify({ account: own.address, asleep, said, complaints }))

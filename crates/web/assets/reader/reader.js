@@ -23,12 +23,14 @@ const waiting = new IntersectionObserver((changes) => {
   }
 });
 
-async function load(part) {
+// Puts a file, or what is wrong with it, in the place of something.
+async function load(part, place = part) {
   const { path } = part.dataset;
   try {
     part.src = URL.createObjectURL(await site.file(named(path), path));
+    if (place !== part) place.replaceWith(part);
   } catch (error) {
-    part.replaceWith(wrong(error));
+    place.replaceWith(wrong(error));
   }
 }
 function wrong(error) {
@@ -57,10 +59,9 @@ function media(from) {
   part.ariaLabel = from.getAttribute("aria-label") ?? "";
   const button = document.createElement("button");
   button.textContent = `▶ ${part.ariaLabel || say("play")}`;
-  button.addEventListener("click", async () => {
+  button.addEventListener("click", () => {
     button.disabled = true;
-    await load(part);
-    button.replaceWith(part);
+    load(part, button);
   });
   return button;
 }
@@ -109,6 +110,13 @@ try {
   document.title = $("h1").textContent = shown.title || account;
   $("#about").textContent = shown.description ?? "";
   $("#account").textContent = account;
+  $("#follow").textContent = say("follow");
+  if (/^media\/[\w/.-]+$/.test(shown.icon)) {
+    const face = Object.assign(new Image(), { id: "face", alt: "" });
+    face.dataset.path = shown.icon;
+    $("h1").before(face);
+    load(face);
+  }
   $("#state").className = "genuine";
   $("#state").textContent = say("genuine", new Date(timestamp).toLocaleString(lang));
   $("#posts").append(...shown.items.map(show));

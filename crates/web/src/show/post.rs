@@ -111,7 +111,8 @@ impl Post {
         format!("{}/{}", self.account, self.id)
     }
 
-    /// What is different when the post looks different, but for how long ago it was.
+    /// What is different when the post looks different, but for how long ago it was: of what it says, a dot, and of
+    /// its buttons too, which a page exchanges alone.
     fn state(&self) -> String {
         let mut hasher = DefaultHasher::new();
         let quoted = self.quoted.iter().map(|quoted| &quoted.body);
@@ -122,15 +123,17 @@ impl Post {
                 .for_each(|one| one.here().hash(&mut hasher));
         }
         (&self.author.name, &self.author.face).hash(&mut hasher);
-        (self.mine.bookmarked, self.mine.waits).hash(&mut hasher);
+        self.mine.waits.hash(&mut hasher);
         let answers = self.answers.as_ref();
         answers
             .map(|(_, to)| (&to.name, &to.excerpt))
             .hash(&mut hasher);
+        let said = hasher.finish();
+        self.mine.bookmarked.hash(&mut hasher);
         let echo = &self.echo;
         let own = (echo.own_like.is_some(), echo.own_repost.is_some());
         (echo.replies, echo.passed_on, echo.likes, own).hash(&mut hasher);
-        format!("{:x}", hasher.finish())
+        format!("{said:x}.{:x}", hasher.finish())
     }
 
     fn icons() -> String {
