@@ -245,3 +245,15 @@ fn keepers_that_are_named_and_gone_silence_nobody_for_good() {
     let said = run(&mut upkeep, START + 30 * HOUR, (0, 20));
     assert_eq!(count(&said, is_provide), 100);
 }
+
+#[test]
+fn a_revocation_does_not_wait_for_its_turn() {
+    let mut upkeep = following(1);
+    upkeep.published(account(0), START);
+    let now = START + MINUTE;
+    run(&mut upkeep, now, (0, 1));
+    assert!(upkeep.published(account(0), now) > Some(now + MINUTE));
+    upkeep.revoked(account(0), now);
+    let done = run(&mut upkeep, now + MINUTE, (0, 1));
+    assert_eq!(count(&done, |task| matches!(task, Task::Put(_))), 1);
+}

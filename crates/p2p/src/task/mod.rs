@@ -27,6 +27,7 @@ use libp2p::{
 };
 use ourspace_protocol::{
     account::Account,
+    announcement::Announcement,
     machine::{rows, upkeep::Upkeep},
     time::Millis,
 };
@@ -219,6 +220,16 @@ impl Task {
         Duration::from_millis(next.saturating_sub(self.now())).max(LEAST)
     }
 
+    /// The row of the DHT follows what this node publishes.
+    fn put_soon(&mut self, news: &Announcement, now: Millis) {
+        let record = news.record().record();
+        self.upkeep.published(record.account, now);
+        let before = self.talk.heads(record.account);
+        if before.is_some_and(|heads| heads.epoch() < record.epoch) {
+            self.upkeep.revoked(record.account, now);
+        }
+    }
+
     fn command(&mut self, command: Command) {
         let now = self.now();
         match command {
@@ -233,8 +244,7 @@ impl Task {
                 self.carry_out(out);
             }
             Command::Publish(news) => {
-                let account = news.record().record().account;
-                self.upkeep.published(account, now);
+                self.put_soon(&news, now);
                 let out = self.talk.publish(news, now);
                 self.carry_out(out);
                 self.note_newest(now);

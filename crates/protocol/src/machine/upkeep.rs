@@ -231,6 +231,13 @@ impl Upkeep {
         care.put_at
     }
 
+    /// The new record ends an epoch, and is put at once: until then a thief is believed.
+    pub fn revoked(&mut self, account: Account, now: Millis) {
+        if let Some(care) = self.accounts.get_mut(&account) {
+            care.put_at = Some(now);
+        }
+    }
+
     /// A look has found the newest row at `holders` of the `wanted` nodes that should have
     /// it; `members` are connected that follow the account too. Where the row is on its way to
     /// them, that says nothing.
