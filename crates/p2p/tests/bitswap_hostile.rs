@@ -16,7 +16,7 @@ use bitswap_support::{
 use futures::AsyncWriteExt as _;
 use ourspace_p2p::bitswap::{
     Event, Limits, Misbehaviour, Wrong,
-    message::{Ask, Entry, Message, MessageError, Name},
+    message::{Ask, Entry, Message, MessageError, Name, Payload},
 };
 use ourspace_protocol::dag::{Cid, Codec};
 
@@ -117,6 +117,32 @@ async fn who_does_not_read_is_told_of_and_loses_what_waits() {
     told(&node, |wrong| *wrong == Wrong::Slow).await;
     let served = node.handle.served().bytes;
     assert!(served < 8 << 20, "{served} bytes were read for it");
+}
+
+/// A slow machine only makes it take longer: what is held is the least time that the pace allows.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn blocks_that_nobody_asked_for_wait_at_their_sender() {
+    let node = Node::empty(Way::Tcp).await;
+    let mut stranger = Stranger::dial(&node.address).await;
+    let mut stream = stranger.open(V1_2).await;
+    let block = Payload {
+        codec: Codec::Raw,
+        v0: false,
+        data: vec![7; 1_000_000].into(),
+    };
+    let message = Message {
+        blocks: vec![block],
+        ..Message::default()
+    };
+    let start = Instant::now();
+    for sent in 1..=8 {
+        put(&mut stream, &message).await.unwrap();
+        while node.events().len() < sent {
+            assert!(start.elapsed() < LIMIT, "{:?}", node.events());
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    }
+    assert!(start.elapsed() > Duration::from_secs(3));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -242,11 +242,13 @@ impl Behaviour {
                     self.out.push_back(ToSwarm::GenerateEvent(event));
                 }
                 client::Effect::Dial(peer) => self.dial(peer),
-                client::Effect::Unasked(peer, true) => {
-                    self.misbehaved(peer, Misbehaviour::WrongBlock);
-                }
-                client::Effect::Unasked(peer, false) => {
-                    self.misbehaved(peer, Misbehaviour::Unasked);
+                client::Effect::Unasked(peer, bytes, in_place) => {
+                    self.notify(peer, ToHandler::Unasked(bytes));
+                    let what = match in_place {
+                        true => Misbehaviour::WrongBlock,
+                        false => Misbehaviour::Unasked,
+                    };
+                    self.misbehaved(peer, what);
                 }
                 client::Effect::Silent(peer) => self.misbehaved(peer, Misbehaviour::Silent),
                 client::Effect::Need(peer, needed) => self.need(peer, needed),

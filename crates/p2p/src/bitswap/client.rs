@@ -74,8 +74,8 @@ pub(super) enum Effect<P> {
     Search(Id),
     /// Connect to the peer.
     Dial(P),
-    /// The peer sent a block that nobody asked it for; whether it had been asked for others.
-    Unasked(P, bool),
+    /// The peer sent so many bytes that nobody asked it for; whether it was asked for others.
+    Unasked(P, usize, bool),
     /// The peer never answered a session.
     Silent(P),
     /// Whether the connection to the peer is needed.
@@ -291,7 +291,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
     }
 
     fn received(&mut self, peer: P, received: Received, now: Time, effects: &mut Vec<Effect<P>>) {
-        let mut unasked = received.foreign > 0;
+        let mut unasked = (received.foreign > 0).then_some(0);
         let mut blocks: HashMap<Cid, (Block, usize)> = HashMap::new();
         let mut wanted: BTreeMap<Id, Vec<(Cid, usize)>> = BTreeMap::new();
         for block in received.blocks {
@@ -310,7 +310,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
                     session.count_duplicate(size);
                 }
             } else {
-                unasked = true;
+                *unasked.get_or_insert(0) += size;
             }
         }
         for (id, list) in wanted {
@@ -325,8 +325,8 @@ impl<P: Copy + Ord + Hash> Client<P> {
             let list = || session::Input::Presences(peer, received.presences.clone());
             self.tell_all(now, effects, list);
         }
-        if unasked {
-            effects.push(Effect::Unasked(peer, self.uses(&peer)));
+        if let Some(bytes) = unasked {
+            effects.push(Effect::Unasked(peer, bytes, self.uses(&peer)));
             self.tell_all(now, effects, || session::Input::Lied(peer));
         }
     }
@@ -430,12 +430,12 @@ mod tests {
         let mut client = client();
         let effects = give(&mut client, Input::Received(1, blocks(&[99])));
         assert!(
-            matches!(effects[0], Effect::Unasked(1, true)),
+            matches!(effects[0], Effect::Unasked(1, 9, true)),
             "{effects:?}"
         );
         assert!(matches!(effects[1], Effect::Search(7)), "{effects:?}");
         let effects = give(&mut client, Input::Received(2, blocks(&[99])));
-        assert!(matches!(effects[..], [Effect::Unasked(2, false)]));
+        assert!(matches!(effects[..], [Effect::Unasked(2, 9, false)]));
     }
 
     #[test]
@@ -451,7 +451,7 @@ mod tests {
         assert!(effects.is_empty(), "{effects:?}");
         // But each only once.
         let effects = give(&mut client, Input::Received(1, blocks(&[1])));
-        assert!(matches!(effects[..], [Effect::Unasked(1, false)]));
+        assert!(matches!(effects[..], [Effect::Unasked(1, 9, false)]));
     }
 
     #[test]

@@ -47,6 +47,9 @@ const MESSAGE: usize = 4;
 /// And a want for a block that is not here so many more: nobody honest has many of these, and
 /// each costs a look at the disk.
 const ABSENT: usize = 19;
+/// So many bytes that are of no use cost as much as a want. To hang up on their sender is not
+/// enough: it comes again under another key.
+const WASTE: usize = 64;
 
 /// What the behaviour tells a connection.
 #[derive(Debug)]
@@ -57,6 +60,8 @@ pub enum ToHandler {
     Need(bool),
     /// So many of the peer's wants were looked up for nothing.
     Absent(usize),
+    /// So many bytes came that nobody had asked for.
+    Unasked(usize),
     /// The peer has forgotten what was to be sent.
     Drop,
 }
@@ -175,8 +180,9 @@ impl Handler {
             match self.inbound.poll_next_unpin(cx) {
                 Poll::Ready(Some(Ok((message, wire)))) => {
                     self.wake();
-                    self.pace.pay(message.entries.len() + MESSAGE);
                     let bytes: usize = message.blocks.iter().map(|block| block.data.len()).sum();
+                    let beside = wire.saturating_sub(bytes) / WASTE;
+                    self.pace.pay(message.entries.len().max(beside) + MESSAGE);
                     let most = self.limits.wants_of_a_peer;
                     if bytes > HASHED_HERE {
                         let check = spawn_blocking(move || check(message, wire, most));
@@ -186,10 +192,15 @@ impl Handler {
                     let incoming = Box::new(check(message, wire, most));
                     return Poll::Ready(FromHandler::Received(incoming));
                 }
-                Poll::Ready(Some(Err(Broken::Message(error)))) => {
+                Poll::Ready(Some(Err(Broken::Message(error, bytes)))) => {
+                    self.pace.pay(bytes / WASTE + MESSAGE);
                     return Poll::Ready(FromHandler::Wrong(Wrong::Message(error)));
                 }
-                Poll::Ready(Some(Err(Broken::Io))) => {}
+                // A provider's stream may break in the middle of a block.
+                Poll::Ready(Some(Err(Broken::Cut(bytes)))) if !self.needed => {
+                    self.pace.pay(bytes / WASTE + MESSAGE);
+                }
+                Poll::Ready(Some(Err(Broken::Io | Broken::Cut(_)))) => {}
                 Poll::Ready(None) | Poll::Pending => return Poll::Pending,
             }
         }
@@ -323,6 +334,7 @@ impl ConnectionHandler for Handler {
                 self.sending.queue.push_back((*message, bytes));
             }
             ToHandler::Absent(wants) => self.pace.pay(wants * ABSENT),
+            ToHandler::Unasked(bytes) => self.pace.pay(bytes / WASTE),
             ToHandler::Drop => {
                 self.sending.out = Out::Closed;
                 self.drop_queue();

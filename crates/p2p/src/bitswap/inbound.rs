@@ -32,8 +32,10 @@ const UNEXPECTED: usize = 1024 * 1024;
 pub(super) enum Broken {
     /// The connection, or the peer closed it: no harm.
     Io,
-    /// What came is no message.
-    Message(MessageError),
+    /// The same after so many bytes of a message.
+    Cut(usize),
+    /// What came is no message; so many bytes were read of it.
+    Message(MessageError, usize),
 }
 
 impl From<io::Error> for Broken {
@@ -101,7 +103,7 @@ where
     };
     let expects = gate.expects.load(Ordering::Relaxed);
     if length > if expects { MESSAGE_BYTES } else { UNEXPECTED } {
-        return Err(Broken::Message(MessageError::TooLong(length)));
+        return Err(Broken::Message(MessageError::TooLong(length), 0));
     }
     // Nobody closes the semaphore, so a place always comes.
     let _place = match length > SMALL {
@@ -109,28 +111,34 @@ where
         false => None,
     };
     let mut bytes = vec![0; length.min(SMALL)];
-    fill(reader, &mut bytes, gate).await?;
+    fill(reader, &mut bytes, 0, gate).await?;
     if length > SMALL {
         // Who has sent this much is believed about the rest. Asked for as many zeros, the allocator
         // would get new pages of the kernel for each message.
         bytes.resize(length, 0);
-        fill(reader, &mut bytes[SMALL..], gate).await?;
+        fill(reader, &mut bytes, SMALL, gate).await?;
     }
-    let message = Message::decode(Bytes::from(bytes)).map_err(Broken::Message)?;
+    let message =
+        Message::decode(Bytes::from(bytes)).map_err(|why| Broken::Message(why, length))?;
     Ok(Some((message, length)))
 }
 
-async fn fill<R>(reader: &mut R, mut into: &mut [u8], gate: &Gate) -> Result<(), Broken>
+/// Reads the rest of `bytes`, of which so many are `there`.
+async fn fill<R>(
+    reader: &mut R,
+    bytes: &mut [u8],
+    mut there: usize,
+    gate: &Gate,
+) -> Result<(), Broken>
 where
     R: AsyncRead + Unpin,
 {
-    while !into.is_empty() {
-        let read = reader.read(into).await?;
-        if read == 0 {
-            return Err(Broken::Io);
-        }
+    while there < bytes.len() {
+        let Ok(read @ 1..) = reader.read(&mut bytes[there..]).await else {
+            return Err(Broken::Cut(there));
+        };
         gate.arrived.fetch_add(read as u64, Ordering::Relaxed);
-        into = &mut into[read..];
+        there += read;
     }
     Ok(())
 }
@@ -155,7 +163,7 @@ where
             return Ok(Some(length));
         }
     }
-    Err(Broken::Message(MessageError::TooLong(length)))
+    Err(Broken::Message(MessageError::TooLong(length), 0))
 }
 
 #[cfg(test)]
@@ -207,11 +215,14 @@ mod tests {
         let whole = message(100).encode(Version::V1_2).concat();
         for cut in 1..whole.len() {
             let read = read(whole[..cut].to_vec(), gate(true));
-            assert!(matches!(read[..], [Err(Broken::Io)]), "{cut}");
+            assert!(
+                matches!(read[..], [Err(Broken::Cut(came))] if came == cut - 1),
+                "{cut}"
+            );
         }
         for length in [&[0xff, 0xff, 0xff, 0x7f][..], &[0xff; 9]] {
             let read = read(length.to_vec(), gate(true));
-            assert!(matches!(read[..], [Err(Broken::Message(_))]), "{length:?}");
+            assert!(matches!(read[..], [Err(Broken::Message(..))]), "{length:?}");
         }
     }
 
@@ -219,7 +230,7 @@ mod tests {
     fn who_was_asked_for_nothing_sends_nothing_large() {
         let bytes = message(2 << 20).encode(Version::V1_2).concat();
         let read = read(bytes, gate(false));
-        let [Err(Broken::Message(MessageError::TooLong(_)))] = read[..] else {
+        let [Err(Broken::Message(MessageError::TooLong(_), 0))] = read[..] else {
             panic!("{read:?}");
         };
     }

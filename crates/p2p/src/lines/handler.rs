@@ -24,6 +24,10 @@ const INBOUND: usize = 2;
 /// Bytes that wait for a peer that reads slowly.
 const WAITING: usize = 1024 * 1024;
 
+/// A frame of so many bytes may hold a signature, which costs as much as so many small frames.
+const SIGNED: usize = 160;
+const SIGNATURE: usize = 4;
+
 /// What a handler tells.
 #[derive(Debug)]
 pub(crate) enum Told {
@@ -127,7 +131,8 @@ impl Handler {
         while let Some(reader) = self.inbound.get_mut(at) {
             match reader.poll_frame(cx) {
                 Poll::Ready(Ok(Some(frame))) => {
-                    self.pace.pay(1);
+                    self.pace
+                        .pay(if frame.len() < SIGNED { 1 } else { SIGNATURE });
                     return Some(Told::Frame(frame));
                 }
                 Poll::Ready(Ok(None)) => drop(self.inbound.remove(at)),
