@@ -397,3 +397,28 @@ fn who_passes_news_on_is_known_to_have_it() {
     node.handle(Input::News { peer: 7, news }, NOW);
     assert_eq!(node.members(account), [7]);
 }
+
+#[test]
+fn a_flood_of_an_author_is_not_passed_on_and_the_newest_of_it_is() {
+    let author = TestKey::named("author");
+    let flood: Vec<_> = (0..2_500).map(|number| news(&author, number)).collect();
+    // From somebody who keeps to no pace, and from this node's own person.
+    let ways: [fn(_) -> _; 2] = [|news| Input::News { peer: 3, news }, Input::Publish];
+    for way in ways {
+        let mut world = World::apart(4, author.address());
+        world.connect(0, 1, author.address());
+        world.connect(1, 2, author.address());
+        world.run(NOW + 20_000);
+        for news in &flood {
+            world.input(0, way(Arc::clone(news)));
+            world.run(world.now + 1);
+        }
+        world.run(world.now + 2_000);
+        assert!(world.received < 2 * 1_100, "{}", world.received);
+        let newest = flood[2_499].record().digest();
+        assert!(world.got.contains_key(&(2, newest)));
+        // A moment later all is as before.
+        let (_, delays) = publish(&mut world, news(&author, 9_999));
+        assert!(delays.iter().all(|after| *after <= 2 * DELAY), "{delays:?}");
+    }
+}

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::Known;
+use super::{
+    events::Known,
+    pass::{self, Paid},
+};
 use crate::{
     account::Account,
     limits,
@@ -34,6 +37,7 @@ struct Tree<P> {
     /// The newest record of each signer that was heard of.
     newest: BTreeMap<Account, (u64, Millis, [u8; 32])>,
     asked: Option<Millis>,
+    paid: Paid,
 }
 
 /// All of them.
@@ -42,6 +46,7 @@ pub(super) struct Topics<P> {
     trees: BTreeMap<Topic, Tree<P>>,
     /// What each connected peer follows, sorted: this node may come to follow it too.
     peers: BTreeMap<P, Vec<Topic>>,
+    paid: Paid,
 }
 
 impl<P> Default for Topics<P> {
@@ -49,6 +54,7 @@ impl<P> Default for Topics<P> {
         Self {
             trees: BTreeMap::new(),
             peers: BTreeMap::new(),
+            paid: Paid::default(),
         }
     }
 }
@@ -64,10 +70,17 @@ impl<P: Copy + Ord> Topics<P> {
             links,
             newest: BTreeMap::new(),
             asked: None,
+            paid: Paid::default(),
         });
         for known in known {
             tree.note(known.signer, known.order);
         }
+    }
+
+    /// Whether one more piece of news may be passed on now; it counts as done then.
+    pub(super) fn may_pass(&mut self, topic: Topic, now: Millis) -> bool {
+        let tree = self.trees.get_mut(&topic);
+        tree.is_some_and(|tree| pass::may(&mut tree.paid, &mut self.paid, now))
     }
 
     pub(super) fn leave(&mut self, topic: Topic) {

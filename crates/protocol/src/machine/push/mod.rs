@@ -13,13 +13,19 @@
 //! has hidden, a node finds out within minutes: now and then it tells some peer the sum of
 //! what it knows of all that both follow, and where that peer knows something else it says
 //! what.
+//!
+//! Of an account that publishes faster than any person, only word of the newest is passed on:
+//! else its followers would flood each other, and hang up on each other for it.
 
+mod events;
 mod links;
 mod out;
+mod pass;
 mod recent;
 
 use std::{collections::BTreeMap, sync::Arc};
 
+pub use self::events::{Effect, Input, Known};
 use self::{
     links::Topics,
     out::Out,
@@ -54,99 +60,6 @@ const FIRST_SUM: Millis = 5_000;
 const SUM_AGAIN: Millis = 60 * 1000;
 /// Missing pieces of news that are waited for at once, a sixteenth of them by word of one peer.
 const WAITS: usize = 1024;
-
-/// What happens to a node.
-#[derive(Clone, Debug)]
-pub enum Input<P> {
-    /// It follows an account from now on. `known` are the orders of the account's heads.
-    Join {
-        /// The account.
-        account: Account,
-        /// What it has of it.
-        known: Vec<Known>,
-    },
-    /// It does so no longer.
-    Leave(Account),
-    /// A peer is connected.
-    Connected(P),
-    /// A peer is not any more.
-    Gone(P),
-    /// The peer wants to hear of these topics, and no longer of those.
-    Interests {
-        /// Who.
-        peer: P,
-        /// New ones.
-        joined: Vec<Topic>,
-        /// Old ones.
-        left: Vec<Topic>,
-    },
-    /// This node has news of its own.
-    Publish(Arc<Announcement>),
-    /// A peer sent news; it was checked.
-    News {
-        /// Who.
-        peer: P,
-        /// What.
-        news: Arc<Announcement>,
-    },
-    /// News that came by another way (an answer, the DHT): it was checked.
-    Learnt(Arc<Announcement>),
-    /// A peer has something.
-    Have {
-        /// Who.
-        peer: P,
-        /// What.
-        entries: Vec<(Topic, Short)>,
-    },
-    /// A peer wants news at once.
-    Graft {
-        /// Who.
-        peer: P,
-        /// Of which topics, and which records it misses.
-        entries: Vec<(Topic, Option<Short>)>,
-    },
-    /// A peer only wants to be told of news.
-    Prune {
-        /// Who.
-        peer: P,
-        /// Of which topics.
-        topics: Vec<Topic>,
-    },
-    /// A peer says what the sum of its newest records is.
-    Sum {
-        /// Who.
-        peer: P,
-        /// The XOR of all of them that both follow.
-        sum: Short,
-    },
-    /// The time that [`Push::wake`] named has come.
-    Wake,
-}
-
-/// A record of which this node knows: who signed it, and its place in the order of records.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Known {
-    /// Who signed it.
-    pub signer: Account,
-    /// Its place.
-    pub order: (u64, Millis, [u8; 32]),
-}
-
-/// What a node does then.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Effect<P> {
-    /// Sends news to a peer.
-    News(P, Arc<Announcement>),
-    /// Sends another message to a peer.
-    Send(P, Message),
-    /// Sends a peer the record of an account that it misses: it is not among the last
-    /// announcements.
-    Recall(P, Account, Short),
-    /// Takes in news that it did not have, and says who sent it.
-    Deliver(P, Arc<Announcement>),
-    /// Asks a peer what is new of these accounts.
-    Ask(P, Vec<Account>),
-}
 
 /// The machine.
 #[derive(Debug)]
@@ -297,6 +210,10 @@ impl<P: Copy + Ord> Push<P> {
             self.words(self.topics.members(topic), (topic, short), now);
             return;
         }
+        if !self.topics.may_pass(topic, now) {
+            self.last_word(self.topics.members(topic), (topic, short), now);
+            return;
+        }
         let (fan, rest) = self.topics.fan(topic, FAN);
         let sent = |peer| Effect::News(peer, Arc::clone(news));
         out.effects.extend(fan.into_iter().map(sent));
@@ -332,7 +249,12 @@ impl<P: Copy + Ord> Push<P> {
         if self.topics.is_followed(topic) && self.topics.is_fresh(topic, news.record()) {
             self.recent.put(news);
             // Eager links get word, too: nobody has sent it to them, as far as is known here.
-            self.words(self.topics.eager(topic, None), (topic, short), now);
+            let eager = self.topics.eager(topic, None);
+            if !self.topics.may_pass(topic, now) {
+                self.last_word(eager, (topic, short), now);
+                return;
+            }
+            self.words(eager, (topic, short), now);
             self.tell(topic, news, None, now);
         }
     }
@@ -345,7 +267,12 @@ impl<P: Copy + Ord> Push<P> {
         out: &mut Out<P>,
     ) {
         self.recent.put(news);
-        for peer in self.topics.eager(topic, from) {
+        let eager = self.topics.eager(topic, from);
+        if !self.topics.may_pass(topic, now) {
+            self.last_word(eager, (topic, Short::of(&news.record().digest())), now);
+            return;
+        }
+        for peer in eager {
             out.effects.push(Effect::News(peer, Arc::clone(news)));
         }
         self.tell(topic, news, from, now);
@@ -361,6 +288,16 @@ impl<P: Copy + Ord> Push<P> {
 
     fn words(&mut self, peers: Vec<P>, entry: (Topic, Short), now: Millis) {
         for peer in peers {
+            self.word(peer, entry, now);
+        }
+    }
+
+    /// Word of news, in place of what has not been said yet of its topic.
+    fn last_word(&mut self, peers: Vec<P>, entry: (Topic, Short), now: Millis) {
+        for peer in peers {
+            if let Some(unsaid) = self.gathered.get_mut(&peer) {
+                unsaid.retain(|(topic, _)| *topic != entry.0);
+            }
             self.word(peer, entry, now);
         }
     }
