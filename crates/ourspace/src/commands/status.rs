@@ -1,6 +1,6 @@
 //! `ourspace status`: how this place is doing.
 
-use std::process::ExitCode;
+use std::{collections::BTreeMap, process::ExitCode};
 
 use clap::Args;
 use ourspace_node::{
@@ -40,6 +40,9 @@ struct Answer<'s> {
     mirroring: usize,
     /// Feeds of the ordinary web that are followed.
     web_feeds: usize,
+    /// What a node that runs has done and refused since it started, by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    counts: BTreeMap<String, u64>,
 }
 
 /// Shows it.
@@ -56,6 +59,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
         peers: network.peers.len(),
         relayed: network.relayed,
         listen: network.listen,
+        counts: network.counts,
         follows: all.len(),
         mirroring: all.iter().filter(|followed| followed.mirrored).count(),
         web_feeds: webfeeds::list_all(&home)?.len(),
