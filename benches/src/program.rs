@@ -34,6 +34,21 @@ pub fn build() -> Result<PathBuf> {
     Ok(own.with_file_name("ourspace"))
 }
 
+/// What makes `run` stay on this machine, at any free ports.
+pub const ALONE: [&str; 5] = ["--local", "--feed-port", "0", "--node-port", "0"];
+
+/// Runs a command on a home.
+///
+/// # Errors
+/// What it complains of.
+pub fn verb(program: &Path, home: &Path, words: &[&str]) -> Result<()> {
+    let mut command = Command::new(program);
+    let done = command.env("OURSPACE_HOME", home).args(words).output()?;
+    let complaint = String::from_utf8_lossy(&done.stderr);
+    ensure!(done.status.success(), "{complaint}");
+    Ok(())
+}
+
 /// A program that runs; it ends with the value.
 #[derive(Debug)]
 pub struct Running {

@@ -47,6 +47,7 @@ pub(crate) enum Command {
     Leave(Account),
     Publish(Arc<Announcement>),
     Learnt(Arc<Announcement>),
+    Count(&'static str),
     Put(Account, oneshot::Sender<Stored>),
     Resolve(Account, Way, mpsc::Sender<Candidate>),
     Providers(u64, Option<Account>),
@@ -216,6 +217,10 @@ impl Push for Node {
 
     fn publish(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()> {
         self.quietly(Command::Publish(news))
+    }
+
+    fn count(&self, what: &'static str) -> BoxFuture<'_, ()> {
+        self.quietly(Command::Count(what))
     }
 }
 

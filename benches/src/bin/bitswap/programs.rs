@@ -11,14 +11,13 @@ use std::{
 use anyhow::{Context as _, Result, ensure};
 use ourspace_bench::{
     place::make_as,
-    program::{self, Running},
+    program::{self, ALONE, Running, verb},
 };
 use ourspace_node::{Home, mirror::mirrors};
 use ourspace_protocol::account::Account;
 
 use crate::Fetch;
 
-const ALONE: [&str; 5] = ["--local", "--feed-port", "0", "--node-port", "0"];
 /// Nothing takes longer.
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -75,14 +74,6 @@ impl Author {
 fn make(home: &Path, name: &str) -> Result<Account> {
     let now = u64::try_from(SystemTime::UNIX_EPOCH.elapsed()?.as_millis())?;
     Ok(make_as(home, name, now - 1_000)?.1)
-}
-
-fn verb(program: &Path, home: &Path, words: &[&str]) -> Result<()> {
-    let mut command = Command::new(program);
-    let done = command.env("OURSPACE_HOME", home).args(words).output()?;
-    let complaint = String::from_utf8_lossy(&done.stderr);
-    ensure!(done.status.success(), "{complaint}");
-    Ok(())
 }
 
 /// What stands before so many bytes of sound in a WAV file: two channels of 16 bits, 44,100 times a second.

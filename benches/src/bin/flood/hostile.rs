@@ -14,11 +14,14 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures::AsyncWriteExt as _;
+use ourspace_bench::place::Posts;
 use ourspace_p2p::bitswap::message::{Ask, Entry, Message as Bitswap, Name, Payload, Version};
 use ourspace_protocol::{
     account::Account,
     cbor::Writer,
     dag::{Cid, Codec},
+    delta::Delta,
+    feed::{model::Tombstone, set::Changes},
     hash::sha256,
     machine::rows,
     message::{Mail, Message},
@@ -33,8 +36,8 @@ use self::stranger::Stranger;
 
 /// What comes: connections, requests for blocks that nobody has, forged news, forged notices,
 /// forged rows, questions for nodes, blocks that nobody asked for, and requests of those who never read
-/// the answer.
-pub(crate) const KINDS: [&str; 8] = [
+/// the answer, and true news of somebody who is followed, with deltas that are costly and lead to another tree.
+pub(crate) const KINDS: [&str; 9] = [
     "connections",
     "wants",
     "news",
@@ -43,6 +46,7 @@ pub(crate) const KINDS: [&str; 8] = [
     "questions",
     "blocks",
     "slow readers",
+    "deltas",
 ];
 
 /// No flood at all, and as much work for the core that it would be made on.
@@ -50,8 +54,10 @@ pub(crate) const NOTHING: &str = "nothing";
 
 const BITSWAP: &str = "/ipfs/bitswap/1.2.0";
 const TASKS: usize = 4;
+/// Whom the program follows.
+pub(crate) const AUTHOR: &str = "hostile";
 
-/// Never ends by itself. `kept` are blocks that the program has.
+/// Never ends by itself. `kept` are blocks that the program has, first the root of [`AUTHOR`]'s feed.
 pub(crate) fn flood(kind: &str, address: &str, account: Account, kept: &[Cid]) -> Result<()> {
     if kind == NOTHING {
         let mut hash = [0; 32];
@@ -84,6 +90,7 @@ async fn once(kind: String, address: String, account: Account, kept: Vec<Cid>) {
     let mut stranger = Stranger::dial(&address).await;
     let (protocol, pieces) = match kind.as_str() {
         "connections" => return,
+        "deltas" => return drop(deltas(stranger, kept[0]).await),
         "wants" => (BITSWAP, wants(&absent())),
         "slow readers" => (BITSWAP, wants(&kept)),
         "blocks" => (BITSWAP, blocks()),
@@ -134,6 +141,41 @@ async fn once(kind: String, address: String, account: Account, kept: Vec<Cid>) {
                 return;
             }
         }
+    }
+}
+
+/// Each deletes posts all over the feed, and comes as often as it is not hung up on for that.
+async fn deltas(mut stranger: Stranger, base: Cid) -> Result<()> {
+    let mut posts = Posts::new()?;
+    let posts = (0..crate::POSTS).map(|_| posts.next_post());
+    let dead = posts.step_by(crate::POSTS / 30).map(|post| Tombstone {
+        date: post.date + 1,
+        id: post.id,
+    });
+    let changes = Changes {
+        tombstones: dead.collect(),
+        ..Changes::default()
+    };
+    let base = Some(base);
+    let delta = Delta { base, changes }.to_bytes()?;
+    let key = TestKey::named(AUTHOR);
+    let mut stream = stranger.open("/ourspace/peer/1").await;
+    loop {
+        let draft = Record {
+            timestamp: crate::now(),
+            delta: sha256(&delta),
+            ..record(&key)
+        };
+        let (record, delta) = (
+            sign_record(draft, None, &key).to_bytes(),
+            Some(delta.clone()),
+        );
+        let bytes = Message::News { record, delta }.to_bytes();
+        stream
+            .write_all(&[length(bytes.len()), bytes].concat())
+            .await?;
+        stream.flush().await?;
+        tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 

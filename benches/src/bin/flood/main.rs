@@ -4,7 +4,7 @@
 //! what it takes from them is only what the program spends on it. It comes from another address,
 //! all of it from one: whoever floods from a thousand is not tried here. The peer fetches a feed
 //! over and over, and asks for its newest record. Rounds with and without the flood take turns.
-//! All of it happens on a host of its own; needs root, as the lab does.
+//! All of it happens on a host of its own; needs root, as the lab does. `flood KIND…` tries some only.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod hostile;
@@ -20,7 +20,7 @@ use std::{
 use anyhow::{Context as _, Result, ensure};
 use ourspace_bench::{
     Goal, TABLE, line, median,
-    place::{Posts, make_at},
+    place::{Posts, make_as},
     program::{self, Running},
 };
 use ourspace_node::{Home, mirror::Served, publish::publish};
@@ -62,16 +62,18 @@ fn main() -> Result<()> {
         return hostile::flood(kind, address, account.parse()?, &kept?);
     }
     let program = program::build()?;
-    let [_, flag, outside] = &arguments[..] else {
-        return inside(&program);
+    let (outside, kinds) = match &arguments[1..] {
+        [flag, outside, kinds @ ..] if flag == "--inside" => (outside, kinds),
+        [] => return inside(&program, &hostile::KINDS.map(str::to_owned)),
+        kinds => return inside(&program, kinds),
     };
-    ensure!(flag == "--inside", "what is {flag}?");
     stay_on(HONEST)?;
     let folder = tempfile::tempdir()?;
     let path = folder.path().join("home");
-    let account = make_home(&path)?;
+    let account = make_home(&path, "bench")?;
     let alone = ["--no-mdns", "--no-upnp", "--no-rendezvous"];
-    let running = Running::start(Command::new(program), &path, &alone)?;
+    let running = Running::start(Command::new(&program), &path, &alone)?;
+    let followed = follow_hostile(&program, &path)?;
     let id = running
         .listen
         .first()
@@ -82,18 +84,26 @@ fn main() -> Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    let peer = Peer::new(&path, account, &address)?;
-    runtime.block_on(measure(&running, &peer, &flooded))?;
+    let peer = Peer::new(&path, (account, followed), &address)?;
+    runtime.block_on(measure(&running, &peer, &flooded, kinds))?;
     running.stop()
 }
 
 /// Runs all of it on a host of its own, where two addresses lead to the program, and whoever dials
 /// one comes from it.
-fn inside(program: &Path) -> Result<()> {
+fn inside(program: &Path, kinds: &[String]) -> Result<()> {
+    let known = |kind: &String| hostile::KINDS.contains(&kind.as_str());
+    ensure!(
+        kinds.iter().all(known),
+        "the floods are {:?}",
+        hostile::KINDS
+    );
     let mut lab = Lab::new(Weather::FINE)?;
     let host = lab.host(Nat::Open)?;
     let mut own = host.command(env::current_exe()?);
-    own.arg("--inside").arg(host.address().to_string());
+    own.arg("--inside")
+        .arg(host.address().to_string())
+        .args(kinds);
     let ended = own.env("OURSPACE_PROGRAM", program).status()?;
     ensure!(ended.success(), "it ended with {ended}");
     Ok(())
@@ -112,8 +122,8 @@ fn now() -> Millis {
     Millis::try_from(millis).unwrap_or(Millis::MAX)
 }
 
-fn make_home(path: &Path) -> Result<Account> {
-    let (home, account) = make_at(path, now() - 10_000)?;
+fn make_home(path: &Path, name: &str) -> Result<Account> {
+    let (home, account) = make_as(path, name, now() - 10_000)?;
     let mut posts = Posts::new()?;
     let items = (0..POSTS).map(|_| posts.next_post()).collect();
     let changes = Changes {
@@ -124,15 +134,34 @@ fn make_home(path: &Path) -> Result<Account> {
     Ok(account)
 }
 
+/// The program follows somebody, who then goes; gives the root of their feed.
+fn follow_hostile(program: &Path, home: &Path) -> Result<Cid> {
+    let theirs = home.with_file_name(hostile::AUTHOR);
+    let account = make_home(&theirs, hostile::AUTHOR)?;
+    let author = Running::start(Command::new(program), &theirs, &program::ALONE)?;
+    let address = author.listen.first().context("it listens nowhere")?;
+    program::verb(
+        program,
+        home,
+        &["follow", &account.to_string(), "--peer", address],
+    )?;
+    program::verb(program, home, &["mirror", "--wait"])?;
+    author.stop()?;
+    let root = Home::open_reader(home)?.store().read()?.root(account)?;
+    Ok(root.context("the feed has not come")?.cid)
+}
+
 /// The honest peer, and what it wants.
 struct Peer {
     account: Account,
+    /// The root of the hostile author's feed.
+    followed: Cid,
     wants: Vec<Cid>,
     address: String,
 }
 
 impl Peer {
-    fn new(home: &Path, account: Account, address: &str) -> Result<Self> {
+    fn new(home: &Path, (account, followed): (Account, Cid), address: &str) -> Result<Self> {
         let home = Arc::new(Home::open_reader(home)?);
         let root = home.store().read()?.root(account)?.context("no feed")?;
         let mut wants = Vec::new();
@@ -150,6 +179,7 @@ impl Peer {
         })?;
         Ok(Self {
             account,
+            followed,
             wants,
             address: address.to_owned(),
         })
@@ -227,11 +257,11 @@ impl Peer {
     }
 }
 
-async fn measure(running: &Running, peer: &Peer, address: &str) -> Result<()> {
+async fn measure(running: &Running, peer: &Peer, address: &str, kinds: &[String]) -> Result<()> {
     let node = peer.start().await?;
     peer.round(&node).await?;
     println!("{TABLE}");
-    for kind in hostile::KINDS {
+    for kind in kinds {
         let (mut kept, mut waits, mut costs) = (Vec::new(), Vec::new(), Vec::new());
         for _ in 0..ROUNDS {
             let nothing = Flood::start(hostile::NOTHING, address, peer)?;
@@ -248,6 +278,8 @@ async fn measure(running: &Running, peer: &Peer, address: &str) -> Result<()> {
             kept.push(beside / alone * 100.0);
             waits.push(waited);
         }
+        let held = running.network()?["counts"]["news_held"].is_u64();
+        ensure!(held || kind != "deltas", "the deltas have not arrived");
         report(kind, kept, waits, costs);
     }
     counted(running)
@@ -281,6 +313,7 @@ impl Flood {
     fn start(kind: &str, address: &str, peer: &Peer) -> Result<Self> {
         let mut own = Command::new(env::current_exe()?);
         own.args(["--flood", kind, address, &peer.account.to_string()])
+            .arg(peer.followed.to_string())
             .args(peer.wants.iter().take(2_000).map(Cid::to_string))
             .stdin(Stdio::null());
         Ok(Self(own.spawn()?))

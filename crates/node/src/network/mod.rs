@@ -10,12 +10,14 @@
 mod chain;
 mod feeds;
 mod jobs;
+mod news;
 mod parts;
 mod play;
 mod race;
 mod returning;
 mod rounds;
 mod runtime;
+mod shares;
 mod transfers;
 mod work;
 

@@ -16,15 +16,17 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     jobs::{Done, Tools},
+    news::{self, Outcome},
     parts::{Happened, Happenings, Input, Parts},
     returning::Returning,
     rounds::Rounds,
+    shares::Shares,
     work::Work,
 };
 use crate::{
     HomeError, follows,
     home::Home,
-    mirror::{self, Applied, MirrorError, Taken},
+    mirror::{self, Applied, MirrorError},
     reached, webfeeds,
 };
 
@@ -51,6 +53,7 @@ pub struct Runtime {
     joined: BTreeSet<Account>,
     work: Work,
     rounds: Rounds,
+    shares: Shares,
     /// News that could not be written, the newest last.
     unwritten: Vec<Verified<SignedRecord>>,
     /// What was published after the backup that this home is from is looked for.
@@ -76,6 +79,7 @@ impl Runtime {
             joined: BTreeSet::new(),
             work: Work::default(),
             rounds: Rounds::new(&give, happened.clone()),
+            shares: Shares::new(own),
             unwritten: Vec::new(),
         };
         Ok((runtime, give, happened))
@@ -102,7 +106,7 @@ impl Runtime {
                 done = self.work.ended() => self.done(done),
                 _ = look.tick() => {
                     note(self.look().await);
-                    self.write_again().await;
+                    self.make_up().await;
                     self.come_back().await;
                     self.reach().await;
                     let looked_for = self.rounds.go(&self.parts, self.now());
@@ -145,7 +149,7 @@ impl Runtime {
                 false => None,
             };
         }
-        self.apply(news).await;
+        self.admit(&news).await;
         if changed {
             self.look().await?;
             if self
@@ -163,62 +167,73 @@ impl Runtime {
         Ok(())
     }
 
-    /// Applies news in the order in which it came.
-    async fn apply(&mut self, news: Vec<Arc<Announcement>>) {
-        if news.is_empty() {
-            return;
-        }
-        let home = Arc::clone(&self.parts.home);
-        let applied = tokio::task::spawn_blocking(move || {
-            let applied = apply(&home, &news);
-            news.into_iter().zip(applied).collect::<Vec<_>>()
-        });
-        let Ok(applied) = applied.await else {
-            return;
-        };
-        let now = self.now();
-        for (news, applied) in applied {
-            let record = news.record().clone();
-            let account = record.record().account;
-            let new = matches!(applied, Ok(Applied::Whole { .. } | Applied::Fetch { .. }));
-            if new && self.joined.contains(&account) {
-                self.parts.push.learnt(news).await;
+    /// Applies news in the order in which it came, as far as each account's share goes.
+    async fn admit(&mut self, news: &[Arc<Announcement>]) {
+        for some in news.chunk_by(news::go_together) {
+            let (now, mut admitted) = (self.now(), Vec::new());
+            for one in some {
+                match self.shares.admits(one.record(), now) {
+                    true => admitted.push(Arc::clone(one)),
+                    false => self.parts.push.count("news_held").await,
+                }
             }
-            if new {
-                self.work.news(&account);
-            }
-            match applied {
-                Ok(Applied::Whole { .. }) => {
-                    self.happened.tell(Happened::Feed(account));
-                    self.work.push(account, now);
-                }
-                Ok(Applied::Fetch { early }) => {
-                    if !early.is_empty() {
-                        self.happened.tell(Happened::Feed(account));
-                    }
-                    self.work.push(account, now);
-                }
-                Ok(Applied::Nothing(_)) => {}
-                Err(error) => {
-                    tracing::warn!(%account, %error, "news was not taken");
-                    if let MirrorError::Store(_) = error {
-                        let surplus = (self.unwritten.len() + 1).saturating_sub(UNWRITTEN);
-                        self.unwritten.drain(..surplus);
-                        self.unwritten.push(record);
-                    }
-                }
+            for outcome in self.apply(admitted).await {
+                let account = outcome.news.record().record().account;
+                self.shares.charge(account, outcome.cost, self.now());
+                self.applied(outcome).await;
             }
         }
     }
 
-    /// Of what was told when nothing could be written, the network thinks that it is here.
-    async fn write_again(&mut self) {
-        let news = std::mem::take(&mut self.unwritten);
-        let news = news
-            .into_iter()
-            .map(|record| Announcement::of(record, None));
-        self.apply(news.filter_map(Result::ok).map(Arc::new).collect())
-            .await;
+    async fn apply(&mut self, some: Vec<Arc<Announcement>>) -> Vec<Outcome> {
+        if some.is_empty() {
+            return Vec::new();
+        }
+        let home = Arc::clone(&self.parts.home);
+        let applied = tokio::task::spawn_blocking(move || news::apply(&home, some));
+        applied.await.unwrap_or_default()
+    }
+
+    async fn applied(&mut self, Outcome { news, applied, .. }: Outcome) {
+        let account = news.record().record().account;
+        let shown = match applied {
+            Ok(Applied::Whole { .. }) => true,
+            Ok(Applied::Fetch { early }) => {
+                if news.delta().is_some() && account != self.own {
+                    self.parts.push.count("deltas_not_applied").await;
+                }
+                !early.is_empty()
+            }
+            Ok(Applied::Nothing(_)) => return,
+            Err(error) => {
+                tracing::warn!(%account, %error, "news was not taken");
+                if let MirrorError::Store(_) = error {
+                    let surplus = (self.unwritten.len() + 1).saturating_sub(UNWRITTEN);
+                    self.unwritten.drain(..surplus);
+                    self.unwritten.push(news.record().clone());
+                }
+                return;
+            }
+        };
+        if self.joined.contains(&account) {
+            self.parts.push.learnt(news).await;
+        }
+        self.work.news(&account);
+        if shown {
+            self.happened.tell(Happened::Feed(account));
+        }
+        self.work.push(account, self.now());
+    }
+
+    /// Takes the records that were held, or told when nothing could be written: the network thinks that they are here.
+    async fn make_up(&mut self) {
+        let mut records = std::mem::take(&mut self.unwritten);
+        records.extend(self.shares.release(self.now()));
+        let bare = |record| Announcement::of(record, None).ok().map(Arc::new);
+        let some = records.into_iter().filter_map(bare).collect();
+        for outcome in self.apply(some).await {
+            self.applied(outcome).await;
+        }
     }
 
     async fn come_back(&mut self) {
@@ -353,46 +368,6 @@ impl Runtime {
 fn note(done: Result<(), HomeError>) {
     if let Err(error) = done {
         tracing::warn!(%error, "the home is not read now; it is tried again");
-    }
-}
-
-/// Takes news in its order, with its deltas where there are any: what cannot be computed is fetched. What comes without
-/// is taken in one change, for whoever comes back after a while hears of hundreds at once.
-fn apply(home: &Home, news: &[Arc<Announcement>]) -> Vec<Result<Applied, MirrorError>> {
-    let one = |news: &Arc<Announcement>| match news.delta() {
-        Some(delta) => mirror::apply(home, news.record(), delta),
-        None => {
-            let taken = mirror::take(home, std::slice::from_ref(news.record()))?;
-            Ok(taken
-                .first()
-                .copied()
-                .map_or(Applied::Fetch { early: Vec::new() }, bare))
-        }
-    };
-    let mut applied = Vec::with_capacity(news.len());
-    for some in news.chunk_by(|one, next| one.delta().is_none() && next.delta().is_none()) {
-        let records = || {
-            some.iter()
-                .map(|news| news.record().clone())
-                .collect::<Vec<_>>()
-        };
-        if some.len() > 1
-            && let Ok(taken) = mirror::take(home, &records())
-        {
-            applied.extend(taken.into_iter().map(|taken| Ok(bare(taken))));
-        } else {
-            // Each by itself, also where something is wrong with one of them.
-            applied.extend(some.iter().map(one));
-        }
-    }
-    applied
-}
-
-/// What is to be done about a record that came without its delta.
-fn bare(taken: Taken) -> Applied {
-    match taken.is_new() {
-        true => Applied::Fetch { early: Vec::new() },
-        false => Applied::Nothing(taken),
     }
 }
 

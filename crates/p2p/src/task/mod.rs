@@ -253,6 +253,7 @@ impl Task {
                 let out = self.talk.take_in(news, now);
                 self.carry_out(out);
             }
+            Command::Count(what) => self.count(what, 1),
             Command::Put(account, tell) => {
                 if let Some(heads) = self.talk.heads(account) {
                     let rows = &mut self.swarm.behaviour_mut().rows;

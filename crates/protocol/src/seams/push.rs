@@ -22,4 +22,7 @@ pub trait Push: Send + Sync {
     /// Tells the followers of an account that was joined; those who are not there will find
     /// it by the resolver.
     fn publish(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()>;
+
+    /// Counts what became of a piece of news that came, where no peer is at fault.
+    fn count(&self, what: &'static str) -> BoxFuture<'_, ()>;
 }

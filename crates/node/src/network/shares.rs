@@ -1,0 +1,146 @@
+//! Shares: how much of a node's time the news of one account may take.
+//!
+//! Whoever is followed can sign news without end, each piece as costly as a delta may be. News is
+//! applied one piece after the other, so everybody else's would wait behind it. Beyond its share an
+//! account's deltas are not looked at: its newest records are held for some seconds, and their trees
+//! fetched then. Nothing is lost by that, and nobody who passed them on is at fault.
+//!
+//! No clock is asked here, and nothing is read or written.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use ourspace_protocol::{
+    account::Account, heads::Heads, record::SignedRecord, time::Millis, verify::Verified,
+};
+
+/// An account may take one part of so many of the time.
+const PARTS: u32 = 50;
+/// And what it has not taken in so long, at once: three seconds, or a thousand ordinary posts.
+const SAVED: Millis = 150_000;
+/// No piece counts for more: it may have waited for another writer.
+const DEAREST: Duration = Duration::from_secs(1);
+/// So long records are held.
+const HOLD: Millis = 3_000;
+
+/// The shares of all accounts but the own one.
+#[derive(Debug)]
+pub(super) struct Shares {
+    own: Account,
+    /// Until when what each has taken is paid for.
+    paid: BTreeMap<Account, Millis>,
+    /// The newest records that were not applied, and since when there are any.
+    held: BTreeMap<Account, (Heads, Millis)>,
+}
+
+impl Shares {
+    pub(super) fn new(own: Account) -> Self {
+        Self {
+            own,
+            paid: BTreeMap::new(),
+            held: BTreeMap::new(),
+        }
+    }
+
+    /// Whether news with this record is applied now; else the record is held. What follows a held one
+    /// is held too: its delta changes a tree that is not here.
+    pub(super) fn admits(&mut self, record: &Verified<SignedRecord>, now: Millis) -> bool {
+        let account = record.record().account;
+        let owes = self.paid.get(&account).is_some_and(|at| *at > now + SAVED);
+        if !owes && !self.held.contains_key(&account) {
+            return true;
+        }
+        let (heads, _) = self.held.entry(account).or_insert((Heads::new(), now));
+        heads.insert(record.clone());
+        false
+    }
+
+    /// A piece of an account's news has taken so long.
+    pub(super) fn charge(&mut self, account: Account, took: Duration, now: Millis) {
+        if account != self.own {
+            let paid = self.paid.entry(account).or_default();
+            *paid = (*paid).clamp(now, now + SAVED) + price(took.min(DEAREST));
+        }
+    }
+
+    /// The records that have been held long enough.
+    pub(super) fn release(&mut self, now: Millis) -> Vec<Verified<SignedRecord>> {
+        // Nobody can owe more, unless the clock was set back.
+        let owed = now..=now + SAVED + price(DEAREST);
+        self.paid.retain(|_, until| owed.contains(until));
+        let due = self
+            .held
+            .extract_if(.., |_, (_, since)| since.abs_diff(now) >= HOLD);
+        let due: Vec<Heads> = due.map(|(_, (heads, _))| heads).collect();
+        due.iter().flat_map(Heads::iter).cloned().collect()
+    }
+}
+
+fn price(took: Duration) -> Millis {
+    Millis::try_from((took * PARTS).as_millis()).unwrap_or(SAVED)
+}
+
+#[cfg(test)]
+mod tests {
+    use ourspace_protocol::verify::{Context, KnownGrants, verify};
+    use ourspace_testkit::signing::{NOW, TestKey, record, sign_record};
+
+    use super::*;
+
+    fn signed(name: &str, now: Millis) -> Verified<SignedRecord> {
+        let key = TestKey::named(name);
+        let mut draft = record(&key);
+        draft.timestamp = now;
+        let context = Context {
+            now,
+            highest_epoch: 0,
+        };
+        let bytes = sign_record(draft, None, &key).to_bytes();
+        verify(&bytes, context, &mut KnownGrants::new()).unwrap()
+    }
+
+    fn shares() -> Shares {
+        Shares::new(TestKey::named("own").address())
+    }
+
+    /// Ten pieces a second for a minute, each of which takes so long; how many are applied.
+    fn minute(shares: &mut Shares, name: &str, millis: u64) -> usize {
+        let applied = (NOW..NOW + 60_000).step_by(100).filter(|now| {
+            let record = signed(name, *now);
+            shares.release(*now);
+            let admitted = shares.admits(&record, *now);
+            if admitted {
+                shares.charge(record.record().account, Duration::from_millis(millis), *now);
+            }
+            admitted
+        });
+        applied.count()
+    }
+
+    #[test]
+    fn ordinary_posts_and_the_own_devices_are_never_held() {
+        assert_eq!(minute(&mut shares(), "busy", 5), 600);
+        assert_eq!(minute(&mut shares(), "own", 100), 600);
+    }
+
+    #[test]
+    fn costly_news_takes_its_share_and_its_newest_record_comes_all_the_same() {
+        let mut shares = shares();
+        let applied = minute(&mut shares, "costly", 100);
+        assert!((30..=43).contains(&applied), "{applied}");
+        let end = NOW + 60_000;
+        assert!(shares.admits(&signed("honest", end), end));
+        assert_eq!(shares.release(end + HOLD), [signed("costly", end - 100)]);
+        assert!(shares.admits(&signed("costly", end), end + 10_000));
+        shares.release(end + 2 * SAVED);
+        assert!(shares.paid.is_empty() && shares.held.is_empty());
+    }
+
+    #[test]
+    fn a_clock_that_is_set_back_holds_nothing_for_hours() {
+        let mut shares = shares();
+        minute(&mut shares, "costly", 100);
+        let before = NOW - 3_600_000;
+        assert_eq!(shares.release(before).len(), 1);
+        assert!(shares.admits(&signed("costly", NOW), before));
+    }
+}

@@ -1,0 +1,87 @@
+//! A real program follows somebody who signs news without end.
+
+#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
+
+mod nodes;
+mod schema;
+mod support;
+
+use std::{sync::Arc, time::UNIX_EPOCH};
+
+use nodes::{Node, until};
+use ourspace_node::Home;
+use ourspace_p2p::{Config, Task};
+use ourspace_protocol::{
+    announcement::Announcement,
+    delta::Delta,
+    feed::set::Changes,
+    hash::sha256,
+    heads::Heads,
+    record::Record,
+    seams::Push as _,
+    time::Millis,
+    verify::{Context, KnownGrants, verify},
+};
+use ourspace_testkit::signing::{TestKey, record, sign_record};
+use tokio_util::sync::CancellationToken;
+
+fn now() -> Millis {
+    Millis::try_from(UNIX_EPOCH.elapsed().unwrap().as_millis()).unwrap()
+}
+
+/// Truly signed, with a delta that does not lead to its tree.
+fn misleading(key: &TestKey, timestamp: Millis) -> Arc<Announcement> {
+    let (base, changes) = (None, Changes::default());
+    let delta = Delta { base, changes }.to_bytes().unwrap();
+    let draft = Record {
+        timestamp,
+        delta: sha256(&delta),
+        ..record(key)
+    };
+    let context = Context {
+        now: now(),
+        highest_epoch: 0,
+    };
+    let bytes = sign_record(draft, None, key).to_bytes();
+    let record = verify(&bytes, context, &mut KnownGrants::new()).unwrap();
+    Arc::new(Announcement::of(record, Some(delta)).unwrap())
+}
+
+#[test]
+fn most_deltas_of_a_flood_are_not_looked_at_and_nothing_is_lost() {
+    let (honest, reader, key) = (Node::new(), Node::new(), TestKey::named("hostile"));
+    reader.follow(&honest.account, &honest);
+    reader.follow(&key.address().to_string(), &honest);
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let listen = ["/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"];
+    let config = Config {
+        listen: listen.map(str::to_owned).into(),
+        peers: vec![reader.listen.clone()],
+        ..Config::alone([7; 32], Arc::new(now))
+    };
+    let (hostile, _events, task) = runtime.block_on(async { Task::new(&config) }).unwrap();
+    runtime.spawn(task.run(CancellationToken::new()));
+    runtime.block_on(hostile.join(key.address(), Heads::new(), true));
+    let counted = |what: &str| reader.place.json(&["status"])["counts"][what].as_u64();
+    let mut at = now() - 60_000;
+    let mut publish = || {
+        at += 1;
+        runtime.block_on(hostile.publish(misleading(&key, at)));
+    };
+    until("the first piece", || {
+        publish();
+        counted("deltas_not_applied").is_some()
+    });
+    (0..400).for_each(|_| publish());
+    honest.post(&["beside the flood"]);
+    until("the honest post", || {
+        reader.texts(&honest.account).len() == 1
+    });
+    let home = Home::open_reader(&reader.place.home()).unwrap();
+    until("the newest record", || {
+        let heads = home.store().read().unwrap().heads(key.address()).unwrap();
+        heads.newest().unwrap().record().timestamp == at
+    });
+    assert!(counted("news_held") > counted("deltas_not_applied"));
+    assert_eq!(counted("peers_silenced"), None);
+}
