@@ -161,3 +161,15 @@ fn rows_that_are_far_go_first_and_followed_ones_stay() {
         Err(RowRefusal::Far)
     );
 }
+
+#[test]
+fn who_is_far_from_a_key_names_few_and_who_is_near_names_all() {
+    let named = |own: u8, holds| {
+        let mut named: Vec<u8> = (0..40).step_by(2).collect();
+        rows::thin_out(&mut named, |node| [*node; 32], &[own; 32], holds);
+        named
+    };
+    assert_eq!(named(200, false), [0, 2, 4, 6]);
+    assert_eq!(named(9, false).len(), 20);
+    assert_eq!(named(9, true), [0, 2, 4, 6, 10, 18, 26, 34]);
+}

@@ -16,6 +16,7 @@ use libp2p::{
         THandlerOutEvent, ToSwarm,
     },
 };
+use ourspace_protocol::machine::rows::{Key, thin_out};
 
 use super::{RowStore, place};
 use crate::{
@@ -33,16 +34,12 @@ const QUESTIONS: Speed = Speed {
 
 type Order = THandlerInEvent<kad::Behaviour<RowStore>>;
 
-/// Nodes that are named beside a row: the nearest, and each so many-th of the others.
-const NEAREST: usize = 4;
-const EACH: usize = 4;
-
 /// Kademlia over a [`RowStore`].
 pub(crate) struct Guarded {
     inner: kad::Behaviour<RowStore>,
     meters: Meters,
-    /// Which of the others this node names.
-    turn: usize,
+    /// Where this node stands.
+    own: Key,
 }
 
 impl Guarded {
@@ -50,7 +47,7 @@ impl Guarded {
         Self {
             inner,
             meters: Meters::new(QUESTIONS),
-            turn: usize::from(place(own)[0]),
+            own: place(own),
         }
     }
 }
@@ -155,27 +152,31 @@ impl NetworkBehaviour for Guarded {
         &mut self,
         cx: &mut Context<'_>,
     ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
-        let turn = self.turn;
+        let own = self.own;
         self.inner
             .poll(cx)
-            .map(|what| what.map_in(|order| brief(order, turn)))
+            .map(|what| what.map_in(|order| brief(order, &own)))
     }
 }
 
 /// What a connection is told to send. Kademlia names nodes with their ids, and repeats these in
 /// each of their addresses, which makes answers twice as long: whoever reads them adds it anyway.
-///
-/// All who have a row name the same nodes around it, so that each may leave out some of them.
-fn brief(mut order: Order, turn: usize) -> Order {
-    if let Order::GetRecordRes {
-        record: Some(_),
-        closer_peers,
-        ..
-    } = &mut order
-    {
-        let mut at = 0..;
-        let named = |at: usize| at < NEAREST || (at + turn).is_multiple_of(EACH);
-        closer_peers.retain(|_| at.next().is_some_and(named));
+fn brief(mut order: Order, own: &Key) -> Order {
+    let thin =
+        |named: &mut Vec<KadPeer>, holds| thin_out(named, |node| place(&node.node_id), own, holds);
+    match &mut order {
+        Order::FindNodeRes { closer_peers, .. } => thin(closer_peers, false),
+        Order::GetRecordRes {
+            record,
+            closer_peers,
+            ..
+        } => thin(closer_peers, record.is_some()),
+        Order::GetProvidersRes {
+            provider_peers,
+            closer_peers,
+            ..
+        } => thin(closer_peers, !provider_peers.is_empty()),
+        _ => {}
     }
     let named: Vec<&mut KadPeer> = match &mut order {
         Order::FindNodeRes { closer_peers, .. } | Order::GetRecordRes { closer_peers, .. } => {

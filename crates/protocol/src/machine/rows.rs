@@ -347,3 +347,29 @@ pub fn distance(a: &Key, b: &Key) -> Key {
     }
     distance
 }
+
+/// Of the known nodes that are nearest to a key, the nearest first, leaves those that the node at
+/// `own` names in its answer (spec 8.2).
+///
+/// While Kademlia waits for a node that is slow or gone, it asks everybody else of whom it has
+/// heard. So a node that is far from the key, and knows some of that part by chance, only shows the
+/// way. And one that `holds` what is asked for knows the same nodes as the others who do.
+pub fn thin_out<N>(named: &mut Vec<N>, place: impl Fn(&N) -> Key, own: &Key, holds: bool) {
+    const NEAREST: usize = 4;
+    const EACH: usize = 4;
+    let bucket = |node: &N| {
+        let far = distance(&place(node), own);
+        let first = far.into_iter().enumerate().find(|(_, byte)| *byte != 0);
+        first.map(|(at, byte)| (at, byte.leading_zeros()))
+    };
+    if holds {
+        let turn = usize::from(own[31]) % EACH;
+        let mut at = 0_usize..;
+        named.retain(|_| {
+            at.next()
+                .is_some_and(|at| at < NEAREST || at % EACH == turn)
+        });
+    } else if named.len() >= 2 * NEAREST && named.first().map(bucket) == named.last().map(bucket) {
+        named.truncate(NEAREST);
+    }
+}
