@@ -35,6 +35,7 @@ mod words;
 use std::{env, process::ExitCode};
 
 use clap::Parser as _;
+use rustix::process::{Resource, getrlimit, setrlimit};
 
 use crate::{commands::Arguments, context::Context, failure::Failure};
 
@@ -55,10 +56,22 @@ fn main() -> ExitCode {
         Err(error) => error.exit(),
     };
     log::begin();
+    allow_sockets();
     let json = arguments.global.json;
     let done =
         Context::new(&arguments.global).and_then(|context| commands::run(arguments, &context));
     done.unwrap_or_else(|failure| failure.report(json))
+}
+
+/// Systems allow a program 256 or 1,024 open files unless it asks, and who follows hundreds has as many connections.
+fn allow_sockets() {
+    const WANTED: u64 = 8_192;
+    let mut limit = getrlimit(Resource::Nofile);
+    let most = limit.maximum.map_or(WANTED, |most| most.min(WANTED));
+    limit.current = limit.current.map(|now| now.max(most));
+    if let Err(error) = setrlimit(Resource::Nofile, limit) {
+        tracing::debug!(%error, "no more open files are allowed");
+    }
 }
 
 /// Whether `--json` is among the arguments that are options.

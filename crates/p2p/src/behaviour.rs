@@ -18,7 +18,7 @@ use crate::{
     NodeError,
     asking::Asking,
     autonat, bitswap,
-    config::{Budget, Config, Switches},
+    config::{Config, Switches},
     dht::{self, Guarded, RowStore},
     lines,
     passing::PassingOn,
@@ -103,7 +103,7 @@ impl Behaviour {
         let memory = || memory_connection_limits::Behaviour::with_max_bytes(config.budget.memory);
         Ok(Self {
             limits: Limits {
-                connections: connection_limits::Behaviour::new(limits(config.budget)),
+                connections: connection_limits::Behaviour::new(limits(config.budget.connections)),
                 memory: real.then(memory).into(),
             },
             ping: ping::Behaviour::new(ping::Config::new().with_interval(PING)),
@@ -116,6 +116,11 @@ impl Behaviour {
             lines: lines::Behaviour::default(),
             bitswap: bitswap::Behaviour::new(config.blocks.clone(), bitswap::Limits::default()),
         })
+    }
+
+    /// So many connections are kept from now on.
+    pub(crate) fn make_room(&mut self, kept: u32) {
+        *self.limits.connections.limits_mut() = limits(kept);
     }
 }
 
@@ -144,16 +149,16 @@ impl Reach {
 
 /// Connections: so many, and few to the same peer: while a hole is punched there are several, and
 /// one more must be possible to try its addresses.
-fn limits(budget: Budget) -> ConnectionLimits {
+fn limits(kept: u32) -> ConnectionLimits {
     // There is room above the budget for those that are being tried; the least worthy of
     // them are ended soon. However many others have dialled, this node can dial for its own
     // questions: else whoever fills it keeps it from finding anything.
-    let incoming = budget.connections + budget.connections / 4 + 8;
+    let incoming = kept.saturating_add(kept / 4 + 8);
     ConnectionLimits::default()
         .with_max_pending_incoming(Some(64))
         .with_max_pending_outgoing(Some(OWN_DIALS))
         .with_max_established_incoming(Some(incoming))
-        .with_max_established(Some(incoming + OWN_DIALS))
+        .with_max_established(Some(incoming.saturating_add(OWN_DIALS)))
         .with_max_established_per_peer(Some(8))
 }
 

@@ -113,7 +113,8 @@ pub enum Ipfs {
 /// How much a node may use.
 #[derive(Clone, Copy, Debug)]
 pub struct Budget {
-    /// Connections; above it, those that are worth least are ended.
+    /// Connections; above it, those that are worth least are ended. Up to three times as many
+    /// stay beside these where news of followed accounts comes over them.
     pub connections: u32,
     /// Nodes that a row of the DHT is kept at (Kademlia's k).
     pub replicas: NonZeroUsize,

@@ -4,12 +4,14 @@ mod support;
 
 use std::time::{Duration, Instant};
 
+use ourspace_p2p::Task;
 use ourspace_protocol::{
     heads::Heads,
     seams::{Push as _, Resolver as _},
 };
 use ourspace_testkit::signing::TestKey;
-use support::{config, heads, net, news, next_news, now, quiet, signed, start, until};
+use support::{Running, config, heads, net, news, next_news, now, quiet, signed, start, until};
+use tokio_util::sync::CancellationToken;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_one_puts_any_other_finds() {
@@ -43,6 +45,30 @@ async fn what_one_puts_any_other_finds() {
     let mut lookup = nodes[9].node.dht().resolve(stranger.address(), &[]);
     let nothing = tokio::time::timeout(Duration::from_secs(20), lookup.next()).await;
     assert_eq!(nothing.expect("the lookup ends"), None);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_row_does_not_wait_for_a_node_that_has_stopped_to_answer() {
+    let nodes = net(3, 8).await;
+    // Nobody runs this one's task after it was met: its connections stay, and nothing is answered.
+    let mut config = config(9, 8);
+    config.peers = vec![nodes[0].address.clone()];
+    let (_frozen, _events, task) = Task::new(&config).unwrap();
+    let mut running = Box::pin(task.run(CancellationToken::new()));
+    let status = async |at: usize| nodes[at].node.status().await.unwrap();
+    tokio::select! {
+        () = &mut running => unreachable!(),
+        () = until("all are known", async || status(0).await.routing == 3) => {}
+    }
+    let author = TestKey::named("author");
+    nodes[0]
+        .node
+        .join(author.address(), heads(&author, now()), false)
+        .await;
+    nodes[0].node.publish(news(&author, now() + 1)).await;
+    until("the row", async || status(1).await.rows == 1).await;
+    let looked_up = status(0).await.counts.get("queries_for_nodes").copied();
+    assert_eq!(looked_up, None, "the lookup has ended before");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -101,7 +127,8 @@ async fn who_was_started_anew_hears_news_although_the_old_connection_seems_to_be
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn news_of_more_friends_than_there_are_connections_comes_all_the_same() {
     let mut few = config(200, 8);
-    few.budget.connections = 2;
+    // With its leases that is room for four.
+    few.budget.connections = 1;
     let mut hub = start(few).await;
     let mut friends = Vec::new();
     let at = now();
@@ -133,6 +160,42 @@ async fn news_of_more_friends_than_there_are_connections_comes_all_the_same() {
         assert_eq!(next_news(&mut hub).await, at + 1);
     }
     assert_eq!(searches().await, before, "nobody is searched for");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn those_who_bring_news_stay_beyond_the_budget_and_who_has_enough_does_not_come_back() {
+    let mut nodes: Vec<Running> = Vec::new();
+    for number in 0..16 {
+        let mut config = config(number, 8);
+        config.budget.connections = if number == 0 { 2 } else { 16 };
+        let node = start(config).await;
+        for other in &nodes {
+            other.node.dial(node.address.clone()).await.unwrap();
+        }
+        nodes.push(node);
+    }
+    let (hub, friends) = (&nodes[0].node, &nodes[1..6]);
+    for friend in friends {
+        let author = TestKey::named(&friend.peer);
+        friend
+            .node
+            .join(author.address(), heads(&author, now()), false)
+            .await;
+        hub.join(author.address(), Heads::new(), false).await;
+    }
+    // Lookups dial whom they need; those who were hung up on would be back within three seconds.
+    let at_rest = async {
+        let mut looks = 0;
+        while looks < 50 {
+            let peers = hub.status().await.unwrap().peers;
+            let there = |friend: &Running| peers.iter().any(|one| one.peer == friend.peer);
+            let right = peers.len() == friends.len() + 2 && friends.iter().all(there);
+            looks = if right { looks + 1 } else { 0 };
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    let rested = tokio::time::timeout(Duration::from_secs(150), at_rest).await;
+    rested.expect("it comes to rest with its friends");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

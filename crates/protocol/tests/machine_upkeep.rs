@@ -257,3 +257,19 @@ fn a_revocation_does_not_wait_for_its_turn() {
     let done = run(&mut upkeep, now + MINUTE, (0, 1));
     assert_eq!(count(&done, |task| matches!(task, Task::Put(_))), 1);
 }
+
+#[test]
+fn who_is_let_in_for_half_a_minute_each_time_polls() {
+    let mut upkeep = following(1);
+    let (mut until, mut met) = (0, Vec::new());
+    for now in (START..START + 4 * HOUR).step_by(1_000) {
+        let members = usize::from(now < until);
+        upkeep.mind(now, |_| members);
+        if upkeep.awake(now, |_| members).iter().any(is_search) && members == 0 {
+            until = now + 30 * SECOND;
+            met.push(now);
+        }
+    }
+    assert!((16..40).contains(&met.len()), "{}", met.len());
+    assert!(met.windows(2).all(|two| two[1] - two[0] < 25 * MINUTE));
+}

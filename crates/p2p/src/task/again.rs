@@ -2,6 +2,9 @@
 //!
 //! A cut cable, a router that starts anew or a laptop that wakes up ends all connections at
 //! once. Whom this node spoke with, and whom a person named, it does not forget for that.
+//!
+//! A node that has peers enough comes back only for news. In a large network everybody hangs up on
+//! somebody for want of room, and whoever came back would push out the next, for ever.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,10 +30,16 @@ const LATEST: Millis = 5 * 60 * 1000;
 /// run, never is, but from then on it is tried once in an hour.
 const TRIES: u32 = 16;
 const SELDOM: Millis = 60 * 60 * 1000;
-/// Nodes that are remembered; of more, the one that was tried most often goes.
+/// Named nodes that are remembered.
 const MOST: usize = 64;
+/// Lost ones, with all leases; of more, the one that was tried most often goes.
+const LOST: usize = 512;
 /// Nodes that are dialled in a turn.
 const AT_ONCE: usize = 8;
+/// Peers that are few, whatever the budget is.
+const FEW: usize = 8;
+/// Whoever has no room for a connection has ended it before this.
+const LASTING: Millis = 60 * 1000;
 
 /// Nodes that were lost.
 #[derive(Debug, Default)]
@@ -90,8 +99,12 @@ impl Again {
             tries: 0,
             at: now.saturating_add(FIRST),
         };
-        self.lost.entry(peer).or_insert(lost);
-        if self.lost.len() > MOST {
+        let at = lost.at;
+        let lost = self.lost.entry(peer).or_insert(lost);
+        if lost.tries == 0 {
+            lost.at = lost.at.min(at);
+        }
+        if self.lost.len() > LOST {
             let stays = |one: &PeerId| *one == peer || self.named.contains_key(one);
             let others = self.lost.iter().filter(|(one, _)| !stays(one));
             let worst = others.max_by_key(|(_, lost)| lost.tries);
@@ -139,10 +152,8 @@ impl Task {
     ) {
         let now = self.now();
         let named = self.desk.reach.again.named.contains_key(&peer);
-        let spoke = self
-            .peers
-            .iter()
-            .any(|(id, known)| *id == peer && known.speaks);
+        let known = self.peers.get(&peer);
+        let spoke = known.is_some_and(|known| known.speaks);
         // Without a cause this node has hung up itself; with a time-out of the kind that
         // follows, nobody had anything to say.
         let lost = matches!(cause, Some(ConnectionError::IO(_)));
@@ -153,13 +164,20 @@ impl Task {
             ConnectedPoint::Dialer { address, .. } => Some(address.clone()),
             ConnectedPoint::Listener { .. } => self.home_of(peer),
         };
-        self.desk.reach.again.note(peer, address, now);
+        let lasted = known.is_some_and(|known| known.since + LASTING <= now);
+        let leased = self.desk.leases.peers.contains(&peer);
+        let few = self.peers.len() <= FEW.max(self.desk.leases.budget / 2);
+        if few || leased && lasted {
+            self.desk.reach.again.note(peer, address, now);
+        } else if leased || named {
+            // It has no room. Each meeting tells what is new of all that both follow.
+            self.desk.reach.again.note(peer, address, now + LATEST);
+        }
     }
 
     /// Where a connected peer is to be found again.
     fn home_of(&self, peer: PeerId) -> Option<Multiaddr> {
-        let known = self.peers.iter().find(|(id, _)| **id == peer);
-        let (_, known) = known.filter(|(_, known)| known.way.lasting)?;
+        let known = self.peers.get(&peer).filter(|known| known.way.lasting)?;
         Some(known.address.clone())
     }
 
@@ -246,10 +264,10 @@ mod tests {
     #[test]
     fn not_everybody_is_remembered() {
         let mut again = Again::default();
-        for at in 0..=u8::MAX {
-            again.note(peer(at), None, 0);
+        for _ in 0..2 * LOST {
+            again.note(PeerId::random(), None, 0);
         }
-        assert_eq!(again.lost.len(), MOST);
+        assert_eq!(again.lost.len(), LOST);
         assert_eq!(again.due(FIRST).len(), AT_ONCE);
     }
 }

@@ -12,6 +12,7 @@ mod queries;
 mod reach;
 mod regions;
 mod routes;
+mod surplus;
 mod swarm;
 mod talk;
 mod upkeep;
@@ -96,8 +97,7 @@ struct Desk {
     unasked: Vec<Unasked>,
     /// Nodes that a row should be at.
     replicas: usize,
-    /// Most connections that are kept.
-    connections: usize,
+    leases: surplus::Leases,
     /// What connections over memory have carried.
     memory: Meter,
 }
@@ -158,7 +158,7 @@ impl Task {
             peers: Peers::default(),
             desk: Desk {
                 replicas: config.budget.replicas.get(),
-                connections: config.budget.connections as usize,
+                leases: surplus::Leases::beside(config.budget.connections as usize),
                 reach: Reach::new(built.relayed, built.neighbours),
                 memory: built.memory,
                 ..Desk::default()
@@ -254,12 +254,7 @@ impl Task {
                 self.carry_out(out);
             }
             Command::Count(what) => self.count(what, 1),
-            Command::Put(account, tell) => {
-                if let Some(heads) = self.talk.heads(account) {
-                    let rows = &mut self.swarm.behaviour_mut().rows;
-                    self.queries.put(rows, (account, heads), Some(tell));
-                }
-            }
+            Command::Put(account, tell) => self.put_row(account, Some(tell)),
             Command::Resolve(account, Way::Dht, found) => {
                 let rows = &mut self.swarm.behaviour_mut().rows;
                 self.queries.look(rows, account, found);
@@ -356,6 +351,12 @@ impl Task {
 
     /// Tells the rest of the program; if it does not keep up, later and in short.
     fn tell(&mut self, event: Event) {
+        if let Event::News { news, from } = &event
+            && let Ok(peer) = from.parse()
+        {
+            let account = news.record().record().account;
+            self.desk.leases.sources.insert(account, peer);
+        }
         let Err(error) = self.events.try_send(event) else {
             return;
         };

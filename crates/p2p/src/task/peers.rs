@@ -149,6 +149,10 @@ impl Peers {
         self.connected.remove(peer);
     }
 
+    pub(super) fn get(&self, peer: &PeerId) -> Option<&Peer> {
+        self.connected.get(peer)
+    }
+
     pub(super) fn get_mut(&mut self, peer: &PeerId) -> Option<&mut Peer> {
         self.connected.get_mut(peer)
     }

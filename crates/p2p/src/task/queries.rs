@@ -1,5 +1,6 @@
 //! Queries of the DHT that go on: lookups of rows, and rows being put.
 
+mod ahead;
 mod crowds;
 
 use std::collections::{BTreeMap, HashMap};
@@ -160,24 +161,6 @@ impl Queries {
             ending: false,
         };
         self.looking.insert(query, looking);
-    }
-
-    /// Puts the newest records of an account where they belong.
-    pub(super) fn put(
-        &mut self,
-        rows: &mut Guarded,
-        (account, heads): (Account, &Heads),
-        tell: Option<oneshot::Sender<Stored>>,
-    ) {
-        let key = RecordKey::new(&rows::key_of(account));
-        let query = rows.get_closest_peers(key.to_vec());
-        let putting = Putting {
-            row: rows::encode(heads),
-            key,
-            tell,
-            asked: 0,
-        };
-        self.finding.insert(query, Finding::Put(putting));
     }
 
     /// Looks for nodes that keep the feed of an account, to ask them for its row.

@@ -139,6 +139,7 @@ impl Task {
                 let out = self.talk.opened(peer, now);
                 self.carry_out(out);
                 self.ask_who_speaks(peer);
+                self.queries.met(&mut self.swarm.behaviour_mut().rows, peer);
             }
             lines::Event::Another(peer) => {
                 // It may have lost the one before, and forgotten what was said on that.

@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
-use ourspace_protocol::{announcement::Announcement, machine::upkeep, time::Millis};
+use ourspace_protocol::{
+    account::Account, announcement::Announcement, machine::upkeep, time::Millis,
+};
+use tokio::sync::oneshot;
 
 use super::{Task, queries::For, swarm::row_key};
-use crate::handle::Event;
+use crate::handle::{Event, Stored};
 
 /// House is kept so often.
 const HOUSE: Millis = 10_000;
@@ -15,10 +18,6 @@ const ROW_LIVES: Millis = 7 * 24 * 60 * 60 * 1000;
 const LONELY: Millis = 500;
 /// Sessions that are remembered.
 const SESSIONS: usize = 1_024;
-/// New connections are left alone for so long.
-const GRACE: Millis = 20_000;
-/// Those that do not speak our protocol, for so long where there are too many.
-const MUTE: Millis = 5_000;
 
 impl Task {
     pub(super) fn awake(&mut self) {
@@ -61,8 +60,12 @@ impl Task {
         let rows = &mut self.swarm.behaviour_mut().rows;
         match task {
             upkeep::Task::Put(account) => {
-                if let Some(heads) = self.talk.heads(account).filter(|heads| !heads.is_empty()) {
-                    self.queries.put(rows, (account, heads), None);
+                if self
+                    .talk
+                    .heads(account)
+                    .is_some_and(|heads| !heads.is_empty())
+                {
+                    self.put_row(account, None);
                 }
             }
             upkeep::Task::Look(account) => {
@@ -79,6 +82,16 @@ impl Task {
                 }
             }
         }
+    }
+
+    pub(super) fn put_row(&mut self, account: Account, tell: Option<oneshot::Sender<Stored>>) {
+        let Some(heads) = self.talk.heads(account) else {
+            return;
+        };
+        let connected = self.peers.iter().filter(|(_, peer)| peer.speaks);
+        let connected = connected.map(|(id, _)| *id).collect();
+        let rows = &mut self.swarm.behaviour_mut().rows;
+        self.queries.put(rows, (account, heads), connected, tell);
     }
 
     fn keep_house(&mut self, now: Millis) {
@@ -100,7 +113,7 @@ impl Task {
         while self.desk.early.len() > SESSIONS {
             self.desk.early.pop_first();
         }
-        self.end_surplus(now);
+        self.keep_connections(now);
     }
 
     /// Tells of what did not fit when it came.
@@ -115,34 +128,6 @@ impl Task {
                 let (news, from) = (Arc::new(news), "here".to_owned());
                 self.tell(Event::News { news, from });
             }
-        }
-    }
-
-    /// Ends the connections that are worth least, when there are too many.
-    fn end_surplus(&mut self, now: Millis) {
-        let surplus = self.peers.len().saturating_sub(self.desk.connections);
-        if surplus == 0 {
-            return;
-        }
-        let (old, mute) = (now.saturating_sub(GRACE), now.saturating_sub(MUTE));
-        let (mut all, mut friends) = (Vec::new(), Vec::new());
-        for (id, peer) in self.peers.iter() {
-            let overlap = self.talk.overlap(*id);
-            let one = (overlap, peer.speaks, peer.since, *id);
-            if overlap > 0 && peer.since <= old {
-                friends.push(one);
-            } else if peer.since <= old || !peer.speaks && peer.since <= mute {
-                all.push(one);
-            }
-        }
-        // Whoever follows whom this node follows goes only to make room for others who do: else
-        // a flood of newcomers, who have their time of grace, would part them.
-        friends.sort_unstable();
-        let too_many = friends.len().saturating_sub(self.desk.connections);
-        friends.truncate(too_many);
-        all.sort_unstable();
-        for (.., peer) in friends.into_iter().chain(all).take(surplus) {
-            self.swarm.behaviour_mut().lines.hang_up(peer);
         }
     }
 }

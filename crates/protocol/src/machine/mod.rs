@@ -6,6 +6,7 @@
 
 pub mod density;
 pub mod dice;
+pub mod leases;
 pub mod lookup;
 pub mod mailbox;
 pub mod push;

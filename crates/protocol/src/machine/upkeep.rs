@@ -36,6 +36,12 @@ const SEARCH_AGAIN: Millis = 4 * 60 * 60 * 1000;
 const SEARCH_EACH: Millis = 60;
 /// The same while there is somebody, but too few.
 const SEARCH_MORE: Millis = 48 * 60 * 60 * 1000;
+/// Where company is lost again and again, nobody has room for this node: after so many times it
+/// comes back later and later, in the end so often, and hears what is new each time.
+const PARTINGS: u32 = 3;
+const POLL: Millis = 15 * 60 * 1000;
+/// Company that has lasted longer was not lost for that.
+const SHORT: Millis = 2 * 60 * 1000;
 /// Connected nodes that keep a feed, which are enough.
 const ENOUGH: usize = 3;
 /// Announced keepers of a feed, which are enough.
@@ -80,6 +86,8 @@ struct Care {
     searches: u32,
     /// Somebody was, when it was last looked.
     accompanied: bool,
+    /// How often in a row the last one has gone after a short while, and when there last was none.
+    parted: (u32, Millis),
     /// It was the time to search at least once.
     searched: bool,
     voice: Voice,
@@ -203,6 +211,7 @@ impl Upkeep {
             search_at: within(soon) + SEARCH_SOON / 2,
             searches: 0,
             accompanied: false,
+            parted: (0, 0),
             searched: false,
             voice: if own { Voice::Firm } else { Voice::Willing },
         };
@@ -281,8 +290,15 @@ impl Upkeep {
             let alone = members(*account) == 0;
             if care.accompanied && alone {
                 care.searches = 0;
-                let soon = now + SEARCH_SOON / 2 + self.dice.below(SEARCH_SOON);
+                let (times, last) = care.parted;
+                let times = if now < last + SHORT { times + 1 } else { 1 };
+                care.parted.0 = times.min(16);
+                let pause = POLL.min(SEARCH_SOON << times.saturating_sub(PARTINGS));
+                let soon = now + pause / 2 + self.dice.below(pause);
                 care.search_at = care.search_at.min(soon);
+            }
+            if alone {
+                care.parted.1 = now;
             }
             care.accompanied = !alone;
         }
