@@ -124,6 +124,15 @@ struct Measured {
     asked: Asked,
 }
 
+/// Milliseconds that rows of ours took.
+#[derive(Debug, Default)]
+struct Put {
+    /// Until five nodes near to it had it, with the way back of their word.
+    most: Vec<f64>,
+    /// Until the eight nearest were looked up, and had said that they have it.
+    all: Vec<f64>,
+}
+
 /// Questions, and how they were answered.
 #[derive(Debug, Default)]
 struct Asked {
@@ -170,16 +179,20 @@ fn net(layout: &Layout) -> Result<(IpfsNode, Value)> {
 }
 
 /// What was put, and each way to ask.
-fn measure_ours(layout: &Layout) -> Result<(Vec<f64>, Vec<Asked>)> {
+fn measure_ours(layout: &Layout) -> Result<(Put, Vec<Asked>)> {
     let ways = layout.asks();
     let (mut net, known) = net(layout)?;
     let known = known.to_string();
     let mut author = ours(layout.near(), "--one", &["author", "150", &known])?;
     thread::sleep(SETTLED);
-    let mut put = Vec::new();
+    let mut put = Put::default();
+    let back = layout.far().map_or(0.0, |_| DELAY.as_secs_f64() * 1e3);
     for author_number in 0..RECORDS * ways.len() as u64 {
         let told = author.order(&json!({ "do": "put", "author": author_number }))?;
-        put.push(number(&told, "ms"));
+        put.all.push(number(&told, "ms"));
+        let taken = net.order(&json!({ "taken": author_number }))?;
+        let taken = taken["at"].as_f64().unwrap_or(f64::INFINITY);
+        put.most.push(taken - number(&told, "at") + back);
     }
     drop(author);
     let keeps = layout.keeps().to_string();
@@ -251,7 +264,7 @@ fn answers(layout: &Layout, left: Option<u32>, ours: &Asked, ipns: &Asked) {
     say("of IPNS", ratio, "", Some(Goal::AtMost(0.2)));
 }
 
-fn report(layout: &Layout, ours: &(Vec<f64>, Vec<Asked>), ipns: &Measured) {
+fn report(layout: &Layout, ours: &(Put, Vec<Asked>), ipns: &Measured) {
     let (put, asked) = ours;
     let name = layout.name();
     let say = |what: &str, figure: f64, unit: &str, goal| {
@@ -271,9 +284,11 @@ fn report(layout: &Layout, ours: &(Vec<f64>, Vec<Asked>), ipns: &Measured) {
     for (left, ours) in layout.asks().iter().zip(asked) {
         answers(layout, *left, ours, other);
     }
-    say("in the DHT, median", middle(put), "ms", None);
     say("IPNS publish, median", middle(&ipns.put), "ms", None);
-    let ratio = middle(put) / middle(&ipns.put);
+    // Not what IPNS's time is of, and so soon only where most of the net is connected.
+    say("at five nodes, median", middle(&put.most), "ms", None);
+    say("in the DHT, median", middle(&put.all), "ms", None);
+    let ratio = middle(&put.all) / middle(&ipns.put);
     let goal = Some(Goal::AtMost(0.2));
     say("in the DHT, of IPNS publish", ratio, "", goal);
 }

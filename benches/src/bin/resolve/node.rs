@@ -1,8 +1,9 @@
 //! Nodes of ours: many in one process, or one that puts and one that asks.
 
 use std::{
+    collections::HashMap,
     num::NonZeroUsize,
-    sync::Arc,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
@@ -12,7 +13,8 @@ use ourspace_p2p::{Budget, Config, Node, Task};
 use ourspace_protocol::{
     hash::sha256,
     heads::Heads,
-    seams::{Push as _, Resolver as _},
+    machine::rows::{Key, key_of},
+    seams::{Push as _, Resolver as _, RowShelf},
     time::Millis,
     verify::{Context, KnownGrants, verify},
 };
@@ -35,6 +37,38 @@ fn now() -> Millis {
 
 fn author(number: u64) -> TestKey {
     TestKey::named(&format!("author {number}"))
+}
+
+/// When each row was taken by nodes of the net, in milliseconds since 1970.
+#[derive(Default)]
+struct Taken(Mutex<HashMap<Key, Vec<f64>>>);
+
+impl Taken {
+    fn times(&self) -> MutexGuard<'_, HashMap<Key, Vec<f64>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// When more than half as many had an author's row as should.
+    fn by_most(&self, number: u64) -> Option<f64> {
+        let key = key_of(author(number).address());
+        self.times().get(&key)?.get(REPLICAS / 2).copied()
+    }
+}
+
+impl RowShelf for Taken {
+    fn put(&self, key: &Key, _: &[u8]) {
+        self.times().entry(*key).or_default().push(exactly_now());
+    }
+
+    fn remove(&self, _: &Key) {}
+
+    fn load(&self) -> Vec<(Key, Vec<u8>)> {
+        Vec::new()
+    }
+}
+
+fn exactly_now() -> f64 {
+    UNIX_EPOCH.elapsed().unwrap_or_default().as_secs_f64() * 1e3
 }
 
 fn config(seed: &str, host: &str, connections: u32, peers: Vec<String>) -> Result<Config> {
@@ -73,11 +107,13 @@ async fn start(config: &Config) -> Result<(Node, Vec<String>)> {
 pub(crate) fn net(host: &str, nodes: usize, connections: u32) -> Result<()> {
     let runtime = Runtime::new()?;
     let mut all: Vec<(Node, Vec<String>)> = Vec::new();
+    let taken = Arc::new(Taken::default());
     for at in 0..nodes {
         let known = [0, at / 2, at.saturating_sub(1)];
         let known = known.iter().filter_map(|at| all.get(*at));
         let known = known.flat_map(|(_, listen)| listen.clone()).collect();
-        let config = config(&format!("net {at}"), host, connections, known)?;
+        let mut config = config(&format!("net {at}"), host, connections, known)?;
+        config.shelf = Some(taken.clone());
         all.push(runtime.block_on(start(&config))?);
     }
     let known: Vec<&Vec<String>> = all.iter().step_by(17).map(|(_, listen)| listen).collect();
@@ -87,6 +123,9 @@ pub(crate) fn net(host: &str, nodes: usize, connections: u32) -> Result<()> {
     orders::obey(&first, |order| {
         if order["do"] == "known" {
             return Ok(json!({ "known": known }));
+        }
+        if let Some(author) = order["taken"].as_u64() {
+            return Ok(json!({ "at": taken.by_most(author) }));
         }
         let mut peers = 0;
         for (node, _) in &all {
@@ -129,12 +168,12 @@ async fn put(node: &Node, number: u64) -> Result<Value> {
     heads.insert(verify(&bytes, context, &mut KnownGrants::new())?);
     let account = author.address();
     node.join(account, heads, true).await;
-    let begin = Instant::now();
+    let (at, begin) = (exactly_now(), Instant::now());
     let stored = node.put(account).await?;
     let ms = begin.elapsed().as_secs_f64() * 1e3;
     node.leave(account).await;
     ensure!(stored.holders > 0, "the row was put nowhere");
-    Ok(json!({ "ms": ms, "holders": stored.holders, "asked": stored.asked }))
+    Ok(json!({ "at": at, "ms": ms, "holders": stored.holders, "asked": stored.asked }))
 }
 
 /// Hangs up on all peers but some. Others may come at once: how many are there is told with the

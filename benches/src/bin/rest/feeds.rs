@@ -36,6 +36,8 @@ pub(crate) struct Published {
     pub(crate) record: Verified<SignedRecord>,
     /// Bytes of the blocks that a mirror has to fetch.
     pub(crate) new_bytes: u64,
+    /// And of those that it computes from these.
+    pub(crate) computed: u64,
 }
 
 /// Whose feed it is that has a number.
@@ -101,7 +103,15 @@ impl Author {
             new.into_iter()
                 .map(|block| (block.cid(), block.into_bytes())),
         );
-        Ok(Published { record, new_bytes })
+        let others = paths.iter().filter(|(path, _)| !path.ends_with(".json"));
+        let computed = others
+            .filter_map(|(_, link)| Some(link.as_ref()?.tsize))
+            .sum();
+        Ok(Published {
+            record,
+            new_bytes,
+            computed,
+        })
     }
 
     fn sign(&self, root: Cid, now: Millis) -> Result<Verified<SignedRecord>> {

@@ -7,7 +7,7 @@
 //! Nobody but its author and the program follows an account, so that the program has to look
 //! after each. Needs root, as the lab does.
 //!
-//! `rest --away` leaves out the twenty minutes at rest: the program is away half a minute after
+//! `rest --away` leaves out the 24 minutes at rest: the program is away half a minute after
 //! the first fetch. That is for whoever works on catching up.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
@@ -52,8 +52,8 @@ const POSTS: usize = 20;
 /// learns how dense the network is, which it does once an hour afterwards, and ten minutes after
 /// they were put, the rows of a net that has grown meanwhile are put where they belong now.
 const SETTLING: Duration = Duration::from_secs(840);
-/// Then it is measured for so long.
-const REST: Duration = Duration::from_secs(300);
+/// Then it is measured for so long: lookups come by chance, about one a minute.
+const REST: Duration = Duration::from_secs(600);
 /// With `--away`, the program runs for so long after the first fetch.
 const SHORT: Duration = Duration::from_secs(30);
 /// Nothing takes longer.
@@ -236,12 +236,19 @@ fn catch_up(
     let what = "catching up 500 follows with 20 new posts each";
     line(what, cpu, "s CPU", Some(Goal::AtMost(5.0)));
     line(what, took, "s wall", None);
-    line("the new blocks", blocks / 1e6, "MB", None);
+    line("the new blocks that are fetched", blocks / 1e6, "MB", None);
     line(
         "IP bytes for each byte of them",
         bytes / blocks,
         "",
         Some(Goal::AtMost(1.2)),
+    );
+    let all = blocks + told["bytes"][0].as_f64().context("no size")?;
+    line(
+        "of all new blocks, with those that are computed",
+        bytes / all,
+        "",
+        None,
     );
     counted(&Value::Null, &running.network()?);
     let (_, _, most) = running.memory()?;

@@ -43,7 +43,7 @@ struct Share {
     blocks: BTreeMap<Cid, Vec<u8>>,
     first: Vec<Verified<SignedRecord>>,
     next: Vec<Arc<Announcement>>,
-    /// Bytes of the blocks that a mirror has to fetch, of the first version and the next.
+    /// Bytes of the next version's new blocks: those that a mirror computes, and those that it fetches.
     bytes: [u64; 2],
 }
 
@@ -57,7 +57,7 @@ impl Share {
             let blocks = &mut share.blocks;
             let one = author.publish(posts(texts, POSTS, before), before, blocks)?;
             let two = author.publish(posts(texts, POSTS, now), now, blocks)?;
-            share.bytes[0] += one.new_bytes;
+            share.bytes[0] += two.computed;
             share.bytes[1] += two.new_bytes;
             share.first.push(one.record);
             share.next.push(news(two.record)?);
