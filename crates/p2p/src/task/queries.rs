@@ -293,7 +293,8 @@ impl Queries {
         let (account, holders) = (looking.machine.account(), looking.machine.holders());
         let key = rows::key_of(account);
         let mut heard = Vec::new();
-        if looking.found.is_none() {
+        // Where there is no record, nothing is put: the first one would have to wait ten minutes.
+        if looking.found.is_none() && !looking.machine.heads().is_empty() {
             heard.push(Heard::Looked(account, holders));
         }
         let answered: Vec<PeerId> = looking.machine.answered().chain(empty.clone()).collect();
