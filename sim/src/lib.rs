@@ -12,6 +12,7 @@
 
 pub mod accounts;
 pub mod churn;
+pub mod cover;
 pub mod figures;
 pub mod goal;
 pub mod keys;

@@ -1,8 +1,6 @@
 //! What nodes do by themselves: they come and go, post, look after their routing tables and
 //! after the rows of those whom they follow.
 
-use std::sync::Arc;
-
 use ourspace_protocol::{
     machine::{
         dice::Dice,
@@ -13,6 +11,7 @@ use ourspace_protocol::{
 
 use crate::{
     churn,
+    cover::popular,
     goal::Wanted,
     node::Kind,
     table::Id,
@@ -28,7 +27,7 @@ const KEEPERS_LIVE: Millis = 48 * 60 * 60 * 1000;
 /// How often an author posts, on average.
 const POST: Millis = 12 * 60 * 60 * 1000;
 /// How often somebody looks for somebody.
-const SAMPLE: Millis = 1_000;
+const SAMPLE: Millis = 700;
 
 impl World {
     /// Lets everything happen until then.
@@ -56,11 +55,7 @@ impl World {
             let own = (id as u64) < authors;
             let mut follows: Vec<u32> = own.then_some(id as u32).into_iter().collect();
             for _ in 0..each {
-                // Whose number is n is followed 1/n as often as the first: the logarithm of
-                // it is spread evenly.
-                let chance = (self.dice.roll() >> 11) as f64 / (1_u64 << 53) as f64;
-                let author = (authors as f64).powf(chance) as u64 - 1;
-                follows.push(author.min(authors - 1) as u32);
+                follows.push(popular(&mut self.dice, authors) as u32);
             }
             follows.sort_unstable();
             follows.dedup();
@@ -244,13 +239,10 @@ impl World {
             self.schedule(author);
             return;
         }
-        // Everybody has once posted, those who have gone since as well. Of the two who put it
-        // in their place one may go meanwhile: then an author puts again.
+        // Everybody has once posted, those who have gone since as well: somebody puts it in their place.
         let row = self.row_of(author, now);
-        for _ in 0..2 {
-            if let Some(by) = self.somebody() {
-                self.put(by, author, Arc::clone(&row));
-            }
+        if let Some(by) = self.somebody() {
+            self.put(by, author, row);
         }
     }
 

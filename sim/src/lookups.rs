@@ -6,7 +6,7 @@ use ourspace_protocol::{
     machine::{
         density::{self, Spacing},
         lookup::Lookup,
-        rows::{Key, Situation, distance},
+        rows::{self, Key, Situation, distance},
     },
     time::Millis,
 };
@@ -130,17 +130,41 @@ impl World {
             return;
         }
         self.connect(by, ask.id);
-        let named = self.named(ask.id, target);
-        if let Some(query) = self.open.queries.get_mut(&number) {
-            query.answered(ask, place, &named);
+        self.put_ahead(number, ask.id);
+        let mut named = self.named(ask.id, target);
+        let told = row.and_then(|row| self.told(number, ask.id, &row));
+        let node = self.node(ask.id);
+        if node.kind == Kind::Honest {
+            rows::thin_out(
+                &mut named,
+                |(_, id)| self.node(*id).key,
+                &node.key,
+                told.is_some(),
+            );
         }
-        if let Some(row) = row {
-            match self.told(number, ask.id, &row) {
-                Some(value) => self.hear(number, Some(ask.id), &value, ask.depth),
-                None => self.had_nothing(number, ask.id),
-            }
+        self.tally.answers.0 += 1;
+        self.tally.answers.1 += named.len() as u64;
+        if let Some(query) = self.open.queries.get_mut(&number) {
+            query.answered(ask, &named);
+        }
+        match told {
+            Some(value) => self.hear(number, Some(ask.id), &value, ask.depth.into()),
+            None => self.had_nothing(number, ask.id),
         }
         self.go_on(number);
+    }
+
+    /// A row that is being put goes to a node that was met for it, where that one stands near.
+    fn put_ahead(&mut self, number: u64, id: Id) {
+        if let Some(query) = self.open.queries.get(&number)
+            && let Goal::Put(author, row) = &query.goal
+            && self.rules.regions
+            && let Some(spacing) = self.node(query.by).machines.density.spacing()
+            && let place = keys::of_row(&self.accounts.authors[*author as usize].row)
+            && spacing.holds(self.rules.replicas, &self.node(id).key, &place)
+        {
+            self.store(query.by, (*author, Arc::clone(row)), vec![id]);
+        }
     }
 
     /// The nodes that a node names as nearest to a place.
@@ -406,6 +430,9 @@ impl World {
         if let Some(at) = node.follow(author) {
             let had = &mut node.follows[at].1;
             *had = newest.unwrap_or(0).max(*had);
+        }
+        if newest.is_none() {
+            return;
         }
         let account = looking.machine.account();
         node.machines

@@ -1,40 +1,96 @@
-//! Lookups, as libp2p's Kademlia does them: eight paths that share no node, each of which
-//! asks the nearest node that it knows and has not asked, until it has heard of the k
-//! nearest. A path that gets no nearer asks several at once.
+//! Lookups, as libp2p's Kademlia does them: eight paths begin with the same nodes, and only the
+//! one that asks a node hears whom it names. Each waits for eight answers at a time, for k where it
+//! gets no nearer, until the k nearest of which it has heard have answered.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 
 use ourspace_protocol::{machine::rows::Key, time::Millis};
 
 use crate::{keys::Place, table::Id};
 
-/// Paths.
+/// Paths, and answers that each waits for at a time.
 pub const PATHS: usize = 8;
 
 /// What became of a node that was asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Asked {
-    /// It has not answered yet.
+enum Asked {
     Waiting,
-    /// It has.
     Answered,
-    /// It could not be reached.
     Failed,
 }
 
 /// A node of which a path has heard.
 #[derive(Clone, Copy, Debug)]
 struct Heard {
+    /// The first half of its distance.
+    far: u64,
     id: Id,
     /// How many nodes had to answer before it was heard of.
-    depth: u32,
+    depth: u8,
+    /// None until this path has come to it.
+    asked: Option<Asked>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Path {
-    heard: BTreeMap<Place, Heard>,
+    /// The nearest first.
+    heard: Vec<Heard>,
     waiting: usize,
-    stalled: bool,
+    /// Answers in a row that led no nearer.
+    in_vain: usize,
+    over: bool,
+}
+
+impl Path {
+    /// Gives whether any of these is new among the k nearest.
+    fn hear(&mut self, named: impl Iterator<Item = (Place, Id)>, depth: u8, k: usize) -> bool {
+        let mut nearer = false;
+        for (far, id) in named {
+            let far = (far >> 64) as u64;
+            if let Err(at) = self.heard.binary_search_by_key(&far, |one| one.far) {
+                let asked = None;
+                self.heard.insert(
+                    at,
+                    Heard {
+                        far,
+                        id,
+                        depth,
+                        asked,
+                    },
+                );
+                nearer |= at < k;
+            }
+        }
+        nearer
+    }
+
+    /// The next node that it waits for, if it may wait for one more.
+    fn next(&mut self, k: usize) -> Option<Heard> {
+        let there = self
+            .heard
+            .iter()
+            .filter(|one| one.asked != Some(Asked::Failed));
+        self.over = self.over || there.take(k).all(|one| one.asked == Some(Asked::Answered));
+        let most = if self.in_vain >= PATHS { k } else { PATHS };
+        if self.over || self.waiting >= most {
+            return None;
+        }
+        let next = self.heard.iter_mut().find(|one| one.asked.is_none())?;
+        next.asked = Some(Asked::Waiting);
+        self.waiting += 1;
+        Some(*next)
+    }
+
+    fn ended(&mut self, far: u64, how: Asked) {
+        if let Ok(at) = self.heard.binary_search_by_key(&far, |one| one.far)
+            && let one = &mut self.heard[at]
+            && one.asked == Some(Asked::Waiting)
+        {
+            one.asked = Some(how);
+            self.waiting -= 1;
+            self.in_vain += usize::from(how == Asked::Answered);
+        }
+    }
 }
 
 /// A node that is to be asked.
@@ -45,7 +101,9 @@ pub struct Ask {
     /// Whom.
     pub id: Id,
     /// How many answers led to it.
-    pub depth: u32,
+    pub depth: u8,
+    /// The first half of its distance.
+    far: u64,
 }
 
 /// A lookup.
@@ -65,7 +123,8 @@ pub struct Query<G> {
     pub requests: u32,
     replicas: usize,
     paths: Vec<Path>,
-    asked: HashMap<Id, (Place, Asked)>,
+    turn: usize,
+    asked: HashMap<Id, (u64, Asked)>,
 }
 
 impl<G> Query<G> {
@@ -81,6 +140,8 @@ impl<G> Query<G> {
             requests: 0,
             replicas,
             paths: Vec::new(),
+            turn: 0,
+
             asked: HashMap::new(),
         }
     }
@@ -88,87 +149,77 @@ impl<G> Query<G> {
     /// Begins it.
     pub fn begin(&mut self, nearest: &[(Place, Id)], now: Millis) {
         self.begun = now;
-        let paths = PATHS.min(self.replicas);
-        self.paths.resize_with(paths, Path::default);
-        for (at, (far, id)) in nearest.iter().enumerate() {
-            let heard = Heard { id: *id, depth: 1 };
-            self.paths[at % paths].heard.insert(*far, heard);
-        }
+        let mut path = Path::default();
+        path.hear(nearest.iter().copied(), 1, self.replicas);
+        self.paths = vec![path; PATHS.min(self.replicas)];
     }
 
-    /// Whom to ask now.
+    /// Whom to ask now. The paths take turns.
     pub fn asks(&mut self) -> Vec<Ask> {
-        let mut asks = Vec::new();
-        for at in 0..self.paths.len() {
-            while let Some(ask) = self.next_of(at) {
-                self.asked.insert(ask.id, (0, Asked::Waiting));
-                self.paths[at].waiting += 1;
-                self.requests += 1;
-                asks.push(ask);
-            }
+        let (mut asks, mut idle) = (Vec::new(), 0);
+        while idle < self.paths.len() {
+            self.turn = (self.turn + 1) % self.paths.len();
+            let ask = self.next_of(self.turn);
+            idle = if ask.is_some() { 0 } else { idle + 1 };
+            asks.extend(ask);
         }
         asks
     }
 
-    fn next_of(&self, at: usize) -> Option<Ask> {
-        let path = &self.paths[at];
-        let most = if path.stalled { self.replicas } else { 1 };
-        if path.waiting >= most {
-            return None;
-        }
-        let mut there = 0;
-        for heard in path.heard.values() {
-            match self.asked.get(&heard.id) {
-                Some((_, Asked::Failed)) => {}
-                // One that another path has asked counts for this one as well.
-                Some(_) => there += 1,
+    fn next_of(&mut self, path: usize) -> Option<Ask> {
+        loop {
+            let Heard { far, id, depth, .. } = self.paths[path].next(self.replicas)?;
+            // One that another path has asked counts for this one as well.
+            match self.asked.get(&id) {
+                Some((_, Asked::Waiting)) => {}
+                Some((_, how)) => self.paths[path].ended(far, *how),
                 None => {
+                    self.asked.insert(id, (far, Asked::Waiting));
+                    self.requests += 1;
                     return Some(Ask {
-                        path: at,
-                        id: heard.id,
-                        depth: heard.depth,
+                        path,
+                        id,
+                        depth,
+                        far,
                     });
                 }
             }
-            if there >= self.replicas {
-                return None;
-            }
         }
-        None
     }
 
     /// A node has answered with those that it knows.
-    pub fn answered(&mut self, ask: Ask, place: Place, named: &[(Place, Id)]) {
-        self.asked
-            .insert(ask.id, (place ^ self.target, Asked::Answered));
-        let by = self.by;
+    pub fn answered(&mut self, ask: Ask, named: &[(Place, Id)]) {
+        self.ended(ask, Asked::Answered);
+        let named = named.iter().copied().filter(|(_, id)| *id != self.by);
         let path = &mut self.paths[ask.path];
-        path.waiting -= 1;
-        let before = path.heard.keys().next().copied();
-        for (far, id) in named.iter().filter(|(_, id)| *id != by) {
-            let depth = ask.depth + 1;
-            path.heard.entry(*far).or_insert(Heard { id: *id, depth });
+        if path.hear(named, ask.depth + 1, self.replicas) {
+            path.in_vain = 0;
         }
-        path.stalled = path.heard.keys().next().copied() == before;
     }
 
     /// A node could not be reached.
     pub fn failed(&mut self, ask: Ask) {
-        self.asked.insert(ask.id, (0, Asked::Failed));
-        self.paths[ask.path].waiting -= 1;
+        self.ended(ask, Asked::Failed);
     }
 
-    /// Whether nobody is waited for.
+    fn ended(&mut self, Ask { id, far, .. }: Ask, how: Asked) {
+        self.asked.entry(id).and_modify(|(_, asked)| *asked = how);
+        for path in self.paths.iter_mut().filter(|path| !path.over) {
+            path.ended(far, how);
+        }
+    }
+
+    /// Whether every path has come to its end.
     #[must_use]
     pub fn is_over(&self) -> bool {
-        self.paths.iter().all(|path| path.waiting == 0)
+        self.paths.iter().all(|path| path.over)
     }
 
     /// The nodes that have answered, the nearest first, at most k.
     #[must_use]
     pub fn nearest(&self) -> Vec<Id> {
         let answered = self.asked.iter();
-        let mut all: Vec<(Place, Id)> = answered
+        let mut all: Vec<(u64, Id)> = answered
             .filter(|(_, (_, what))| *what == Asked::Answered)
             .map(|(id, (far, _))| (*far, *id))
             .collect();
@@ -185,9 +236,7 @@ mod tests {
     /// All nodes know all: the k nearest are found, and nobody is asked twice.
     #[test]
     fn the_nearest_are_found() {
-        let places: Vec<(Place, Id)> = (1..200_u32)
-            .map(|id| (Place::from(id) * 7919, id))
-            .collect();
+        let places: Vec<(Place, Id)> = (1..200_u32).map(|id| (Place::from(id) << 80, id)).collect();
         let named: Vec<(Place, Id)> = places.iter().take(20).copied().collect();
         let mut query = Query::new((0, 0, None), (), 20);
         let far: Vec<(Place, Id)> = places.iter().rev().take(20).copied().collect();
@@ -203,7 +252,7 @@ mod tests {
                 if ask.id == 3 {
                     query.failed(ask);
                 } else {
-                    query.answered(ask, Place::from(ask.id) * 7919, &named);
+                    query.answered(ask, &named);
                 }
             }
         }

@@ -6,6 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use ourspace_protocol::time::Millis;
 
 use crate::{
+    cover,
     figures::{Report, number, percent},
     push::Spread,
     real::{self, Measured},
@@ -47,9 +48,8 @@ impl Calibrated {
             };
         };
         let trip = LINK as f64 * 2.0;
-        // Nearly all are connected with all: half of the lookups, and half of the news, come
-        // over one link.
-        let hop = measured.after.at(0.5) - LINK as f64;
+        // Most are connected with each other: half of the lookups are answered over one link.
+        let hop = measured.after.mean() / measured.hops.mean() - LINK as f64;
         Self {
             trips: Trips {
                 dial: (measured.dial / trip).max(1.0),
@@ -110,6 +110,7 @@ impl Reports {
         let lived = living.join();
         let lived = lived.ok().context("the long life has ended too soon")?;
         reports.lived(&lived);
+        reports.all.push(cover::report());
         Ok(reports)
     }
 
@@ -139,27 +140,18 @@ impl Reports {
         let degree = real.degree.round() as usize;
         let model = scenario::honest((nodes, 60), degree, fixed);
         let (spread, _) = scenario::news((nodes, degree), by.slowed(fixed.delay))?;
+        let pairs = [
+            (real.questions, model.questions.mean()),
+            (real.first.at(0.5), model.first.at(0.5)),
+            (real.hops.mean(), spread.hops.mean()),
+            (real.after.mean(), spread.after.mean()),
+            (real.copies as f64, spread.sent.copies as f64),
+        ];
         let title = format!("{nodes} real nodes beside the model, links of {LINK} ms one way");
         let mut report = Report::new(&title, &["real", "model"]);
         let mut line = |what: &str, real: String, model: String| report.line(what, &[real, model]);
         calibration(&mut line, real, by);
-        line(
-            "lookups that found the record",
-            percent(real.first.len(), real.first.len() + real.lost),
-            percent(model.any, model.all),
-        );
-        for (what, share) in [("median", 0.5), ("95 %", 0.95)] {
-            line(
-                &format!("first valid record, {what}"),
-                format!("{} ms", number(real.first.at(share), 0)),
-                format!("{} ms", number(model.first.at(share), 0)),
-            );
-        }
-        line(
-            "questions of a lookup",
-            number(real.questions, 1),
-            number(model.questions.mean(), 1),
-        );
+        lookups_beside(&mut line, real, &model);
         line(
             "news reached",
             percent(real.reached, nodes - 1),
@@ -179,12 +171,16 @@ impl Reports {
         );
         line(
             "hops of it, mean",
-            "-".to_owned(),
+            number(real.hops.mean(), 1),
             number(spread.hops.mean(), 1),
         );
         let met = real.reached == nodes - 1 && real.after.at(0.99) <= 500.0;
         let goal = self.goal("news at 99 % of the real nodes in 500 ms", met);
         report.line("99 % within 500 ms", &[goal, String::new()]);
+        let what = "questions, delays, hops and copies of the model within a quarter";
+        let alike = |(real, model): &(f64, f64)| (model / real - 1.0).abs() <= 0.25;
+        let goal = self.goal(what, pairs.iter().all(alike));
+        report.line(what, &[String::new(), goal]);
         self.all.push(report);
         Ok(())
     }
@@ -353,6 +349,26 @@ fn calibration(line: &mut dyn FnMut(&str, String, String), real: &Measured, by: 
     );
 }
 
+fn lookups_beside(line: &mut dyn FnMut(&str, String, String), real: &Measured, model: &Lookups) {
+    line(
+        "lookups that found the record",
+        percent(real.first.len(), real.first.len() + real.lost),
+        percent(model.any, model.all),
+    );
+    for (what, share) in [("median", 0.5), ("95 %", 0.95)] {
+        line(
+            &format!("first valid record, {what}"),
+            format!("{} ms", number(real.first.at(share), 0)),
+            format!("{} ms", number(model.first.at(share), 0)),
+        );
+    }
+    line(
+        "questions of a lookup",
+        number(real.questions, 1),
+        number(model.questions.mean(), 1),
+    );
+}
+
 fn lookup_line(found: &Lookups) -> [String; 5] {
     [
         percent(found.newest, found.all),
@@ -381,7 +397,7 @@ fn upkeep(tally: &Tally) -> Report {
         let lookups = tally.lookups[why as usize] as f64 / days;
         // Those that are not done one by one cost what the others do.
         let bytes = match tally.questions[why as usize] {
-            0 => lookups * mean * Tally::QUESTION_AND_ANSWER,
+            0 => lookups * mean * tally.exchange(),
             _ => tally.bytes(why) / days,
         };
         all += bytes;

@@ -92,8 +92,22 @@ impl Table {
     /// The known nodes that are nearest to a place, at most so many, the nearest first.
     #[must_use]
     pub fn nearest(&self, to: Place, number: usize) -> Vec<(Place, Id)> {
-        let all = self.buckets.iter().flatten();
-        let mut all: Vec<(Place, Id)> = all.map(|entry| (entry.place ^ to, entry.id)).collect();
+        // Its own bucket is nearest, then all behind that, then those before it one by one.
+        let (before, rest) = self
+            .buckets
+            .split_at(self.bucket(to).min(self.buckets.len()));
+        let (its, behind) = rest.split_at(rest.len().min(1));
+        let mut all: Vec<(Place, Id)> = Vec::with_capacity(2 * number);
+        for some in [its, behind].into_iter().chain(before.rchunks(1)) {
+            if all.len() >= number {
+                break;
+            }
+            all.extend(
+                some.iter()
+                    .flatten()
+                    .map(|entry| (entry.place ^ to, entry.id)),
+            );
+        }
         if number < all.len() {
             all.select_nth_unstable(number);
             all.truncate(number);

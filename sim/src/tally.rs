@@ -10,8 +10,8 @@ pub const AROUND: u64 = 110;
 pub const QUESTION: u64 = 110 + AROUND;
 /// One node in an answer: its id and four addresses.
 pub const NAMED: u64 = 100;
-/// An answer that names twenty nodes.
-pub const ANSWER: u64 = 20 * NAMED + 20 + 2 * AROUND;
+/// An answer that names nobody.
+pub const ANSWER: u64 = 20 + 2 * AROUND;
 /// A new connection: TCP, noise, yamux, what both say of themselves (identify), interests.
 pub const DIAL: u64 = 4_500;
 
@@ -43,6 +43,8 @@ pub struct Tally {
     pub lookups: [u64; 8],
     /// Questions of these.
     pub questions: [u64; 8],
+    /// Answers, and nodes that were named in them.
+    pub answers: (u64, u64),
     /// Rows and provider records that were sent, and their bytes.
     pub stores: u64,
     /// Bytes of these.
@@ -59,7 +61,11 @@ pub struct Tally {
 
 impl Tally {
     /// IP bytes of a question and its answer.
-    pub const QUESTION_AND_ANSWER: f64 = (QUESTION + ANSWER) as f64;
+    #[must_use]
+    pub fn exchange(&self) -> f64 {
+        let (answers, named) = self.answers;
+        (QUESTION + ANSWER) as f64 + (named * NAMED) as f64 / answers.max(1) as f64
+    }
 
     /// A lookup that took so many questions.
     pub fn lookup(&mut self, why: Why, questions: u64) {
@@ -80,7 +86,7 @@ impl Tally {
     /// Bytes of the questions that were asked for a reason, and of their answers.
     #[must_use]
     pub fn bytes(&self, why: Why) -> f64 {
-        self.questions[why as usize] as f64 * Self::QUESTION_AND_ANSWER
+        self.questions[why as usize] as f64 * self.exchange()
     }
 
     /// Days that nodes were there.

@@ -1,6 +1,8 @@
 //! The simulation, small: the same code as that of ten thousand nodes.
 
+use ourspace_protocol::machine::dice::Dice;
 use ourspace_sim::{
+    cover::cover,
     scenario::{self, Lookups},
     tally::Why,
     world::{Delay, Rules},
@@ -53,4 +55,11 @@ fn news_reaches_a_swarm_about_once() {
     assert_eq!(spread.reached, 299);
     assert!(spread.after.at(0.99) <= 500.0);
     assert!(spread.sent.copies <= 299 * 105 / 100);
+}
+
+#[test]
+fn among_a_million_accounts_leases_cover_what_neighbours_do_not() {
+    let cover = cover(1_000_000, &mut Dice::new(3));
+    assert!(cover.by_neighbours < 400, "{cover:?}");
+    assert_eq!(cover.by_leases, 500, "{cover:?}");
 }

@@ -9,13 +9,18 @@ use std::time::Instant;
 use anyhow::Result;
 use ourspace_sim::report::{Plan, Reports};
 
+/// The real nodes allocate as the program does.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[global_allocator]
+static MEMORY: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+
 fn main() -> Result<()> {
     let mut sizes = std::env::args().skip(1);
     let mut size = |usual: usize| sizes.next().map_or(Ok(usual), |size| size.parse());
     let plan = Plan {
         nodes: size(10_000)?,
         real: size(200)?,
-        hours: 3,
+        hours: 2,
     };
     let begin = Instant::now();
     let reports = Reports::make(plan)?;

@@ -12,15 +12,16 @@ use ourspace_protocol::{
 };
 use tokio::task::JoinSet;
 
-pub use self::net::{Net, mean, total};
+pub use self::net::{Came, Net, mean, total};
 use crate::{accounts::Accounts, figures::Values};
 
 /// Lookups, each of another account by another node.
-const LOOKUPS: usize = 60;
+const LOOKUPS: usize = 10 * TOGETHER;
 /// Those of them that go on at once.
 const TOGETHER: usize = 6;
-/// Pieces of news; the first ones make the tree.
+/// Pieces of news; the first ones make the tree, and the last ones are measured.
 const PIECES: u64 = 12;
+const MEASURED: u64 = 6;
 
 /// What was measured.
 #[derive(Clone, Debug, Default)]
@@ -37,14 +38,14 @@ pub struct Measured {
     pub questions: f64,
     /// Lookups that found nothing.
     pub lost: usize,
-    /// Nodes that got the last piece of news, without the author.
+    /// Nodes that got a piece of news, without the author: the fewest.
     pub reached: usize,
     /// Milliseconds until each had it.
     pub after: Values,
     /// Copies of it that were received.
     pub copies: u64,
-    /// Bytes of messages that a node sent for it.
-    pub bytes: f64,
+    /// Links over which it came to each.
+    pub hops: Values,
 }
 
 /// Runs so many nodes, and measures lookups and news.
@@ -57,11 +58,12 @@ pub async fn measure(nodes: usize, delay: Duration) -> Result<Measured> {
     let mut measured = Measured {
         degree: mean(&told, |one| one.peers.len()),
         routing: mean(&told, |one| one.routing),
-        dial: net.dial().await?,
         ..Measured::default()
     };
     lookups(&net, &mut measured).await?;
     news(&mut net, &mut measured).await?;
+    // Last, when nobody looks around any more: two cores do the handshakes of all.
+    measured.dial = net.dial().await?;
     net.stop().await;
     Ok(measured)
 }
@@ -70,14 +72,22 @@ pub async fn measure(nodes: usize, delay: Duration) -> Result<Measured> {
 async fn lookups(net: &Net, measured: &mut Measured) -> Result<()> {
     let accounts = Accounts::new(LOOKUPS + 1);
     let signed = net::now();
+    let mut putting = JoinSet::new();
     for author in 1..=LOOKUPS {
-        let node = net.node(author * 7);
+        let node = net.node(author * 7).clone();
         let account = accounts.authors[author].account;
         node.join(account, accounts.heads(author, signed)?, true)
             .await;
-        let stored = node.put(account).await?;
-        ensure!(stored.holders > 0, "a row was put nowhere");
-        node.leave(account).await;
+        putting.spawn(async move {
+            let stored = node.put(account).await;
+            node.leave(account).await;
+            stored
+        });
+        while author % TOGETHER == 0
+            && let Some(stored) = putting.join_next().await
+        {
+            ensure!(stored??.holders > 0, "a row was put nowhere");
+        }
     }
     // Nothing else is under way.
     tokio::time::sleep(Duration::from_secs(8)).await;
@@ -87,7 +97,7 @@ async fn lookups(net: &Net, measured: &mut Measured) -> Result<()> {
         let reader = net.node(author * 7 + net.len() / 2 + 1).clone();
         looking.spawn(look(reader, accounts.authors[author].account));
         // A few at a time, so that they do not wait for each other's curves.
-        if author % TOGETHER == 0 || author == LOOKUPS {
+        if author % TOGETHER == 0 {
             while let Some(first) = looking.join_next().await {
                 match first? {
                     Some(first) => measured.first.push(first.as_secs_f64() * 1000.0),
@@ -118,19 +128,23 @@ async fn look(reader: Node, account: Account) -> Option<Duration> {
 async fn news(net: &mut Net, measured: &mut Measured) -> Result<()> {
     let accounts = Accounts::new(1);
     net.follow(accounts.authors[0].account).await;
+    let mut copies = 0;
+    measured.reached = net.len();
     for piece in 0..PIECES {
-        let before = net.status().await?;
-        let after = net.spread(accounts.news(0, net::now())?).await?;
+        if piece == PIECES - MEASURED {
+            copies = total(&net.status().await?, "news_received");
+        }
+        let came = net.spread(accounts.news(0, net::now())?).await?;
         // Word of it goes on for a moment.
-        tokio::time::sleep(Duration::from_secs(2)).await;
-        let told = net.status().await?;
-        if piece + 1 == PIECES {
-            measured.reached = after.len();
-            measured.after = after.into_iter().collect();
-            measured.copies = total(&told, "news_received") - total(&before, "news_received");
-            let bytes = total(&told, "bytes_talked") - total(&before, "bytes_talked");
-            measured.bytes = bytes as f64 / net.len() as f64;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        if piece >= PIECES - MEASURED {
+            measured.reached = measured.reached.min(came.len());
+            for one in came {
+                measured.after.push(one.after);
+                measured.hops.push(one.hops as f64);
+            }
         }
     }
+    measured.copies = (total(&net.status().await?, "news_received") - copies) / MEASURED;
     Ok(())
 }

@@ -1,12 +1,14 @@
 //! A net of real nodes in this process, over memory with a delay.
 
 use std::{
+    collections::HashMap,
+    iter::successors,
     sync::Arc,
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
 use anyhow::{Context as _, Result, ensure};
-use ourspace_p2p::{Budget, Config, Event, Node, Status, Task};
+use ourspace_p2p::{Config, Event, Node, Status, Task};
 use ourspace_protocol::{
     account::Account, announcement::Announcement, hash::sha256, heads::Heads, seams::Push as _,
     time::Millis,
@@ -20,9 +22,6 @@ const LEAST: Duration = Duration::from_secs(35);
 const MOST: Duration = Duration::from_secs(90);
 /// So long is waited for news, and for a connection.
 pub(super) const PATIENCE: Duration = Duration::from_secs(20);
-/// All may be connected with all: else those above the budget come and go, and nothing is
-/// ever at rest.
-const CONNECTIONS: u32 = 250;
 /// How often it is measured how long a connection takes.
 const DIALS: usize = 5;
 
@@ -39,7 +38,17 @@ pub struct Net {
 struct Running {
     node: Node,
     events: mpsc::Receiver<Event>,
+    peer: String,
     address: String,
+}
+
+/// How a piece of news came to a node.
+#[derive(Clone, Copy, Debug)]
+pub struct Came {
+    /// After how many milliseconds.
+    pub after: f64,
+    /// Over how many links.
+    pub hops: usize,
 }
 
 /// The time.
@@ -53,10 +62,6 @@ fn config(number: usize, peers: Vec<String>, delay: Duration) -> Config {
     Config {
         listen: vec!["/memory/0".to_owned()],
         peers,
-        budget: Budget {
-            connections: CONNECTIONS,
-            ..Budget::default()
-        },
         memory_delay: delay,
         ..Config::alone(seed, Arc::new(now))
     }
@@ -80,6 +85,7 @@ impl Net {
             let known = known.iter().filter_map(|at| net.nodes.get(*at));
             let known = known.map(|node| node.address.clone()).collect();
             let (node, events, task) = Task::new(&config(at, known, delay))?;
+            let peer = task.peer();
             net.tasks.spawn(task.run(net.stop.clone()));
             let address = loop {
                 if let Some(address) = node.status().await?.listen.first() {
@@ -90,6 +96,7 @@ impl Net {
             net.nodes.push(Running {
                 node,
                 events,
+                peer,
                 address,
             });
         }
@@ -194,36 +201,37 @@ impl Net {
         tokio::time::sleep(Duration::from_secs(20)).await;
     }
 
-    /// The first node publishes; after how many milliseconds each of the others had it that
-    /// had it within twenty seconds.
+    /// The first node publishes; how it came to each of the others that had it within twenty seconds.
     ///
     /// # Errors
     /// When a node has stopped.
-    pub async fn spread(&mut self, news: Arc<Announcement>) -> Result<Vec<f64>> {
+    pub async fn spread(&mut self, news: Arc<Announcement>) -> Result<Vec<Came>> {
         let digest = news.record().digest();
         let mut waiting = JoinSet::new();
-        for node in self.nodes.iter_mut().skip(1) {
+        for (at, node) in self.nodes.iter_mut().enumerate().skip(1) {
             let (_, none) = mpsc::channel(1);
             let mut events = std::mem::replace(&mut node.events, none);
             while events.try_recv().is_ok() {}
             waiting.spawn(async move {
                 let got = tokio::time::timeout(PATIENCE, came(&mut events, digest)).await;
-                (got.ok().flatten(), events)
+                (at, got.ok().flatten(), events)
             });
         }
         let begin = Instant::now();
         self.node(0).publish(news).await;
-        let (mut after, mut channels) = (Vec::new(), Vec::new());
+        let mut all = HashMap::new();
         while let Some(done) = waiting.join_next().await {
-            let (got, events) = done.context("a node has stopped")?;
-            after.extend(got.map(|got| (got - begin).as_secs_f64() * 1000.0));
-            channels.push(events);
+            let (at, got, events) = done.context("a node has stopped")?;
+            self.nodes[at].events = events;
+            all.extend(got.map(|got| (self.nodes[at].peer.clone(), got)));
         }
-        // It matters to nobody which node's they are.
-        for (node, events) in self.nodes.iter_mut().skip(1).zip(channels) {
-            node.events = events;
-        }
-        Ok(after)
+        let came = all.values().map(|got| Came {
+            after: (got.0 - begin).as_secs_f64() * 1000.0,
+            hops: successors(Some(got), |(_, from)| all.get(from))
+                .take(all.len())
+                .count(),
+        });
+        Ok(came.collect())
     }
 
     /// Ends all of them.
@@ -233,11 +241,13 @@ impl Net {
     }
 }
 
-/// When a piece of news came.
-async fn came(events: &mut mpsc::Receiver<Event>, digest: [u8; 32]) -> Option<Instant> {
+/// When a piece of news came, and from whom.
+async fn came(events: &mut mpsc::Receiver<Event>, digest: [u8; 32]) -> Option<(Instant, String)> {
     while let Some(event) = events.recv().await {
-        if matches!(event, Event::News { news, .. } if news.record().digest() == digest) {
-            return Some(Instant::now());
+        if let Event::News { news, from } = event
+            && news.record().digest() == digest
+        {
+            return Some((Instant::now(), from));
         }
     }
     None

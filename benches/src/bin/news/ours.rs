@@ -32,7 +32,7 @@ async fn piece(net: &mut Net, news: Arc<Announcement>) -> Result<Spread> {
     tokio::time::sleep(WORD).await;
     let before = net.status().await?;
     let begin = Instant::now();
-    let after = net.spread(news).await?;
+    let arrivals = net.spread(news).await?;
     // Word of it goes on for a moment; idle bytes were counted for as long.
     tokio::time::sleep(WORD.saturating_sub(begin.elapsed())).await;
     let told = net.status().await?;
@@ -41,7 +41,7 @@ async fn piece(net: &mut Net, news: Arc<Announcement>) -> Result<Spread> {
     let came = grown(&before, &told, "memory_bytes_in");
     let nodes = net.len() as f64;
     Ok(Spread {
-        after,
+        after: arrivals.iter().map(|one| one.after).collect(),
         copies: grown(&before, &told, "news_received") / (nodes - 1.0),
         bytes: (came - silent) / nodes,
         idle: silent / nodes,

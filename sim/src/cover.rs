@@ -1,0 +1,110 @@
+//! One node among millions of accounts: which of its follows its neighbours cover, and how many
+//! leases the others take.
+//!
+//! Everybody follows as many, and whose number is n is followed 1/n as often as the first. There are
+//! no circles of friends, which is the worst case for overlap. Only the nodes that this one meets
+//! are made, so the size of the network costs nothing; each of them has room for it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ourspace_protocol::{
+    machine::{dice::Dice, leases},
+    time::Millis,
+};
+
+use crate::{
+    figures::{Report, Values, number},
+    world::CONNECTIONS,
+};
+
+const FOLLOWS: usize = 500;
+/// Nodes that are tried for each size.
+const TRIED: u64 = 100;
+
+/// How the follows of one node are covered.
+#[derive(Clone, Copy, Debug)]
+pub struct Cover {
+    /// Follows of which a neighbour by chance brings news.
+    pub by_neighbours: usize,
+    /// Keepers that had to be searched for, for the others.
+    pub searched: usize,
+    /// Connections that are kept beside the budget.
+    pub leases: usize,
+    /// Follows of which one of these brings news.
+    pub by_leases: usize,
+}
+
+/// One of so many accounts, by how often they are followed: the logarithm of its number is spread evenly.
+pub fn popular(dice: &mut Dice, accounts: u64) -> u64 {
+    let chance = (dice.roll() >> 11) as f64 / (1_u64 << 53) as f64;
+    ((accounts as f64).powf(chance) as u64 - 1).min(accounts - 1)
+}
+
+fn follows(dice: &mut Dice, accounts: u64) -> BTreeSet<u64> {
+    let mut all = BTreeSet::new();
+    while all.len() < FOLLOWS {
+        all.insert(popular(dice, accounts));
+    }
+    all
+}
+
+/// A node of 500 follows in a network of so many accounts, a thousand at least.
+#[must_use]
+pub fn cover(accounts: u64, dice: &mut Dice) -> Cover {
+    type Members = BTreeMap<u64, Vec<(Millis, usize)>>;
+    let own = follows(dice, accounts);
+    let mut members: Members = own.iter().map(|one| (*one, Vec::new())).collect();
+    let mut peers = 0;
+    let mut meet = |members: &mut Members, keeper_of: Option<u64>| {
+        let mut theirs = follows(dice, accounts);
+        theirs.extend(keeper_of);
+        for shared in theirs.intersection(&own) {
+            members
+                .entry(*shared)
+                .or_default()
+                .push((peers as Millis, peers));
+        }
+        peers += 1;
+    };
+    (0..CONNECTIONS).for_each(|_| meet(&mut members, None));
+    let by_neighbours = members.values().filter(|all| !all.is_empty()).count();
+    for account in &own {
+        if members[account].is_empty() {
+            meet(&mut members, Some(*account));
+        }
+    }
+    let leased = leases::choose(members.values().cloned(), CONNECTIONS);
+    let kept = |all: &&Vec<(Millis, usize)>| all.iter().any(|(_, peer)| leased.contains(peer));
+    Cover {
+        by_neighbours,
+        searched: peers - CONNECTIONS,
+        leases: leased.len(),
+        by_leases: members.values().filter(kept).count(),
+    }
+}
+
+/// The table for ten thousand, a million and a hundred million accounts.
+#[must_use]
+pub fn report() -> Report {
+    let title =
+        format!("A node of {FOLLOWS} follows and {CONNECTIONS} neighbours, mean of {TRIED}");
+    let mut report = Report::new(&title, &["10,000 accounts", "1 million", "100 million"]);
+    let mut dice = Dice::new(11);
+    let tried = |accounts| (0..TRIED).map(|_| cover(accounts, &mut dice)).collect();
+    let all: [Vec<Cover>; 3] = [10_000, 1_000_000, 100_000_000].map(tried);
+    let mut line = |what: &str, of: fn(&Cover) -> usize| {
+        let values = |some: &Vec<Cover>| some.iter().map(|one| of(one) as f64).collect::<Values>();
+        report.line(
+            what,
+            &all.each_ref().map(|some| number(values(some).mean(), 0)),
+        );
+    };
+    line("follows that neighbours cover", |one| one.by_neighbours);
+    line("keepers that are searched for", |one| one.searched);
+    line("leases", |one| one.leases);
+    line(
+        "follows that leases cover, where keepers have room",
+        |one| one.by_leases,
+    );
+    report
+}
