@@ -3,7 +3,7 @@
 //! Whoever is followed can sign news without end, each piece as costly as a delta may be. News is
 //! applied one piece after the other, so everybody else's would wait behind it. Beyond its share an
 //! account's deltas are not looked at: its newest records are held for some seconds, and their trees
-//! fetched then. Nothing is lost by that, and nobody who passed them on is at fault.
+//! fetched then. Nobody who passed them on is at fault.
 //!
 //! No clock is asked here, and nothing is read or written.
 
@@ -15,9 +15,9 @@ use ourspace_protocol::{
 
 /// An account may take one part of so many of the time.
 const PARTS: u32 = 50;
-/// And what it has not taken in so long, at once: three seconds, or a thousand ordinary posts.
+/// And what it has not taken in so long, at once: three seconds.
 const SAVED: Millis = 150_000;
-/// No piece counts for more: it may have waited for another writer.
+/// No piece counts for more, so that no debt lasts longer than a minute.
 const DEAREST: Duration = Duration::from_secs(1);
 /// So long records are held.
 const HOLD: Millis = 3_000;
