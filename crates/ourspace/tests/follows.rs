@@ -184,3 +184,32 @@ fn a_record_leads_to_where_the_feed_lies_as_well() {
         second.place.json(&["mirror"])["accounts"][0]["media_files_here"] == 1
     });
 }
+
+#[test]
+fn who_comes_after_a_post_that_nobody_has_gets_what_the_mirrors_have() {
+    let (mut author, mut mirror, bystander) = (Node::new(), Node::new(), Node::new());
+    let whom = author.account.clone();
+    author.post(&["kept"]);
+    mirror.follow(&whom, &author);
+    mirror.dial(&bystander);
+    author.dial(&bystander);
+    mirror.place.run(&["mirror", "--wait"]).ok();
+    mirror.stop();
+    author.post(&["only its record is left"]);
+    author.place.run(&["publish"]).ok();
+    author.kill();
+    mirror.start();
+    mirror.follow(&whom, &bystander);
+    let newcomer = Node::new();
+    let home = ourspace_node::Home::open_reader(&mirror.place.home()).unwrap();
+    until("the record", || {
+        !ourspace_node::mirror::wanted(&home, whom.parse().unwrap())
+            .unwrap()
+            .is_empty()
+    });
+    newcomer.follow(&whom, &mirror);
+    until("the older posts", || newcomer.texts(&whom) == ["kept"]);
+    author.start();
+    author.dial(&newcomer);
+    until("all of them", || newcomer.texts(&whom).len() == 2);
+}

@@ -9,7 +9,9 @@ use ourspace_protocol::{
     heads::Heads,
     link::{self, Address},
     message::Mail,
+    record::SignedRecord,
     seams::{BoxFuture, Candidate, Lookup, Mailer, Member, Push, Resolver, Session, Transport},
+    verify::Verified,
 };
 use tokio::{
     runtime::Handle,
@@ -47,6 +49,7 @@ pub(crate) enum Command {
     Leave(Account),
     Publish(Arc<Announcement>),
     Learnt(Arc<Announcement>),
+    Older(Account, Box<Option<Verified<SignedRecord>>>),
     Count(&'static str),
     Put(Account, oneshot::Sender<Stored>),
     Resolve(Account, Way, mpsc::Sender<Candidate>),
@@ -217,6 +220,14 @@ impl Push for Node {
 
     fn publish(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()> {
         self.quietly(Command::Publish(news))
+    }
+
+    fn offer_older(
+        &self,
+        account: Account,
+        record: Option<Verified<SignedRecord>>,
+    ) -> BoxFuture<'_, ()> {
+        self.quietly(Command::Older(account, Box::new(record)))
     }
 
     fn count(&self, what: &'static str) -> BoxFuture<'_, ()> {

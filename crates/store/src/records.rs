@@ -10,7 +10,7 @@ use ourspace_protocol::{
     record::SignedRecord,
     verify::{Refusal, Verified, verify_grant},
 };
-use rusqlite::{Connection, params};
+use rusqlite::{Connection, OptionalExtension as _, params};
 
 use crate::{
     error::StoreError,
@@ -21,6 +21,9 @@ use crate::{
 
 /// Announcements of one account that wait, at most: who misses older ones fetches.
 const WAITING: i64 = 64;
+
+/// In place of its signer: marks the record of the last tree that came whole, which may be no head.
+const WHOLE: [u8; 20] = [0; 20];
 
 /// Something that is still to be announced.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,8 +45,9 @@ fn heads(conn: &Connection, account: Account, known: &mut Known) -> Result<Heads
     let Some(number) = number(conn, account)? else {
         return Ok(heads);
     };
-    let mut find = conn.prepare_cached("SELECT bytes FROM record WHERE account = ?")?;
-    let mut rows = find.query([number])?;
+    let mut find =
+        conn.prepare_cached("SELECT bytes FROM record WHERE account = ? AND signer != ?")?;
+    let mut rows = find.query(params![number, WHOLE])?;
     while let Some(row) = rows.next()? {
         let bytes = row.get_ref(0)?.as_blob().unwrap_or_default();
         let record = known.record(bytes).map_err(damaged("record"))?;
@@ -84,6 +88,23 @@ impl Reader<'_> {
     /// [`StoreError::Damaged`] when a record no longer verifies.
     pub fn heads(&self, account: Account) -> Result<Heads, StoreError> {
         heads(self.conn()?, account, &mut self.shared.known())
+    }
+
+    /// The record that was last given to [`Writer::put_last_whole`] for an account.
+    ///
+    /// # Errors
+    /// [`StoreError::Damaged`] when it no longer verifies.
+    pub fn last_whole(
+        &self,
+        account: Account,
+    ) -> Result<Option<Verified<SignedRecord>>, StoreError> {
+        let conn = self.conn()?;
+        let mut find =
+            conn.prepare_cached("SELECT bytes FROM record WHERE account = ? AND signer = ?")?;
+        let bytes = find.query_row(params![number(conn, account)?, WHOLE], |row| row.get(0));
+        let bytes: Option<Vec<u8>> = bytes.optional()?;
+        let record = bytes.map(|bytes| self.shared.known().record(&bytes));
+        record.transpose().map_err(damaged("record"))
     }
 
     /// The newest grant of each device of an account, expired ones too.
@@ -138,8 +159,10 @@ impl Writer<'_> {
         let mut heads = self.heads(account)?;
         let insert = heads.insert(record.clone());
         if insert == Insert::New {
-            self.conn
-                .execute("DELETE FROM record WHERE account = ?", [number])?;
+            self.conn.execute(
+                "DELETE FROM record WHERE account = ? AND signer != ?",
+                params![number, WHOLE],
+            )?;
             let mut put = self
                 .conn
                 .prepare_cached("INSERT INTO record (account, signer, bytes) VALUES (?, ?, ?)")?;
@@ -151,6 +174,18 @@ impl Writer<'_> {
             }
         }
         Ok(insert)
+    }
+
+    /// Keeps a record whose tree is here, also when newer ones come: it proves that tree to others.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn put_last_whole(&self, record: &Verified<SignedRecord>) -> Result<(), StoreError> {
+        let number = self.number(record.record().account)?;
+        let put = "INSERT OR REPLACE INTO record (account, signer, bytes) VALUES (?, ?, ?)";
+        let mut put = self.conn.prepare_cached(put)?;
+        put.execute(params![number, WHOLE, record.get().to_bytes()])?;
+        Ok(())
     }
 
     /// Notes that a record is to be announced. The newest 64 of an account wait; older

@@ -135,6 +135,7 @@ fn recompute(
     }
     release(writer, &paths)?;
     writer.advance_tree(account, old, new)?;
+    writer.put_last_whole(record)?;
     if record.record().parents.len() > 1 || !early.is_empty() {
         match current(&writer.heads(account)?)[..] == [new.cid] {
             true => writer.drop_foreign(account)?,

@@ -148,6 +148,7 @@ pub(super) fn take_in(writer: &Writer<'_>, mut batch: Batch) -> Result<(), Mirro
     let posts = writer
         .adopt_tree(account, root, &batch.nodes, &current(&heads))
         .map_err(wrong)?;
+    writer.put_last_whole(&batch.record)?;
     index::note(writer, account, &posts)?;
     promote(writer, account, &heads)?;
     // What another record's delta has shown is in a tree that is still to be fetched.

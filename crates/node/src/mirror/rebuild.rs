@@ -72,6 +72,7 @@ pub fn rebuild(
         let posts = writer
             .adopt_tree(account, root, &blocks, &current(&heads))
             .map_err(|error| of_store("the directories", error))?;
+        writer.put_last_whole(record)?;
         index::note(writer, account, &posts)?;
         promote(writer, account, &heads)?;
         Ok(true)

@@ -7,7 +7,7 @@ use ourspace_protocol::{
     record::SignedRecord,
     verify::{KnownGrants, Verified, verify_grant},
 };
-use ourspace_store::{StoreError, Tree, TreeState, Writer};
+use ourspace_store::{Reader, StoreError, Tree, TreeState, Writer};
 
 use super::error::MirrorError;
 use crate::home::Home;
@@ -145,7 +145,13 @@ pub(super) fn promote(
 /// # Errors
 /// [`MirrorError::Store`].
 pub fn wanted(home: &Home, account: Account) -> Result<Vec<Verified<SignedRecord>>, MirrorError> {
-    let reader = home.store().read()?;
+    Ok(wanted_in(&home.store().read()?, account)?)
+}
+
+pub(super) fn wanted_in(
+    reader: &Reader<'_>,
+    account: Account,
+) -> Result<Vec<Verified<SignedRecord>>, StoreError> {
     let heads = reader.heads(account)?;
     let trees = reader.trees(account)?;
     if let Some(epoch) = reader.outdated(account)? {

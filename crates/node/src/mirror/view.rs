@@ -4,7 +4,7 @@ use ourspace_protocol::{account::Account, feed::state::FeedState as _};
 use ourspace_store::{Tree, TreeState};
 use serde::Serialize;
 
-use super::{pause::is_paused, quotas::Quotas};
+use super::{pause::is_paused, quotas::Quotas, take::wanted_in};
 use crate::{home::Home, read::ReadError};
 
 /// All that is mirrored.
@@ -56,6 +56,9 @@ pub struct StateView {
     /// The node has tried all that it wants: what is not here was left out.
     #[serde(skip)]
     pub settled: bool,
+    /// A newer version is known than is here.
+    #[serde(skip)]
+    pub behind: bool,
 }
 
 /// How much media a feed names, and how much is here.
@@ -94,6 +97,7 @@ pub fn mirrors(home: &Home) -> Result<MirrorsView, ReadError> {
         let account = follow.account;
         let trees = reader.trees(account)?;
         let is_whole = |tree: &Tree| tree.state == TreeState::Whole;
+        let (heads, wanted) = (reader.heads(account)?, wanted_in(&reader, account)?);
         let media = reader.media(account)?;
         accounts.push(MirrorView {
             account,
@@ -103,6 +107,7 @@ pub fn mirrors(home: &Home) -> Result<MirrorsView, ReadError> {
             served: !follow.quiet,
             state: StateView {
                 settled: !trees.is_empty() && trees.iter().all(is_whole),
+                behind: heads.newest().is_some_and(|newest| wanted.contains(newest)),
                 trouble: named.remove(&account).and_then(|named| named.trouble),
             },
             pinned: follow.pinned,

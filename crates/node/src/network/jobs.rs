@@ -13,7 +13,7 @@ use std::{
 use ourspace_protocol::{
     account::Account,
     record::SignedRecord,
-    seams::{Session as _, Transport},
+    seams::{Resolver, Session as _, Transport},
     time::Millis,
     verify::Verified,
 };
@@ -21,6 +21,7 @@ use tokio::sync::Notify;
 
 use super::{
     chain::Chain,
+    older,
     parts::{Happened, Happenings},
 };
 use crate::{
@@ -140,6 +141,7 @@ impl Queue {
 pub(super) struct Tools {
     pub(super) home: Arc<Home>,
     pub(super) transports: Vec<Arc<dyn Transport>>,
+    pub(super) ways: Vec<Arc<dyn Resolver>>,
     /// Locations that a person has named.
     pub(super) hints: Vec<String>,
     pub(super) now: Millis,
@@ -210,8 +212,30 @@ impl Tools {
                     None => continue 'news,
                 }
             }
+            if !own && matches!(failed, Some(MirrorError::Missing(_))) {
+                tokio::select! {
+                    came = self.older_tree(account) => *new |= came?,
+                    () = self.news.notified() => continue 'news,
+                }
+            }
             return failed.map_or(Ok(()), Err);
         }
+    }
+
+    /// Where no tree of an account is here, fetches one that mirrors have; says whether one came.
+    async fn older_tree(&self, account: Account) -> Result<bool, MirrorError> {
+        if self.home.store().read()?.root(account)?.is_some() {
+            return Ok(false);
+        }
+        let heads = self.home.store().read()?.heads(account)?;
+        for record in older::offered(&self.ways, (account, &heads), self.now).await {
+            let mut session = self.session(account, &[]);
+            match mirror::fetch(&self.home, &record, &mut session, &mut |_| {}).await {
+                Ok(fetched) => return Ok(fetched != Fetched::Here),
+                Err(error) => tracing::debug!(%account, %error, "an older tree has not come"),
+            }
+        }
+        Ok(false)
     }
 
     /// Fetches one tree. None when there is news meanwhile; the newest is left for that only when nothing comes of

@@ -11,6 +11,7 @@ mod chain;
 mod feeds;
 mod jobs;
 mod news;
+mod older;
 mod parts;
 mod play;
 mod race;

@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 use super::{
     jobs::{Done, Tools},
     news::{self, Outcome},
+    older,
     parts::{Happened, Happenings, Input, Parts},
     returning::Returning,
     rounds::Rounds,
@@ -103,7 +104,7 @@ impl Runtime {
                     Some(input) => note(self.input(input).await),
                     None => break,
                 },
-                done = self.work.ended() => self.done(done),
+                done = self.work.ended() => self.done(done).await,
                 _ = look.tick() => {
                     note(self.look().await);
                     self.make_up().await;
@@ -344,6 +345,11 @@ impl Runtime {
         self.work.begin(now, stop, |account, news| Tools {
             home: Arc::clone(&parts.home),
             transports: parts.transports.clone(),
+            // Who is followed in secret is asked about in rounds only.
+            ways: match self.joined.contains(&account) {
+                true => parts.ways.clone(),
+                false => Vec::new(),
+            },
             hints: rounds.hints(account),
             now,
             news,
@@ -351,7 +357,7 @@ impl Runtime {
         });
     }
 
-    fn done(&mut self, done: Result<Option<Done>, JoinError>) {
+    async fn done(&mut self, done: Result<Option<Done>, JoinError>) {
         let Ok(Some(done)) = done else {
             return;
         };
@@ -361,6 +367,10 @@ impl Runtime {
         self.work.done(&done, self.now());
         if done.missing {
             self.happened.tell(Happened::Waiting(done.account));
+        }
+        match older::here(&self.parts.home, done.account) {
+            Ok(record) => self.parts.push.offer_older(done.account, record).await,
+            Err(error) => tracing::warn!(%error, "an older tree is not offered"),
         }
     }
 }

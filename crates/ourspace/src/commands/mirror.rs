@@ -198,13 +198,15 @@ fn wait(arguments: &Arguments, home: &Home, context: &Context) -> Result<(), Fai
         let (shown, coming) = &last.0;
         bar.set_length(all);
         bar.set_position(media_here(shown).max(*coming));
-        if shown.accounts.iter().all(MirrorView::is_whole) {
+        if shown
+            .accounts
+            .iter()
+            .all(|one| one.is_whole() && !one.state.behind)
+        {
             bar.finish_and_clear();
             return Ok(());
         }
         let quiet = last.1.elapsed();
-        // What the quota or the deny-list leave out never comes.
-        let settled = |one: &MirrorView| one.state.settled || one.is_whole();
         if quiet >= SETTLED && shown.accounts.iter().all(settled) {
             bar.finish_and_clear();
             return Ok(());
@@ -221,6 +223,11 @@ fn wait(arguments: &Arguments, home: &Home, context: &Context) -> Result<(), Fai
         }
         thread::sleep(LOOK);
     }
+}
+
+/// What the quota or the deny-list leave out never comes.
+fn settled(one: &MirrorView) -> bool {
+    !one.state.behind && (one.state.settled || one.is_whole())
 }
 
 /// Bytes of media that are here.
@@ -246,9 +253,10 @@ fn nothing_comes(shown: &MirrorsView) -> Failure {
         PATIENCE.as_secs()
     );
     let missing = shown.accounts.iter();
-    for one in missing.filter(|one| !one.state.settled && !one.is_whole()) {
+    for one in missing.filter(|one| !settled(one)) {
         let files = one.media.media_files - one.media.media_files_here.min(one.media.media_files);
         let what = match one.mirrored {
+            true if one.state.behind => "the newest posts".to_owned(),
             true => people::counted(files, "file"),
             false => "everything".to_owned(),
         };

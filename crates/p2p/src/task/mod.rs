@@ -253,6 +253,7 @@ impl Task {
                 let out = self.talk.take_in(news, now);
                 self.carry_out(out);
             }
+            Command::Older(account, record) => self.talk.offer_older(account, *record),
             Command::Count(what) => self.count(what, 1),
             Command::Put(account, tell) => self.put_row(account, Some(tell)),
             Command::Resolve(account, Way::Dht, found) => {

@@ -4,6 +4,8 @@
 //! public, and the questions that wait for answers. It knows no sockets: frames come in,
 //! and what is to be done comes out.
 
+mod answers;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     hash::{BuildHasher as _, RandomState},
@@ -35,8 +37,6 @@ use crate::{behaviour::AGENT, dht::RowStore, handle::Event};
 const QUESTIONS: usize = 512;
 /// Accounts whose members are looked for; of more, those that are not followed are forgotten.
 const WATCHED: usize = 16 * 1024;
-/// Bytes of records in one answer's frame.
-const ANSWER: usize = limits::FRAME_BYTES - 1024;
 
 /// What is to be done.
 #[derive(Debug)]
@@ -71,6 +71,8 @@ struct Question {
 pub(super) struct Talk {
     push: Push<PeerId>,
     pub(super) heads: BTreeMap<Account, Heads>,
+    /// Records of trees that are here in place of those of the heads.
+    older: BTreeMap<Account, Verified<SignedRecord>>,
     /// Accounts that are followed, and those whose members are looked for.
     watched: BTreeMap<Topic, Account>,
     known: KnownGrants,
@@ -87,6 +89,7 @@ impl Talk {
         Self {
             push: Push::new(dice.roll()),
             heads: BTreeMap::new(),
+            older: BTreeMap::new(),
             watched: BTreeMap::new(),
             known: KnownGrants::new(),
             questions: BTreeMap::new(),
@@ -141,6 +144,7 @@ impl Talk {
 
     pub(super) fn leave(&mut self, account: Account, now: Millis) -> Vec<Do> {
         self.heads.remove(&account);
+        self.older.remove(&account);
         self.watched.remove(&Topic::of(account));
         let mut out = self.input(Input::Leave(account), now);
         let topic = Topic::of(account);
@@ -361,44 +365,6 @@ impl Talk {
         };
         let mut out = vec![Do::Count("news_received")];
         out.extend(self.input(Input::News { peer, news }, now));
-        out
-    }
-
-    /// Answers with what is followed in public, and with rows of the DHT.
-    fn answer(
-        &self,
-        (peer, id): (PeerId, u64),
-        accounts: &[(Account, Short)],
-        rows: &RowStore,
-    ) -> Vec<Do> {
-        let mut records = Vec::new();
-        for (account, known) in accounts {
-            match self.heads.get(account) {
-                Some(heads) if Short::of_heads(heads) == *known => {}
-                Some(heads) => records.extend(heads.iter().map(|head| head.get().to_bytes())),
-                None => {
-                    let row = rows.row(&rows::key_of(*account)).map(rows::decode);
-                    let all = row.and_then(Result::ok).unwrap_or_default();
-                    records.extend(all.into_iter().map(<[u8]>::to_vec));
-                }
-            }
-        }
-        let mut out = Vec::new();
-        let mut part = Vec::new();
-        let mut size = 0;
-        for record in records {
-            if size + record.len() > ANSWER {
-                let records = std::mem::take(&mut part);
-                let last = false;
-                out.push(send(peer, &Message::Told { id, records, last }));
-                size = 0;
-            }
-            size += record.len() + 8;
-            part.push(record);
-        }
-        let last = true;
-        let records = part;
-        out.push(send(peer, &Message::Told { id, records, last }));
         out
     }
 

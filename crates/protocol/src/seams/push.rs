@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use super::BoxFuture;
-use crate::{account::Account, announcement::Announcement, heads::Heads};
+use crate::{
+    account::Account, announcement::Announcement, heads::Heads, record::SignedRecord,
+    verify::Verified,
+};
 
 /// What brings news to followers at once. What it brings to this node comes by a channel
 /// that whoever builds it connects.
@@ -22,6 +25,14 @@ pub trait Push: Send + Sync {
     /// Tells the followers of an account that was joined; those who are not there will find
     /// it by the resolver.
     fn publish(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()>;
+
+    /// Tells this record beside the heads of an account that was joined: its tree is here, and
+    /// that of a newer one is not (spec 8.3). None takes that back.
+    fn offer_older(
+        &self,
+        account: Account,
+        record: Option<Verified<SignedRecord>>,
+    ) -> BoxFuture<'_, ()>;
 
     /// Counts what became of a piece of news that came, where no peer is at fault.
     fn count(&self, what: &'static str) -> BoxFuture<'_, ()>;

@@ -1,0 +1,73 @@
+//! Older trees. Who posts and goes leaves a record whose tree nobody has: until they are back,
+//! mirrors offer the last one that they have whole, and who has none takes that.
+
+use std::{cmp::Reverse, collections::BTreeMap, sync::Arc, time::Duration};
+
+use ourspace_protocol::{
+    account::Account,
+    heads::Heads,
+    record::SignedRecord,
+    seams::Resolver,
+    time::Millis,
+    verify::{Context, KnownGrants, Verified, verify},
+};
+use ourspace_store::StoreError;
+use tokio::time::{Instant, timeout_at};
+
+use crate::home::Home;
+
+/// What the way by mirrors is called.
+const SWARM: &str = "swarm";
+/// So long they are listened to, and for so many records.
+const PATIENCE: Duration = Duration::from_secs(3);
+const HEARD: usize = 64;
+
+/// The record of the tree that is here, where a newer one is known that does not revoke it.
+pub(super) fn here(
+    home: &Home,
+    account: Account,
+) -> Result<Option<Verified<SignedRecord>>, StoreError> {
+    let reader = home.store().read()?;
+    let heads = reader.heads(account)?;
+    Ok(reader
+        .last_whole(account)?
+        .filter(|one| is_older(one, &heads)))
+}
+
+/// What mirrors offer in place of these heads, the newest first.
+pub(super) async fn offered(
+    ways: &[Arc<dyn Resolver>],
+    (account, heads): (Account, &Heads),
+    now: Millis,
+) -> Vec<Verified<SignedRecord>> {
+    let Some(swarm) = ways.iter().find(|way| way.name() == SWARM) else {
+        return Vec::new();
+    };
+    let context = Context {
+        now,
+        highest_epoch: heads.epoch(),
+    };
+    let (mut lookup, until) = (swarm.resolve(account, &[]), Instant::now() + PATIENCE);
+    let (mut offers, mut grants) = (BTreeMap::new(), KnownGrants::new());
+    for _ in 0..HEARD {
+        let Ok(Some(candidate)) = timeout_at(until, lookup.next()).await else {
+            break;
+        };
+        // One of each, so that nobody crowds out the others: its heads come before it.
+        if let Ok(one) = verify(&candidate.bytes, context, &mut grants)
+            && is_older(&one, heads)
+        {
+            offers.insert(candidate.from, one);
+        }
+    }
+    let mut all: Vec<_> = offers.into_values().collect();
+    all.sort_by_key(|one| Reverse(one.order()));
+    all.dedup();
+    all
+}
+
+fn is_older(one: &Verified<SignedRecord>, heads: &Heads) -> bool {
+    let whose = |of: &Verified<SignedRecord>| (of.record().account, of.record().epoch);
+    let newest = heads.newest();
+    newest.is_some_and(|newest| whose(newest) == whose(one) && one.order() < newest.order())
+}
