@@ -189,6 +189,7 @@ impl Writer<'_> {
         self.feed_is_current(account)?;
         for table in [
             "record",
+            "last_whole",
             "device_grant",
             "outbox",
             "web_feed",

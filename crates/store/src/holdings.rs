@@ -130,7 +130,7 @@ impl Reader<'_> {
         let bytes = |name| fs::metadata(home.join(name)).map_or(0, |file| file.len());
         Ok(Info {
             database_bytes: bytes("store.db") + bytes("store.db-wal"),
-            records: count("record WHERE signer != zeroblob(20)")?,
+            records: count("record")?,
             outgoing: count("outbox")?,
         })
     }

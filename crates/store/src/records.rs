@@ -22,9 +22,6 @@ use crate::{
 /// Announcements of one account that wait, at most: who misses older ones fetches.
 const WAITING: i64 = 64;
 
-/// In place of its signer: marks the record of the last tree that came whole, which may be no head.
-const WHOLE: [u8; 20] = [0; 20];
-
 /// Something that is still to be announced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outgoing {
@@ -45,9 +42,8 @@ fn heads(conn: &Connection, account: Account, known: &mut Known) -> Result<Heads
     let Some(number) = number(conn, account)? else {
         return Ok(heads);
     };
-    let mut find =
-        conn.prepare_cached("SELECT bytes FROM record WHERE account = ? AND signer != ?")?;
-    let mut rows = find.query(params![number, WHOLE])?;
+    let mut find = conn.prepare_cached("SELECT bytes FROM record WHERE account = ?")?;
+    let mut rows = find.query([number])?;
     while let Some(row) = rows.next()? {
         let bytes = row.get_ref(0)?.as_blob().unwrap_or_default();
         let record = known.record(bytes).map_err(damaged("record"))?;
@@ -99,9 +95,8 @@ impl Reader<'_> {
         account: Account,
     ) -> Result<Option<Verified<SignedRecord>>, StoreError> {
         let conn = self.conn()?;
-        let mut find =
-            conn.prepare_cached("SELECT bytes FROM record WHERE account = ? AND signer = ?")?;
-        let bytes = find.query_row(params![number(conn, account)?, WHOLE], |row| row.get(0));
+        let mut find = conn.prepare_cached("SELECT bytes FROM last_whole WHERE account = ?")?;
+        let bytes = find.query_row([number(conn, account)?], |row| row.get(0));
         let bytes: Option<Vec<u8>> = bytes.optional()?;
         let record = bytes.map(|bytes| self.shared.known().record(&bytes));
         record.transpose().map_err(damaged("record"))
@@ -159,10 +154,8 @@ impl Writer<'_> {
         let mut heads = self.heads(account)?;
         let insert = heads.insert(record.clone());
         if insert == Insert::New {
-            self.conn.execute(
-                "DELETE FROM record WHERE account = ? AND signer != ?",
-                params![number, WHOLE],
-            )?;
+            self.conn
+                .execute("DELETE FROM record WHERE account = ?", [number])?;
             let mut put = self
                 .conn
                 .prepare_cached("INSERT INTO record (account, signer, bytes) VALUES (?, ?, ?)")?;
@@ -182,9 +175,9 @@ impl Writer<'_> {
     /// [`StoreError`] of the database.
     pub fn put_last_whole(&self, record: &Verified<SignedRecord>) -> Result<(), StoreError> {
         let number = self.number(record.record().account)?;
-        let put = "INSERT OR REPLACE INTO record (account, signer, bytes) VALUES (?, ?, ?)";
+        let put = "INSERT OR REPLACE INTO last_whole (account, bytes) VALUES (?, ?)";
         let mut put = self.conn.prepare_cached(put)?;
-        put.execute(params![number, WHOLE, record.get().to_bytes()])?;
+        put.execute(params![number, record.get().to_bytes()])?;
         Ok(())
     }
 

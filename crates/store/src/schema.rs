@@ -31,6 +31,7 @@ const MIGRATIONS: &[&str] = &[
     include_str!("../migrations/0010_strangers.sql"),
     include_str!("../migrations/0011_keepers.sql"),
     include_str!("../migrations/0012_authored.sql"),
+    include_str!("../migrations/0013_last_whole.sql"),
 ];
 
 /// "OuSp" in the file's header, by which tools tell it from other databases.

@@ -108,7 +108,7 @@ fn near_is_within_two_hops_of_what_is_here_also_after_a_migration() {
     // As a program of layout 3 would have left it.
     let conn = Connection::open(home.path().join("store.db")).unwrap();
     conn.execute_batch(
-        "DROP TABLE authored; DROP INDEX foreign_file_account; DROP TABLE edge; DROP TABLE notice; DROP TABLE answer; DROP TABLE stranger; PRAGMA user_version = 3;
+        "DROP TABLE last_whole; DROP TABLE authored; DROP INDEX foreign_file_account; DROP TABLE edge; DROP TABLE notice; DROP TABLE answer; DROP TABLE stranger; PRAGMA user_version = 3;
          DROP INDEX post_moved; DROP TABLE location; DROP TABLE bookmark; DROP TABLE muted; DROP TABLE followed;
          ALTER TABLE volume DROP COLUMN purged",
     )
@@ -262,7 +262,7 @@ fn what_is_about_an_item_is_found_also_in_a_home_of_older_days() {
     drop(store);
     let conn = Connection::open(home.path().join("store.db")).unwrap();
     conn.execute_batch(
-        "DROP TABLE authored; DROP INDEX foreign_file_account; DROP TABLE edge; DROP TABLE notice; DROP TABLE answer; DROP TABLE stranger; PRAGMA user_version = 3;
+        "DROP TABLE last_whole; DROP TABLE authored; DROP INDEX foreign_file_account; DROP TABLE edge; DROP TABLE notice; DROP TABLE answer; DROP TABLE stranger; PRAGMA user_version = 3;
          DROP INDEX post_moved; DROP TABLE location; DROP TABLE bookmark; DROP TABLE muted; DROP TABLE followed;
          ALTER TABLE volume DROP COLUMN purged;
          DELETE FROM setting WHERE name = 'store.answers'",

@@ -147,3 +147,36 @@ fn grants_are_kept_for_each_device() {
         [granted("b", NOW)]
     );
 }
+
+#[test]
+fn the_last_whole_record_is_no_head_also_where_it_lay_among_them() {
+    let home = tempfile::tempdir().unwrap();
+    let wallet = TestKey::named("alice");
+    let (old, new) = (
+        by_device(&wallet, "a", NOW - 1),
+        by_device(&wallet, "b", NOW),
+    );
+    put(&Store::open(home.path()).unwrap(), &new);
+    let conn = rusqlite::Connection::open(home.path().join("store.db")).unwrap();
+    conn.execute_batch("DROP TABLE last_whole; PRAGMA user_version = 12")
+        .unwrap();
+    let marked = "INSERT INTO record SELECT account, zeroblob(20), ? FROM record";
+    conn.execute(marked, [old.get().to_bytes()]).unwrap();
+    drop(conn);
+    let (store, account) = (Store::open(home.path()).unwrap(), wallet.address());
+    assert!(
+        store
+            .read()
+            .unwrap()
+            .heads(account)
+            .unwrap()
+            .iter()
+            .eq([&new])
+    );
+    assert_eq!(
+        store.read().unwrap().last_whole(account).unwrap(),
+        Some(old)
+    );
+    store.write(|writer| writer.forget(account)).unwrap();
+    assert_eq!(store.read().unwrap().last_whole(account).unwrap(), None);
+}
