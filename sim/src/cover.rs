@@ -8,7 +8,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{
-    machine::{dice::Dice, leases},
+    machine::{
+        dice::Dice,
+        leases::{self, Claim},
+    },
     time::Millis,
 };
 
@@ -51,7 +54,7 @@ fn follows(dice: &mut Dice, accounts: u64) -> BTreeSet<u64> {
 /// A node of 500 follows in a network of so many accounts, a thousand at least.
 #[must_use]
 pub fn cover(accounts: u64, dice: &mut Dice) -> Cover {
-    type Members = BTreeMap<u64, Vec<(Millis, usize)>>;
+    type Members = BTreeMap<u64, Vec<(Claim, usize)>>;
     let own = follows(dice, accounts);
     let mut members: Members = own.iter().map(|one| (*one, Vec::new())).collect();
     let mut peers = 0;
@@ -62,7 +65,7 @@ pub fn cover(accounts: u64, dice: &mut Dice) -> Cover {
             members
                 .entry(*shared)
                 .or_default()
-                .push((peers as Millis, peers));
+                .push((Claim::Since(peers as Millis), peers));
         }
         peers += 1;
     };
@@ -74,7 +77,7 @@ pub fn cover(accounts: u64, dice: &mut Dice) -> Cover {
         }
     }
     let leased = leases::choose(members.values().cloned(), CONNECTIONS);
-    let kept = |all: &&Vec<(Millis, usize)>| all.iter().any(|(_, peer)| leased.contains(peer));
+    let kept = |all: &&Vec<(Claim, usize)>| all.iter().any(|(_, peer)| leased.contains(peer));
     Cover {
         by_neighbours,
         searched: peers - CONNECTIONS,

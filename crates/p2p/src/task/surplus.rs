@@ -6,7 +6,11 @@ use std::{
 };
 
 use libp2p::PeerId;
-use ourspace_protocol::{account::Account, machine::leases, time::Millis};
+use ourspace_protocol::{
+    account::Account,
+    machine::leases::{self, Claim},
+    time::Millis,
+};
 
 use super::Task;
 
@@ -42,10 +46,7 @@ impl Task {
             .leases
             .sources
             .retain(|account, _| followed.contains_key(account));
-        let members: Vec<_> = followed
-            .keys()
-            .map(|one| self.members_since(*one))
-            .collect();
+        let members: Vec<_> = followed.keys().map(|one| self.claims(*one)).collect();
         let worth = leases::worth(&members);
         self.desk.leases.peers = leases::choose(members, self.desk.leases.budget);
         let room = self.desk.leases.budget + self.desk.leases.peers.len();
@@ -54,16 +55,16 @@ impl Task {
         self.end_surplus(self.peers.len().saturating_sub(room), &worth, now);
     }
 
-    fn members_since(&self, account: Account) -> Vec<(Millis, PeerId)> {
+    fn claims(&self, account: Account) -> Vec<(Claim, PeerId)> {
         let source = self.desk.leases.sources.get(&account);
-        let since = |peer| match source == Some(&peer) {
-            true => Some((0, peer)),
-            false => Some((self.peers.get(&peer)?.since, peer)),
+        let claim = |peer| match source == Some(&peer) {
+            true => Some((Claim::Source, peer)),
+            false => Some((Claim::Since(self.peers.get(&peer)?.since), peer)),
         };
         self.talk
             .members(account)
             .into_iter()
-            .filter_map(since)
+            .filter_map(claim)
             .collect()
     }
 
