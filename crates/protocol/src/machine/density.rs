@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 
 use super::{
     dice::Dice,
-    rows::{Key, distance},
+    rows::{Key, distance, same_bits},
 };
 use crate::{hash::sha256, time::Millis};
 
@@ -129,14 +129,6 @@ fn key_within(part: &Key, bits: usize, seed: u64) -> Option<Key> {
         }
     }
     None
-}
-
-/// How many bits two places begin with alike.
-fn same_bits(a: &Key, b: &Key) -> usize {
-    let far = distance(a, b);
-    let zeros = far.iter().take_while(|byte| **byte == 0).count();
-    let rest = far.get(zeros).map_or(0, |byte| byte.leading_zeros());
-    zeros * 8 + rest as usize
 }
 
 /// A distance as a share of the space of keys. Fifty bits are enough.

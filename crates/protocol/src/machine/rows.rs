@@ -348,6 +348,14 @@ pub fn distance(a: &Key, b: &Key) -> Key {
     distance
 }
 
+/// How many bits two places begin with alike.
+pub(super) fn same_bits(a: &Key, b: &Key) -> usize {
+    let far = distance(a, b);
+    let zeros = far.iter().take_while(|byte| **byte == 0).count();
+    let rest = far.get(zeros).map_or(0, |byte| byte.leading_zeros());
+    zeros * 8 + rest as usize
+}
+
 /// Of the known nodes that are nearest to a key, the nearest first, leaves those that the node at
 /// `own` names in its answer (spec 8.2).
 ///
@@ -357,11 +365,7 @@ pub fn distance(a: &Key, b: &Key) -> Key {
 pub fn thin_out<N>(named: &mut Vec<N>, place: impl Fn(&N) -> Key, own: &Key, holds: bool) {
     const NEAREST: usize = 4;
     const EACH: usize = 4;
-    let bucket = |node: &N| {
-        let far = distance(&place(node), own);
-        let first = far.into_iter().enumerate().find(|(_, byte)| *byte != 0);
-        first.map(|(at, byte)| (at, byte.leading_zeros()))
-    };
+    let bucket = |node: &N| same_bits(&place(node), own);
     if holds {
         let turn = usize::from(own[31]) % EACH;
         let mut at = 0_usize..;
