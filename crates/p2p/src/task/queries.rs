@@ -1,13 +1,13 @@
 //! Queries of the DHT that go on: lookups of rows, and rows being put.
 
-mod ahead;
 mod crowds;
+mod puts;
 
 use std::collections::{BTreeMap, HashMap};
 
 use libp2p::{
     PeerId,
-    kad::{self, GetRecordOk, QueryId, Quorum, Record, RecordKey},
+    kad::{self, GetRecordOk, QueryId, RecordKey},
 };
 use ourspace_protocol::{
     account::Account,
@@ -18,10 +18,11 @@ use ourspace_protocol::{
     time::Millis,
     verify::{KnownGrants, Verified},
 };
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 
+use self::puts::{Putting, Tell};
 use super::regions::{Region, Regions};
-use crate::{dht::Guarded, handle::Stored};
+use crate::dht::Guarded;
 
 /// For what nodes are looked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,15 +42,6 @@ struct Looking {
     found: Option<mpsc::Sender<Candidate>>,
     /// It was told to finish.
     ending: bool,
-}
-
-/// A row on its way.
-#[derive(Debug)]
-struct Putting {
-    row: Vec<u8>,
-    key: RecordKey,
-    tell: Option<oneshot::Sender<Stored>>,
-    asked: usize,
 }
 
 /// What is to be done after a query has said something.
@@ -235,7 +227,7 @@ impl Queries {
                 }
             }
             kad::QueryResult::PutRecord(result) => {
-                self.stored(query, &result);
+                self.stored(query, result);
                 Vec::new()
             }
             kad::QueryResult::GetProviders(result) => self.kept_by(query, last, result),
@@ -304,51 +296,9 @@ impl Queries {
         }
         let near = self.near(&key, empty);
         if let Some((row, peers)) = looking.machine.repair(near) {
-            let putting = Putting {
-                row,
-                key: RecordKey::new(&key),
-                tell: None,
-                asked: 0,
-            };
-            self.send_row(rows, putting, peers);
+            self.send_row(rows, Putting::new(key, row, Tell::Nobody), peers);
         }
         heard
-    }
-
-    fn send_row(&mut self, rows: &mut Guarded, mut putting: Putting, peers: Vec<PeerId>) {
-        // Here as well, if this node is among the nearest.
-        if let Ok(key) = <[u8; 32]>::try_from(putting.key.as_ref())
-            && let Err(why) = rows.store_mut().take(key, &putting.row)
-        {
-            tracing::debug!(%why, "the row is not kept here");
-        }
-        putting.asked = peers.len();
-        if peers.is_empty() {
-            putting.done(0);
-            return;
-        }
-        let record = Record {
-            key: putting.key.clone(),
-            value: putting.row.clone(),
-            publisher: None,
-            expires: None,
-        };
-        let query = rows.put_record_to(record, peers.into_iter(), Quorum::All);
-        self.putting.insert(query, putting);
-    }
-
-    fn stored(&mut self, query: QueryId, result: &kad::PutRecordResult) {
-        let Some(mut putting) = self.putting.remove(&query) else {
-            return;
-        };
-        let holders = match result {
-            Ok(_) => putting.asked,
-            Err(
-                kad::PutRecordError::QuorumFailed { success, .. }
-                | kad::PutRecordError::Timeout { success, .. },
-            ) => success.len(),
-        };
-        putting.done(holders);
     }
 
     fn kept_by(
@@ -424,20 +374,6 @@ impl Looking {
             }
             if let Some(peer) = peer {
                 heard.push(Heard::Record(Box::new(record), peer));
-            }
-        }
-    }
-}
-
-impl Putting {
-    fn done(&mut self, holders: usize) {
-        if let Some(tell) = self.tell.take() {
-            let stored = Stored {
-                holders,
-                asked: self.asked,
-            };
-            if tell.send(stored).is_err() {
-                tracing::debug!("whoever asked for a put has gone");
             }
         }
     }

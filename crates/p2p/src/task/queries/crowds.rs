@@ -87,9 +87,7 @@ impl Queries {
     ) -> Vec<Heard> {
         match self.finding.remove(&query) {
             Some(Finding::Put(putting)) => {
-                let Ok(key) = <Key>::try_from(putting.key.as_ref()) else {
-                    return Vec::new();
-                };
+                let key = putting.key;
                 peers.truncate(self.replicas);
                 match self.crowded(&key, &peers) {
                     Some(crowd) => {

@@ -1,0 +1,151 @@
+//! Rows being put. They go ahead of their lookups: whoever stands near to one has it as soon as they
+//! are connected.
+//!
+//! A lookup ends when the last of the nearest nodes has answered or is given up, which takes ten
+//! seconds where one has gone. Its author may have closed the laptop by then.
+
+use std::collections::BTreeSet;
+
+use libp2p::{
+    PeerId,
+    kad::{PutRecordError, PutRecordResult, QueryId, Quorum, Record},
+};
+use ourspace_protocol::{
+    account::Account,
+    heads::Heads,
+    machine::rows::{self, Key},
+};
+use tokio::sync::oneshot;
+
+use super::{Finding, Queries};
+use crate::{
+    dht::{self, Guarded},
+    handle::Stored,
+};
+
+/// A row on its way.
+#[derive(Debug)]
+pub(super) struct Putting {
+    pub(super) key: Key,
+    row: Vec<u8>,
+    tell: Tell,
+    /// The nodes that should have it, once these are known.
+    asked: BTreeSet<PeerId>,
+    /// Those that have said that they have it.
+    holders: BTreeSet<PeerId>,
+}
+
+/// Who hears which nodes have taken a row.
+#[derive(Debug)]
+pub(super) enum Tell {
+    Nobody,
+    Caller(oneshot::Sender<Stored>),
+    /// The lookup that it went ahead of.
+    Lookup(QueryId),
+}
+
+impl Putting {
+    pub(super) fn new(key: Key, row: Vec<u8>, tell: Tell) -> Self {
+        Self {
+            key,
+            row,
+            tell,
+            asked: BTreeSet::new(),
+            holders: BTreeSet::new(),
+        }
+    }
+}
+
+impl Queries {
+    /// Puts the newest records of an account where they belong.
+    pub(in crate::task) fn put(
+        &mut self,
+        rows: &mut Guarded,
+        (account, heads): (Account, &Heads),
+        connected: Vec<PeerId>,
+        tell: Option<oneshot::Sender<Stored>>,
+    ) {
+        let tell = tell.map_or(Tell::Nobody, Tell::Caller);
+        let putting = Putting::new(rows::key_of(account), rows::encode(heads), tell);
+        let query = rows.get_closest_peers(putting.key.to_vec());
+        self.finding.insert(query, Finding::Put(putting));
+        self.send_ahead(rows, query, connected);
+    }
+
+    /// A node of the DHT is connected from now on.
+    pub(in crate::task) fn met(&mut self, rows: &mut Guarded, peer: PeerId) {
+        for query in self.finding.keys().copied().collect::<Vec<_>>() {
+            self.send_ahead(rows, query, vec![peer]);
+        }
+    }
+
+    /// Sends the row that waits for a lookup to those of these nodes that stand near to it.
+    fn send_ahead(&mut self, rows: &mut Guarded, lookup: QueryId, peers: Vec<PeerId>) {
+        let Some(Finding::Put(putting)) = self.finding.get(&lookup) else {
+            return;
+        };
+        let mut peers = self.near(&putting.key, peers);
+        let place = dht::place_of_key(&putting.key);
+        peers.sort_by_cached_key(|peer| rows::distance(&dht::place(peer), &place));
+        peers.truncate(self.replicas);
+        if !peers.is_empty() {
+            let copy = Putting::new(putting.key, putting.row.clone(), Tell::Lookup(lookup));
+            self.send_row(rows, copy, peers);
+        }
+    }
+
+    /// Sends a row to those of these nodes that have not taken it yet.
+    pub(super) fn send_row(
+        &mut self,
+        rows: &mut Guarded,
+        mut putting: Putting,
+        peers: Vec<PeerId>,
+    ) {
+        // Here as well, if this node is among the nearest.
+        if let Err(why) = rows.store_mut().take(putting.key, &putting.row) {
+            tracing::debug!(%why, "the row is not kept here");
+        }
+        putting.asked.extend(peers);
+        let lacking = &putting.asked - &putting.holders;
+        if lacking.is_empty() {
+            return self.done(putting);
+        }
+        let record = Record::new(putting.key.to_vec(), putting.row.clone());
+        let query = rows.put_record_to(record, lacking.into_iter(), Quorum::All);
+        self.putting.insert(query, putting);
+    }
+
+    pub(super) fn stored(&mut self, query: QueryId, result: PutRecordResult) {
+        let Some(mut putting) = self.putting.remove(&query) else {
+            return;
+        };
+        match result {
+            Ok(_) => putting.holders.extend(&putting.asked),
+            Err(
+                PutRecordError::QuorumFailed { success, .. }
+                | PutRecordError::Timeout { success, .. },
+            ) => putting.holders.extend(success),
+        }
+        self.done(putting);
+    }
+
+    fn done(&mut self, putting: Putting) {
+        match putting.tell {
+            Tell::Nobody => {}
+            Tell::Caller(caller) => {
+                let stored = Stored {
+                    holders: putting.asked.intersection(&putting.holders).count(),
+                    asked: putting.asked.len(),
+                };
+                if caller.send(stored).is_err() {
+                    tracing::debug!("whoever asked for a put has gone");
+                }
+            }
+            Tell::Lookup(lookup) => {
+                if let Some(Finding::Put(waiting)) = self.finding.get_mut(&lookup) {
+                    waiting.holders.extend(putting.holders);
+                }
+            }
+        }
+    }
+}
