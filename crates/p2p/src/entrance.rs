@@ -15,19 +15,19 @@ use libp2p::{
     Multiaddr, Transport,
     core::transport::{DialOpts, ListenerId, TransportError, TransportEvent},
 };
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{machine::rate::Rate, time::Millis};
 use tokio::time::{Sleep, sleep};
 
 use crate::{
     config::Clock,
-    rates::{Left, Part, Rate},
+    rates::{Left, Part},
 };
 
 /// Of one part of the network: a whole net may live at one address, in a test or behind a router,
 /// and comes at once when this node starts.
 const PART: Rate = Rate {
-    burst: 256.0,
-    second: 4.0,
+    burst: 256,
+    second: 4,
 };
 /// Connections that wait; more are sent away.
 const WAITING: usize = 256;

@@ -4,17 +4,13 @@
 use std::{collections::HashMap, hash::Hash, net::IpAddr};
 
 use libp2p::{Multiaddr, multiaddr::Protocol};
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{
+    machine::rate::{Bucket, Rate},
+    time::Millis,
+};
 
 /// Senders that are remembered.
 pub(crate) const SENDERS: usize = 4_096;
-
-/// So many at once, and so many a second.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Rate {
-    pub(crate) burst: f64,
-    pub(crate) second: f64,
-}
 
 /// The first bits of an address in the open internet: /16 of IPv4, /32 of IPv6, which few people
 /// have many of. In private networks, a host.
@@ -50,11 +46,11 @@ impl Part {
     }
 }
 
-/// What senders have left, and when that was counted.
+/// What senders have left.
 #[derive(Clone, Debug)]
 pub(crate) struct Left<K> {
     rate: Rate,
-    left: HashMap<K, (f64, Millis)>,
+    left: HashMap<K, Bucket>,
 }
 
 impl<K: Hash + Eq + Copy> Left<K> {
@@ -68,31 +64,22 @@ impl<K: Hash + Eq + Copy> Left<K> {
 
     /// Takes one, if there is one left.
     pub(crate) fn take(&mut self, who: K, now: Millis) -> bool {
-        self.take_some(who, 1.0, now)
+        self.take_some(who, 1, now)
     }
 
     /// Takes so many, if so many are left; else none.
-    pub(crate) fn take_some(&mut self, who: K, some: f64, now: Millis) -> bool {
-        let Rate { burst, second } = self.rate;
-        let full = |(left, at): &(f64, Millis)| {
-            left + now.saturating_sub(*at) as f64 / 1000.0 * second >= burst
-        };
+    pub(crate) fn take_some(&mut self, who: K, some: u64, now: Millis) -> bool {
         if self.left.len() >= SENDERS && !self.left.contains_key(&who) {
-            // Whoever has all of it again is as good as new.
-            self.left.retain(|_, one| !full(one));
+            self.left.retain(|_, one| !one.has_drained(now));
             if self.left.len() >= SENDERS {
                 return false;
             }
         }
-        let (left, at) = self.left.entry(who).or_insert((burst, now));
-        let passed = now.saturating_sub(*at) as f64 / 1000.0;
-        *left = (*left + passed * second).min(burst);
-        *at = now.max(*at);
-        let may = *left >= some;
-        if may {
-            *left -= some;
-        }
-        may
+        let bucket = self
+            .left
+            .entry(who)
+            .or_insert_with(|| Bucket::new(self.rate));
+        bucket.take(some, now)
     }
 }
 
@@ -103,8 +90,8 @@ mod tests {
     #[test]
     fn what_is_remembered_is_bounded() {
         let rate = Rate {
-            burst: 10.0,
-            second: 1.0,
+            burst: 10,
+            second: 1,
         };
         let mut left = Left::new(rate);
         for who in 0..SENDERS {

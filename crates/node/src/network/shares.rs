@@ -10,15 +10,21 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use ourspace_protocol::{
-    account::Account, heads::Heads, record::SignedRecord, time::Millis, verify::Verified,
+    account::Account,
+    heads::Heads,
+    machine::rate::{Bucket, Rate},
+    record::SignedRecord,
+    time::Millis,
+    verify::Verified,
 };
 
-/// An account may take one part of so many of the time.
-const PARTS: u32 = 50;
-/// And what it has not taken in so long, at once: three seconds.
-const SAVED: Millis = 150_000;
+/// Microseconds that an account may take: a fiftieth of the time, and three seconds at once.
+const SHARE: Rate = Rate {
+    burst: 3_000_000,
+    second: 20_000,
+};
 /// No piece counts for more, so that no debt lasts longer than a minute.
-const DEAREST: Duration = Duration::from_secs(1);
+const DEAREST: u64 = 1_000_000;
 /// So long records are held.
 const HOLD: Millis = 3_000;
 
@@ -26,8 +32,7 @@ const HOLD: Millis = 3_000;
 #[derive(Debug)]
 pub(super) struct Shares {
     own: Account,
-    /// Until when what each has taken is paid for.
-    paid: BTreeMap<Account, Millis>,
+    taken: BTreeMap<Account, Bucket>,
     /// The newest records that were not applied, and since when there are any.
     held: BTreeMap<Account, (Heads, Millis)>,
 }
@@ -36,7 +41,7 @@ impl Shares {
     pub(super) fn new(own: Account) -> Self {
         Self {
             own,
-            paid: BTreeMap::new(),
+            taken: BTreeMap::new(),
             held: BTreeMap::new(),
         }
     }
@@ -45,8 +50,7 @@ impl Shares {
     /// is held too: its delta changes a tree that is not here.
     pub(super) fn admits(&mut self, record: &Verified<SignedRecord>, now: Millis) -> bool {
         let account = record.record().account;
-        let owes = self.paid.get(&account).is_some_and(|at| *at > now + SAVED);
-        if !owes && !self.held.contains_key(&account) {
+        if !self.owes(account, now) && !self.held.contains_key(&account) {
             return true;
         }
         let (heads, _) = self.held.entry(account).or_insert((Heads::new(), now));
@@ -56,27 +60,30 @@ impl Shares {
 
     /// A piece of an account's news has taken so long.
     pub(super) fn charge(&mut self, account: Account, took: Duration, now: Millis) {
-        if account != self.own {
-            let paid = self.paid.entry(account).or_default();
-            *paid = (*paid).clamp(now, now + SAVED) + price(took.min(DEAREST));
+        if account != self.own && !self.owes(account, now) {
+            let micros = u64::try_from(took.as_micros()).unwrap_or(DEAREST);
+            let taken = self
+                .taken
+                .entry(account)
+                .or_insert_with(|| Bucket::new(SHARE));
+            taken.charge(micros.min(DEAREST), now);
         }
+    }
+
+    fn owes(&mut self, account: Account, now: Millis) -> bool {
+        let taken = self.taken.get_mut(&account);
+        taken.is_some_and(|taken| taken.overdrawn(now).is_some())
     }
 
     /// The records that have been held long enough.
     pub(super) fn release(&mut self, now: Millis) -> Vec<Verified<SignedRecord>> {
-        // Nobody can owe more, unless the clock was set back.
-        let owed = now..=now + SAVED + price(DEAREST);
-        self.paid.retain(|_, until| owed.contains(until));
+        self.taken.retain(|_, taken| !taken.has_drained(now));
         let due = self
             .held
             .extract_if(.., |_, (_, since)| since.abs_diff(now) >= HOLD);
         let due: Vec<Heads> = due.map(|(_, (heads, _))| heads).collect();
         due.iter().flat_map(Heads::iter).cloned().collect()
     }
-}
-
-fn price(took: Duration) -> Millis {
-    Millis::try_from((took * PARTS).as_millis()).unwrap_or(SAVED)
 }
 
 #[cfg(test)]
@@ -131,8 +138,8 @@ mod tests {
         assert!(shares.admits(&signed("honest", end), end));
         assert_eq!(shares.release(end + HOLD), [signed("costly", end - 100)]);
         assert!(shares.admits(&signed("costly", end), end + 10_000));
-        shares.release(end + 2 * SAVED);
-        assert!(shares.paid.is_empty() && shares.held.is_empty());
+        shares.release(end + 300_000);
+        assert!(shares.taken.is_empty() && shares.held.is_empty());
     }
 
     #[test]
@@ -141,6 +148,6 @@ mod tests {
         minute(&mut shares, "costly", 100);
         let before = NOW - 3_600_000;
         assert_eq!(shares.release(before).len(), 1);
-        assert!(shares.admits(&signed("costly", NOW), before));
+        assert!(shares.admits(&signed("costly", NOW), before + 10_000));
     }
 }

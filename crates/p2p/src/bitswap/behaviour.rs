@@ -9,7 +9,7 @@ use std::{
         Arc, Mutex, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 use futures::{channel::mpsc::UnboundedReceiver, stream::FuturesUnordered};
@@ -21,7 +21,7 @@ use libp2p::{
         dial_opts::{DialOpts, PeerCondition},
     },
 };
-use ourspace_protocol::dag::BlockSource;
+use ourspace_protocol::{dag::BlockSource, machine::rate::Rate};
 use tokio::task::{JoinHandle, spawn_blocking};
 
 use super::{
@@ -33,14 +33,14 @@ use super::{
     server::{self, Server},
     session::{TICK, Time},
 };
-use crate::pace::{Meters, Speed};
+use crate::pace::Meters;
 
 /// Wants that one part of the network may send: a node of ours that fetches the smallest files as
 /// fast as it can stays below, and what may come at once is the largest list that anybody needs,
 /// four times.
-const WANTS: Speed = Speed {
+const WANTS: Rate = Rate {
+    burst: 16_400,
     second: 20_000,
-    at_once: Duration::from_millis(820),
 };
 
 /// Addresses of one provider, the last that were given.

@@ -4,20 +4,20 @@
 use std::collections::HashMap;
 
 use libp2p::{Multiaddr, PeerId};
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{machine::rate::Rate, time::Millis};
 
-use crate::rates::{Left, Part, Rate};
+use crate::rates::{Left, Part};
 
 /// Rows of one peer: so many at once (somebody who follows a thousand accounts looks after
 /// their rows), and so many a second.
 const PEER: Rate = Rate {
-    burst: 1_000.0,
-    second: 10.0,
+    burst: 1_000,
+    second: 10,
 };
 /// Rows of all peers of one part of the network.
 const PART: Rate = Rate {
-    burst: 4_000.0,
-    second: 40.0,
+    burst: 4_000,
+    second: 40,
 };
 /// The budgets of all senders.
 #[derive(Debug)]

@@ -3,7 +3,6 @@
 use std::{
     ops::{Deref, DerefMut},
     task::{Context, Poll},
-    time::Duration,
 };
 
 use libp2p::{
@@ -16,20 +15,20 @@ use libp2p::{
         THandlerOutEvent, ToSwarm,
     },
 };
-use ourspace_protocol::machine::rows::{Key, thin_out};
+use ourspace_protocol::machine::{
+    rate::Rate,
+    rows::{Key, thin_out},
+};
 
 use super::{RowStore, place};
-use crate::{
-    pace::{Meters, Speed},
-    paced::Paced,
-};
+use crate::{pace::Meters, paced::Paced};
 
 /// Questions of one part of the network: each costs up to a millisecond where few nodes are known,
 /// for Kademlia looks through all of its buckets then. Whoever begins with hundreds of follows asks a
 /// thousand at once.
-const QUESTIONS: Speed = Speed {
+const QUESTIONS: Rate = Rate {
+    burst: 2_000,
     second: 40,
-    at_once: Duration::from_secs(50),
 };
 
 type Order = THandlerInEvent<kad::Behaviour<RowStore>>;

@@ -10,7 +10,6 @@ use std::{
     collections::{BTreeMap, VecDeque},
     sync::Arc,
     task::{Context, Poll},
-    time::Duration,
 };
 
 use libp2p::{
@@ -22,19 +21,20 @@ use libp2p::{
         NetworkBehaviour, NotifyHandler, THandler, THandlerInEvent, THandlerOutEvent, ToSwarm,
     },
 };
+use ourspace_protocol::machine::rate::Rate;
 
 pub use self::frames::frames;
 pub(crate) use self::handler::Handler;
 use self::handler::Told;
-use crate::pace::{Meters, Speed};
+use crate::pace::Meters;
 
 /// The protocol's name.
 pub(crate) const NAME: StreamProtocol = StreamProtocol::new("/ourspace/peer/1");
 
 /// Frames of all peers of one part of the network: each costs up to half a millisecond.
-const FRAMES: Speed = Speed {
+const FRAMES: Rate = Rate {
+    burst: 8_000,
     second: 160,
-    at_once: Duration::from_secs(50),
 };
 
 /// What happens on the lines.

@@ -7,11 +7,11 @@ use std::{
 };
 
 use libp2p::{Multiaddr, PeerId, core::ConnectedPoint, multiaddr::Protocol};
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{machine::rate::Rate, time::Millis};
 
 use crate::{
     dialling,
-    rates::{Left, Part, Rate},
+    rates::{Left, Part},
 };
 
 /// Addresses of one peer that are looked at.
@@ -25,8 +25,8 @@ const SILENCE: Millis = 60 * 60 * 1000;
 const SILENCED: usize = 4_096;
 /// Frames of one peer.
 const FRAMES: Rate = Rate {
-    burst: 2_000.0,
-    second: 100.0,
+    burst: 2_000,
+    second: 100,
 };
 /// So many of what was too much, and it is a fault.
 const OVERFLOWS: u32 = 50;
@@ -34,24 +34,24 @@ const OVERFLOWS: u32 = 50;
 const NOTICE_BYTES: usize = 3 * 1024;
 /// Notices of one peer: a mailbox's worth of strangers' and some more.
 const NOTICES: Rate = Rate {
-    burst: 600.0,
-    second: 20.0,
+    burst: 600,
+    second: 20,
 };
 /// Notices of all peers of one part of the network.
 const PART_NOTICES: Rate = Rate {
-    burst: 1_200.0,
-    second: 40.0,
+    burst: 1_200,
+    second: 40,
 };
 /// Notices of all peers together: each costs two recoveries of a key.
 const ALL_NOTICES: Rate = Rate {
-    burst: 4_000.0,
-    second: 200.0,
+    burst: 4_000,
+    second: 200,
 };
 /// Mailboxes that one peer compares, in other messages about them: each has one read. When two meet who follow
 /// the same thousand accounts, each of these is compared, twice where they differ.
 const MAIL: Rate = Rate {
-    burst: 3_000.0,
-    second: 20.0,
+    burst: 3_000,
+    second: 20,
 };
 
 /// How a peer is connected.
@@ -212,7 +212,7 @@ impl Peers {
             return false;
         };
         let part = Part::of(&known.address);
-        let count = bytes.div_ceil(NOTICE_BYTES).max(1) as f64;
+        let count = bytes.div_ceil(NOTICE_BYTES).max(1) as u64;
         // What a peer may not send is not taken from its neighbours, nor theirs from all.
         self.may.notices.take_some(*peer, count, now)
             && part.is_none_or(|part| self.may.part.take_some(part, count, now))
@@ -221,7 +221,7 @@ impl Peers {
 
     /// Whether a peer may compare so many mailboxes more now.
     pub(super) fn may_compare(&mut self, peer: &PeerId, count: usize, now: Millis) -> bool {
-        let count = count.max(1) as f64;
+        let count = count.max(1) as u64;
         self.connected.contains_key(peer) && self.may.mail.take_some(*peer, count, now)
     }
 

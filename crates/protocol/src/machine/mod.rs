@@ -10,5 +10,6 @@ pub mod leases;
 pub mod lookup;
 pub mod mailbox;
 pub mod push;
+pub mod rate;
 pub mod rows;
 pub mod upkeep;

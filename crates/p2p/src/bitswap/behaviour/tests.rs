@@ -1,5 +1,7 @@
 //! A peer with several connections, of which one is lost.
 
+use std::time::Duration;
+
 use std::future::poll_fn;
 
 use libp2p::{

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    events::Known,
-    pass::{self, Paid},
-};
+use super::events::Known;
 use crate::{
     account::Account,
     limits,
-    machine::dice::Dice,
+    machine::{
+        dice::Dice,
+        rate::{Bucket, Rate},
+    },
     message::{Short, Topic},
     record::SignedRecord,
     time::Millis,
@@ -18,6 +18,16 @@ use crate::{
 
 /// Topics of one peer that are remembered: of more, nothing is pushed to it.
 const TOPICS_OF_A_PEER: usize = 10_240;
+/// News of a topic that is passed on whatever the others do.
+const FREE: Rate = Rate {
+    burst: 10,
+    second: 1,
+};
+/// What all topics have beyond that, together: well below what a peer takes before it hangs up (spec 8.5).
+const SHARED: Rate = Rate {
+    burst: 1_000,
+    second: 20,
+};
 
 /// How news goes over a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +47,7 @@ struct Tree<P> {
     /// The newest record of each signer that was heard of.
     newest: BTreeMap<Account, (u64, Millis, [u8; 32])>,
     asked: Option<Millis>,
-    paid: Paid,
+    passed: Bucket,
 }
 
 /// All of them.
@@ -46,7 +56,7 @@ pub(super) struct Topics<P> {
     trees: BTreeMap<Topic, Tree<P>>,
     /// What each connected peer follows, sorted: this node may come to follow it too.
     peers: BTreeMap<P, Vec<Topic>>,
-    paid: Paid,
+    passed: Bucket,
 }
 
 impl<P> Default for Topics<P> {
@@ -54,7 +64,7 @@ impl<P> Default for Topics<P> {
         Self {
             trees: BTreeMap::new(),
             peers: BTreeMap::new(),
-            paid: Paid::default(),
+            passed: Bucket::new(SHARED),
         }
     }
 }
@@ -70,7 +80,7 @@ impl<P: Copy + Ord> Topics<P> {
             links,
             newest: BTreeMap::new(),
             asked: None,
-            paid: Paid::default(),
+            passed: Bucket::new(FREE),
         });
         for known in known {
             tree.note(known.signer, known.order);
@@ -80,7 +90,7 @@ impl<P: Copy + Ord> Topics<P> {
     /// Whether one more piece of news may be passed on now; it counts as done then.
     pub(super) fn may_pass(&mut self, topic: Topic, now: Millis) -> bool {
         let tree = self.trees.get_mut(&topic);
-        tree.is_some_and(|tree| pass::may(&mut tree.paid, &mut self.paid, now))
+        tree.is_some_and(|tree| tree.passed.take(1, now) || self.passed.take(1, now))
     }
 
     pub(super) fn leave(&mut self, topic: Topic) {

@@ -20,7 +20,6 @@
 mod events;
 mod links;
 mod out;
-mod pass;
 mod recent;
 
 use std::{collections::BTreeMap, sync::Arc};
