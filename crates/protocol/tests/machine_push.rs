@@ -231,7 +231,7 @@ fn whoever_knows_only_the_author_gets_the_news_however_many_they_are() {
     for number in 0..3 {
         let (reached, delays) = publish(&mut world, news(&author, number));
         assert_eq!(reached, 99);
-        assert!(delays[98] <= 1_000, "{delays:?}");
+        assert_eq!(delays[98], DELAY, "{delays:?}");
     }
 }
 

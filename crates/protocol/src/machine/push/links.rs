@@ -227,12 +227,14 @@ impl<P: Copy + Ord> Topics<P> {
         lazy
     }
 
-    /// The links over which an author sends, eager ones first, and those that are left over.
+    /// The links over which an author sends, and those that are left over: all eager ones, for each
+    /// may be all that a part of the tree has, and lazy ones up to `most`.
     pub(super) fn fan(&self, topic: Topic, most: usize) -> (Vec<P>, Vec<P>) {
         let Some(tree) = self.trees.get(&topic) else {
             return Default::default();
         };
         let mut fan = tree.of(Link::Eager, None);
+        let most = most.max(fan.len());
         fan.extend(tree.of(Link::Lazy, None));
         let rest = fan.split_off(most.min(fan.len()));
         (fan, rest)
