@@ -289,6 +289,7 @@ fn report(kind: &str, kept: Vec<f64>, waits: Vec<f64>, costs: Vec<f64>) {
     let say = |what: &str, figure: f64, unit: &str, goal| {
         line(&format!("{kind}: {what}"), figure, unit, goal);
     };
+    println!("{kind}, each round: {kept:.0?} % kept; {costs:.0?} % of a core");
     let least = Some(Goal::AtLeast(90.0));
     say("speed that honest work keeps", median(kept), "%", least);
     say("the newest record", median(waits), "ms", None);

@@ -40,6 +40,11 @@ async fn piece(net: &mut Net, news: Arc<Announcement>) -> Result<Spread> {
     let silent = grown(&idle, &before, "memory_bytes_in");
     let came = grown(&before, &told, "memory_bytes_in");
     let nodes = net.len() as f64;
+    let last = arrivals.iter().map(|one| one.after).fold(0.0, f64::max);
+    let [lookups, ended] = ["queries", "connections_surplus"].map(|of| grown(&idle, &told, of));
+    println!(
+        "a piece: all have it after {last:.0} ms, beside {lookups} lookups and {ended} hang-ups"
+    );
     Ok(Spread {
         after: arrivals.iter().map(|one| one.after).collect(),
         copies: grown(&before, &told, "news_received") / (nodes - 1.0),

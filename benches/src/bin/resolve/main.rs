@@ -203,9 +203,10 @@ fn measure_ours(layout: &Layout) -> Result<(Put, Vec<Asked>)> {
         all.push(ask(&mut asker, first..first + RECORDS, *left)?);
     }
     println!(
-        "{}: {NODES} nodes of ours with {:.0} connections each",
+        "{}: {NODES} nodes of ours with {:.0} connections each; {} were turned away",
         layout.name(),
-        connections(&mut net)?
+        connections(&mut net)?,
+        net.order(&json!({ "do": "connections" }))?["denied"]
     );
     Ok((put, all))
 }
@@ -255,7 +256,8 @@ fn answers(layout: &Layout, left: Option<u32>, ours: &Asked, ipns: &Asked) {
     let first = middle(&ours.found);
     say("first valid record, median", first, "ms", Some(goal));
     say("first valid record, 95 %", p95(&ours.found), "ms", late);
-    say("lookups without an answer", ours.lost as f64, "", None);
+    let none = Some(Goal::AtMost(0.0));
+    say("lookups without an answer", ours.lost as f64, "", none);
     let fresh = ours.fresh as f64 / ours.found.len() as f64 * 100.0;
     let what = "answers of nodes dialled for the question";
     say(what, fresh, "%", None);

@@ -7,9 +7,9 @@ use std::{
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use ourspace_bench::orders;
-use ourspace_p2p::{Budget, Config, Node, Task};
+use ourspace_p2p::{Budget, Config, Node, Status, Task};
 use ourspace_protocol::{
     hash::sha256,
     heads::Heads,
@@ -18,6 +18,7 @@ use ourspace_protocol::{
     time::Millis,
     verify::{Context, KnownGrants, verify},
 };
+use ourspace_sim::real::{mean, total};
 use ourspace_testkit::signing::{TestKey, record, sign_record};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
@@ -127,11 +128,10 @@ pub(crate) fn net(host: &str, nodes: usize, connections: u32) -> Result<()> {
         if let Some(author) = order["taken"].as_u64() {
             return Ok(json!({ "at": taken.by_most(author) }));
         }
-        let mut peers = 0;
-        for (node, _) in &all {
-            peers += runtime.block_on(node.status())?.peers.len();
-        }
-        Ok(json!({ "connections": peers as f64 / all.len() as f64 }))
+        let told = all.iter().map(|(node, _)| runtime.block_on(node.status()));
+        let told = told.collect::<Result<Vec<_>, _>>()?;
+        let connections = mean(&told, |one| one.peers.len());
+        Ok(json!({ "connections": connections, "denied": total(&told, "connections_denied") }))
     })
 }
 
@@ -194,13 +194,22 @@ async fn part(node: &Node, keeps: u64) -> Result<Value> {
 
 async fn resolve(node: &Node, number: u64) -> Result<Value> {
     let account = author(number).address();
-    let before = node.status().await?.peers;
+    let Status {
+        peers: before,
+        counts,
+        ..
+    } = node.status().await?;
     let begin = Instant::now();
     let mut lookup = node.dht().resolve(account, &[]);
     let found = tokio::time::timeout(PATIENCE, lookup.next()).await;
     let ms = begin.elapsed().as_secs_f64() * 1e3;
     drop(lookup);
-    let found = found.ok().flatten().context("nothing was found")?;
+    let Some(found) = found.ok().flatten() else {
+        let now = node.status().await?.counts;
+        let [asked, failed] =
+            ["queries_requests", "queries_failures"].map(|of| now[of] - counts[of]);
+        bail!("nothing was found in {ms:.0} ms: {failed} of {asked} nodes did not answer");
+    };
     // Who gave the first record may not have been connected when the question was asked.
     let fresh = before.iter().all(|peer| peer.peer != found.from);
     // What else was dialled for it comes to its end.
