@@ -37,8 +37,8 @@ const IDENTIFY: Duration = Duration::from_secs(60 * 60);
 /// of these only.
 const RELAYED_BYTES: u64 = 16 * 1024 * 1024;
 const RELAYED_TIME: Duration = Duration::from_secs(60 * 60);
-/// Nodes that may be reached through this one. A connection each is all that they cost.
-const RESERVATIONS: usize = 512;
+/// Nodes that may be reached through this one: not more than it can keep a connection to.
+const RESERVATIONS: usize = 128;
 /// Connections that are passed on at once, in all and of one peer (libp2p: 16 and 4). So a
 /// node passes on 1 GiB in an hour at the very most.
 const CIRCUITS: usize = 64;
@@ -46,6 +46,8 @@ const CIRCUITS_OF_ONE: usize = 8;
 
 /// Connections that this node makes itself, for which there is room whatever others do.
 const OWN_DIALS: u32 = 64;
+/// Connections to one peer.
+pub(crate) const OF_A_PEER: u32 = 8;
 
 /// All of them.
 #[derive(NetworkBehaviour)]
@@ -150,16 +152,20 @@ impl Reach {
 /// Connections: so many, and few to the same peer: while a hole is punched there are several, and
 /// one more must be possible to try its addresses.
 fn limits(kept: u32) -> ConnectionLimits {
-    // There is room above the budget for those that are being tried; the least worthy of
-    // them are ended soon. However many others have dialled, this node can dial for its own
+    // However many others have dialled, this node can dial for its own
     // questions: else whoever fills it keeps it from finding anything.
-    let incoming = kept.saturating_add(kept / 4 + 8);
+    let incoming = kept.saturating_add(spare(kept));
     ConnectionLimits::default()
         .with_max_pending_incoming(Some(64))
         .with_max_pending_outgoing(Some(OWN_DIALS))
         .with_max_established_incoming(Some(incoming))
         .with_max_established(Some(incoming.saturating_add(OWN_DIALS)))
-        .with_max_established_per_peer(Some(8))
+        .with_max_established_per_peer(Some(OF_A_PEER))
+}
+
+/// Room for newcomers above the connections that are kept; the least worthy of all are ended soon.
+pub(crate) fn spare(kept: u32) -> u32 {
+    kept / 4 + 8
 }
 
 fn rows(own: PeerId, config: &Config) -> Guarded {

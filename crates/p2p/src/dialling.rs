@@ -79,10 +79,7 @@ impl Neighbours {
         let Some(ip) = ip(address) else {
             return true;
         };
-        let peer = address.iter().find_map(|part| match part {
-            Protocol::P2p(peer) => Some(peer),
-            _ => None,
-        });
+        let peer = peer(address);
         let open = self.shared.open.load(Ordering::Relaxed);
         if !open && self.shared.here.load(Ordering::Relaxed) {
             return ip.is_loopback();
@@ -97,6 +94,14 @@ pub(crate) fn ip(address: &Multiaddr) -> Option<IpAddr> {
     address.iter().find_map(|part| match part {
         Protocol::Ip4(ip) => Some(IpAddr::V4(ip)),
         Protocol::Ip6(ip) => Some(IpAddr::V6(ip)),
+        _ => None,
+    })
+}
+
+/// The first peer id: of a relayed address, the relay's.
+pub(crate) fn peer(address: &Multiaddr) -> Option<PeerId> {
+    address.iter().find_map(|part| match part {
+        Protocol::P2p(peer) => Some(peer),
         _ => None,
     })
 }

@@ -199,31 +199,6 @@ async fn those_who_bring_news_stay_beyond_the_budget_and_who_has_enough_does_not
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whom_many_have_dialled_can_still_dial_for_a_question() {
-    let mut few = config(100, 8);
-    few.budget.connections = 0;
-    let asked = start(few).await;
-    let mut others = Vec::new();
-    for number in 0..12 {
-        let mut config = config(number, 8);
-        config.peers = vec![asked.address.clone()];
-        others.push(start(config).await);
-    }
-    let connected = async || asked.node.status().await.unwrap().peers;
-    until("there is no room for more", async || {
-        connected().await.len() >= 8
-    })
-    .await;
-    let stranger = start(config(101, 8)).await;
-    asked.node.dial(stranger.address.clone()).await.unwrap();
-    until("the stranger is met", async || {
-        let peers = connected().await;
-        peers.iter().any(|peer| peer.peer == stranger.peer)
-    })
-    .await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_follows_no_longer_does_not_go_on_saying_so() {
     let nodes = net(2, 8).await;
     let (node, account) = (&nodes[0].node, TestKey::named("author").address());

@@ -46,6 +46,9 @@ const WANTS: Rate = Rate {
 /// Addresses of one provider, the last that were given.
 const ADDRESSES: usize = 8;
 
+/// Who was given no block for so long has all that they want.
+const SERVED: Time = Time::from_secs(30);
+
 /// Where blocks are read that others ask for.
 pub type Blocks = Arc<dyn BlockSource + Send + Sync>;
 
@@ -104,6 +107,8 @@ struct Links {
     seen: u64,
     /// Whether a session needs it.
     needed: bool,
+    /// When it was last given blocks.
+    served: Option<Time>,
 }
 
 impl Links {
@@ -202,6 +207,17 @@ impl Behaviour {
         self.outside.handle.clone()
     }
 
+    /// Whether a session needs a peer.
+    pub(crate) fn needs(&self, peer: &PeerId) -> bool {
+        self.links.get(peer).is_some_and(|links| links.needed)
+    }
+
+    /// Whether a peer is being given blocks. To ask is not enough: IPFS nodes ask everybody.
+    pub(crate) fn serves(&self, peer: &PeerId) -> bool {
+        let served = self.links.get(peer).and_then(|links| links.served);
+        served.is_some_and(|at| self.clock.start.elapsed() < at + SERVED)
+    }
+
     fn tell_server(&mut self, input: server::Input<PeerId>) {
         for effect in self.server.handle(input) {
             match effect {
@@ -260,10 +276,14 @@ impl Behaviour {
     }
 
     fn send(&mut self, peer: PeerId, message: Message, bytes: usize) {
-        let links = self.links.get_mut(&peer);
-        if let Some(link) = links.and_then(|links| links.connections.first_mut()) {
+        if let Some(links) = self.links.get_mut(&peer)
+            && let Some(link) = links.connections.first_mut()
+        {
             link.waiting += bytes;
             link.used = Some(self.clock.start.elapsed());
+            if !message.blocks.is_empty() {
+                links.served = link.used;
+            }
         }
         self.notify(peer, ToHandler::Send(Box::new(message), bytes));
     }

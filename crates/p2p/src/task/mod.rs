@@ -214,6 +214,7 @@ impl Task {
             self.upkeep.wake(),
             self.ipfs.wake(),
             Some(self.desk.house_at),
+            self.crowded(),
             self.desk.reach.again.wake(),
         ];
         let next = wakes.into_iter().flatten().min().unwrap_or(0);

@@ -65,6 +65,10 @@ pub(super) struct Way {
     pub(super) punched: bool,
     /// It has stopped to answer.
     pub(super) silent: bool,
+    /// Its reservations here, and its connections that this node passes on.
+    pub(super) carried: u32,
+    /// When it was last handed a notice.
+    pub(super) notified: Option<Millis>,
 }
 
 /// A connected peer.
@@ -163,6 +167,13 @@ impl Peers {
 
     pub(super) fn len(&self) -> usize {
         self.connected.len()
+    }
+
+    /// This node, as a relay, does so much more or less for a peer.
+    pub(super) fn carry(&mut self, peer: &PeerId, more: i32) {
+        if let Some(known) = self.connected.get_mut(peer) {
+            known.way.carried = known.way.carried.saturating_add_signed(more);
+        }
     }
 
     /// Whether a peer is not listened to.

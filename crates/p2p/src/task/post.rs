@@ -42,6 +42,10 @@ impl Task {
             Post::Word(account, false) => self.rows().stop_providing(&inbox_key(account)),
             Post::Send(peer, mail) => {
                 if let Ok(peer) = peer.parse::<PeerId>() {
+                    let now = self.now();
+                    if let (Mail::Notice { .. }, Some(known)) = (&mail, self.peers.get_mut(&peer)) {
+                        known.way.notified = Some(now);
+                    }
                     let frame = Message::Mail(mail).to_bytes();
                     self.count("bytes_mailed", frame.len() as u64);
                     self.swarm.behaviour_mut().lines.send(peer, frame.into());

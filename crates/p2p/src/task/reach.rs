@@ -221,6 +221,17 @@ impl Task {
         dialling::ip(address).is_none_or(is_public) || !self.swarm.listeners().any(beyond)
     }
 
+    /// The peers through which this node is reached, or reaches others.
+    pub(super) fn relays(&self) -> BTreeSet<PeerId> {
+        let relayed = self
+            .peers
+            .iter()
+            .filter(|(_, peer)| is_relayed(&peer.address));
+        let theirs = relayed.filter_map(|(_, peer)| dialling::peer(&peer.address));
+        let own = self.desk.reach.relays.values().map(|relay| relay.peer);
+        own.chain(theirs).collect()
+    }
+
     /// Asks no relay any more. One that has not answered yet is given up when it has.
     fn give_up_relays(&mut self) {
         let relays = self.desk.reach.relays.iter();

@@ -331,12 +331,27 @@ impl Task {
                 relay_peer_id,
                 ..
             }) => self.granted(*relay_peer_id),
-            ReachEvent::Relay(relay::Event::CircuitReqAccepted { .. }) => {
+            ReachEvent::Relay(event) => self.relay_event(event),
+            _ => {}
+        }
+    }
+
+    fn relay_event(&mut self, event: &relay::Event) {
+        use relay::Event as Of;
+        match event {
+            Of::ReservationReqAccepted {
+                src_peer_id,
+                renewed: false,
+            } => self.peers.carry(src_peer_id, 1),
+            Of::CircuitReqAccepted { src_peer_id, .. } => {
                 self.count("circuits_passed_on", 1);
+                self.peers.carry(src_peer_id, 1);
             }
-            ReachEvent::Relay(relay::Event::CircuitReqDenied { .. }) => {
-                self.count("circuits_denied", 1);
+            // That a reservation is closed is said of every connection, also of one that had none.
+            Of::ReservationTimedOut { src_peer_id } | Of::CircuitClosed { src_peer_id, .. } => {
+                self.peers.carry(src_peer_id, -1)
             }
+            Of::CircuitReqDenied { .. } => self.count("circuits_denied", 1),
             _ => {}
         }
     }

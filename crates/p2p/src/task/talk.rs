@@ -119,6 +119,11 @@ impl Talk {
         self.push.overlap(peer)
     }
 
+    /// The peers over which news goes at once.
+    pub(super) fn branches(&self) -> BTreeSet<PeerId> {
+        self.push.branches()
+    }
+
     pub(super) fn join(&mut self, account: Account, heads: Heads, now: Millis) -> Vec<Do> {
         let known = heads.iter().map(|head| Known {
             signer: head.signer(),

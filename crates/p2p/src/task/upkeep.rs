@@ -47,6 +47,9 @@ impl Task {
             self.desk.house_at = now + HOUSE;
             self.keep_house(now);
         }
+        if self.crowded().is_some_and(|at| at <= now) {
+            self.keep_connections(now);
+        }
     }
 
     fn upkeep_task(&mut self, task: upkeep::Task) {

@@ -1,8 +1,6 @@
 //! A peer with several connections, of which one is lost.
 
-use std::time::Duration;
-
-use std::future::poll_fn;
+use std::{future::poll_fn, time::Duration};
 
 use libp2p::{
     core::{ConnectedPoint, Endpoint, transport::PortUse},

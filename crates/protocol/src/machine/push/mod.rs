@@ -22,7 +22,10 @@ mod links;
 mod out;
 mod recent;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 pub use self::events::{Effect, Input, Known};
 use self::{
@@ -43,7 +46,7 @@ use crate::{
 const EAGER: usize = 3;
 /// Links that are told of a piece of news without getting it.
 const LAZY: usize = 2;
-/// Links to which an author sends at once.
+/// Links to which an author sends at once, unless more have asked for that.
 const FAN: usize = 32;
 /// So long is word of news gathered before it is sent.
 const GATHER: Millis = 200;
@@ -123,6 +126,15 @@ impl<P: Copy + Ord> Push<P> {
     #[must_use]
     pub fn peers(&self) -> Vec<P> {
         self.topics.peers()
+    }
+
+    /// The peers that are an eager link of any topic: where one goes, a tree has to grow anew.
+    #[must_use]
+    pub fn branches(&self) -> BTreeSet<P> {
+        let topics = self.topics.all().into_iter();
+        topics
+            .flat_map(|topic| self.topics.eager(topic, None))
+            .collect()
     }
 
     /// How many of this node's topics a peer follows too.
