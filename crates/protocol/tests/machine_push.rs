@@ -246,7 +246,7 @@ fn nodes_that_keep_news_to_themselves_hold_up_nobody_for_long() {
     world.mute = (1..200).step_by(5).collect();
     let (reached, delays) = publish(&mut world, news(&author, 9));
     assert_eq!(reached, 199);
-    assert!(delays[189] <= 3_000, "{delays:?}");
+    assert!(delays[195] <= 3_000, "{delays:?}");
     // And the next one finds the new ways.
     let (_, delays) = publish(&mut world, news(&author, 10));
     println!("{delays:?}");
@@ -421,4 +421,38 @@ fn a_flood_of_an_author_is_not_passed_on_and_the_newest_of_it_is() {
         let (_, delays) = publish(&mut world, news(&author, 9_999));
         assert!(delays.iter().all(|after| *after <= 2 * DELAY), "{delays:?}");
     }
+}
+
+/// Sixty who all know each other, and met the author last; their tree has no link too many.
+fn grown(author: &TestKey) -> World {
+    let mut world = World::apart(60, author.address());
+    for one in (0..60).rev() {
+        (one + 1..60).for_each(|other| world.connect(one, other, author.address()));
+    }
+    world.run(NOW + 5_000);
+    for number in 0..3 {
+        publish(&mut world, news(author, number));
+    }
+    world
+}
+
+#[test]
+fn who_asks_the_author_for_news_takes_it_from_nobody_else() {
+    let author = TestKey::named("author");
+    let mut world = grown(&author);
+    for peer in 50..60 {
+        let entries = vec![(Topic::of(author.address()), None)];
+        world.input(0, Input::Graft { peer, entries });
+    }
+    let (_, delays) = publish(&mut world, news(&author, 9));
+    assert!(delays[58] <= 500, "{delays:?}");
+}
+
+#[test]
+fn a_lost_branch_is_replaced_however_many_are_left() {
+    let node = &mut grown(&TestKey::named("author")).nodes[0];
+    let before = node.branches();
+    assert!(before.len() > 10);
+    node.handle(Input::Gone(*before.first().unwrap()), NOW);
+    assert_eq!(node.branches().len(), before.len());
 }

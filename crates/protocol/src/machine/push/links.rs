@@ -227,17 +227,16 @@ impl<P: Copy + Ord> Topics<P> {
         lazy
     }
 
-    /// The links over which an author sends, and those that are left over: all eager ones, for each
-    /// may be all that a part of the tree has, and lazy ones up to `most`.
-    pub(super) fn fan(&self, topic: Topic, most: usize) -> (Vec<P>, Vec<P>) {
-        let Some(tree) = self.trees.get(&topic) else {
+    /// The links over which an author sends, and the lazy ones that are left over. Up to `most` are made
+    /// eager, and none of these is ever left out: each may be all that a part of the tree has.
+    pub(super) fn fan(&mut self, topic: Topic, most: usize) -> (Vec<P>, Vec<P>) {
+        let Some(tree) = self.trees.get_mut(&topic) else {
             return Default::default();
         };
-        let mut fan = tree.of(Link::Eager, None);
-        let most = most.max(fan.len());
-        fan.extend(tree.of(Link::Lazy, None));
-        let rest = fan.split_off(most.min(fan.len()));
-        (fan, rest)
+        let more = most.saturating_sub(tree.of(Link::Eager, None).len());
+        let lazy = tree.links.values_mut().filter(|link| **link == Link::Lazy);
+        lazy.take(more).for_each(|link| *link = Link::Eager);
+        (tree.of(Link::Eager, None), tree.of(Link::Lazy, None))
     }
 
     pub(super) fn members(&self, topic: Topic) -> Vec<P> {

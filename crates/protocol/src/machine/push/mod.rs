@@ -46,6 +46,8 @@ use crate::{
 const EAGER: usize = 3;
 /// Links that are told of a piece of news without getting it.
 const LAZY: usize = 2;
+/// The same where it had to be asked for: the tree is torn, and others lack it too.
+const LAZY_AFTER_GRAFT: usize = 8;
 /// Links to which an author sends at once, unless more have asked for that.
 const FAN: usize = 32;
 /// So long is word of news gathered before it is sent.
@@ -159,7 +161,7 @@ impl<P: Copy + Ord> Push<P> {
                 self.ask_at.get_or_insert(now + ASK_AGAIN);
                 let first = self.dice.below(SUM_AGAIN);
                 self.sum_at.get_or_insert(now + first);
-                self.grow(topic, &mut out);
+                self.grow(topic, EAGER, &mut out);
                 self.ask_of(topic, now, &mut out);
             }
             Input::Leave(account) => self.topics.leave(Topic::of(account)),
@@ -168,7 +170,9 @@ impl<P: Copy + Ord> Push<P> {
                 self.gathered.remove(&peer);
                 self.first_sums.remove(&peer);
                 for topic in self.topics.gone(peer) {
-                    self.grow(topic, &mut out);
+                    // However many are left, news may have come over just that one.
+                    let more = self.topics.eager(topic, None).len() + 1;
+                    self.grow(topic, more.max(EAGER), &mut out);
                 }
             }
             Input::Interests { peer, joined, left } => {
@@ -183,7 +187,7 @@ impl<P: Copy + Ord> Push<P> {
                     if let Some(short) = self.published.get(&topic).copied() {
                         self.word(peer, (topic, short), now);
                     }
-                    self.grow(topic, &mut out);
+                    self.grow(topic, EAGER, &mut out);
                     self.ask_peer(topic, peer, now, &mut out);
                 }
             }
@@ -199,9 +203,9 @@ impl<P: Copy + Ord> Push<P> {
         out.finish()
     }
 
-    /// Makes links eager until there are enough.
-    fn grow(&mut self, topic: Topic, out: &mut Out<P>) {
-        for peer in self.topics.grow(topic, EAGER, &mut self.dice) {
+    /// Makes links eager until there are so many.
+    fn grow(&mut self, topic: Topic, number: usize, out: &mut Out<P>) {
+        for peer in self.topics.grow(topic, number, &mut self.dice) {
             out.graft(peer, topic, None);
         }
     }
@@ -235,7 +239,10 @@ impl<P: Copy + Ord> Push<P> {
     fn news(&mut self, peer: P, news: &Arc<Announcement>, now: Millis, out: &mut Out<P>) {
         let topic = Topic::of(news.record().record().account);
         let short = Short::of(&news.record().digest());
-        self.waits.remove(&short);
+        let told = match self.waits.remove(&short) {
+            Some(wait) if wait.tries > 0 => LAZY_AFTER_GRAFT,
+            _ => LAZY,
+        };
         if !self.topics.is_followed(topic) {
             return;
         }
@@ -248,7 +255,7 @@ impl<P: Copy + Ord> Push<P> {
         }
         self.topics.heard(peer, topic);
         out.effects.push(Effect::Deliver(peer, Arc::clone(news)));
-        self.pass_on(news, (topic, Some(peer)), now, out);
+        self.pass_on(news, (peer, told), now, out);
     }
 
     /// What came by another way is passed on as well: whoever is behind the node that was
@@ -266,17 +273,18 @@ impl<P: Copy + Ord> Push<P> {
                 return;
             }
             self.words(eager, (topic, short), now);
-            self.tell(topic, news, None, now);
+            self.tell(news, (topic, None), LAZY, now);
         }
     }
 
     fn pass_on(
         &mut self,
         news: &Arc<Announcement>,
-        (topic, from): (Topic, Option<P>),
+        (from, told): (P, usize),
         now: Millis,
         out: &mut Out<P>,
     ) {
+        let (topic, from) = (Topic::of(news.record().record().account), Some(from));
         self.recent.put(news);
         let eager = self.topics.eager(topic, from);
         if !self.topics.may_pass(topic, now) {
@@ -286,14 +294,20 @@ impl<P: Copy + Ord> Push<P> {
         for peer in eager {
             out.effects.push(Effect::News(peer, Arc::clone(news)));
         }
-        self.tell(topic, news, from, now);
+        self.tell(news, (topic, from), told, now);
     }
 
-    /// Word of news for some links that do not get it.
-    fn tell(&mut self, topic: Topic, news: &Announcement, from: Option<P>, now: Millis) {
+    /// Word of news for so many links that do not get it.
+    fn tell(
+        &mut self,
+        news: &Announcement,
+        (topic, from): (Topic, Option<P>),
+        told: usize,
+        now: Millis,
+    ) {
         let short = Short::of(&news.record().digest());
         let lazy = self.topics.lazy(topic, from);
-        let some = self.dice.take(lazy, LAZY);
+        let some = self.dice.take(lazy, told);
         self.words(some, (topic, short), now);
     }
 
