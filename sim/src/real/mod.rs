@@ -4,7 +4,7 @@ mod net;
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use ourspace_p2p::Node;
 use ourspace_protocol::{
     account::Account,
@@ -19,8 +19,9 @@ use crate::{accounts::Accounts, figures::Values};
 const LOOKUPS: usize = 10 * TOGETHER;
 /// Those of them that go on at once.
 const TOGETHER: usize = 6;
-/// Pieces of news; the first ones make the tree, and the last ones are measured.
-const PIECES: u64 = 12;
+/// Rounds of news at most; the first calm ones make the tree, and so many after them are measured.
+const ROUNDS: u64 = 120;
+const SETTLING: u64 = 4;
 const MEASURED: u64 = 6;
 
 /// What was measured.
@@ -124,27 +125,38 @@ async fn look(reader: Node, account: Account) -> Option<Duration> {
     first
 }
 
-/// All follow one account; its author publishes some times.
+/// All follow one account; its author publishes until some pieces have gone through a swarm at rest,
+/// as the model's is. Lookups make new connections, and these are grafted and pruned again.
 async fn news(net: &mut Net, measured: &mut Measured) -> Result<()> {
     let accounts = Accounts::new(1);
     net.follow(accounts.authors[0].account).await;
-    let mut copies = 0;
     measured.reached = net.len();
-    for piece in 0..PIECES {
-        if piece == PIECES - MEASURED {
-            copies = total(&net.status().await?, "news_received");
-        }
-        let came = net.spread(accounts.news(0, net::now())?).await?;
+    let (mut calm, mut pieces, mut copies) = (0, 0, 0);
+    let mut before = net.status().await?;
+    for _ in 0..ROUNDS {
+        let came = match calm {
+            0 => Vec::new(),
+            _ => net.spread(accounts.news(0, net::now())?).await?,
+        };
         // Word of it goes on for a moment.
         tokio::time::sleep(Duration::from_secs(1)).await;
-        if piece >= PIECES - MEASURED {
+        let after = net.status().await?;
+        let grown = |what| total(&after, what) - total(&before, what);
+        let lookups = grown("queries") + total(&after, "puts_open");
+        calm = if lookups == 0 { calm + 1 } else { 0 };
+        if calm > SETTLING {
             measured.reached = measured.reached.min(came.len());
             for one in came {
                 measured.after.push(one.after);
                 measured.hops.push(one.hops as f64);
             }
+            (pieces, copies) = (pieces + 1, copies + grown("news_received"));
         }
+        if pieces == MEASURED {
+            measured.copies = copies / MEASURED;
+            return Ok(());
+        }
+        before = after;
     }
-    measured.copies = (total(&net.status().await?, "news_received") - copies) / MEASURED;
-    Ok(())
+    bail!("the swarm comes to no rest")
 }

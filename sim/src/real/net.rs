@@ -195,10 +195,13 @@ impl Net {
     /// All follow one account, the first one as its author; gives them time to tell each
     /// other, and to look for keepers.
     pub async fn follow(&self, account: Account) {
-        for (at, node) in self.nodes.iter().enumerate() {
-            node.node.join(account, Heads::new(), at == 0).await;
+        for follower in self.nodes.iter().skip(1) {
+            follower.node.join(account, Heads::new(), false).await;
         }
-        tokio::time::sleep(Duration::from_secs(20)).await;
+        // All began with the author. If they heard of it first, the tree would be a star.
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        self.node(0).join(account, Heads::new(), true).await;
+        tokio::time::sleep(Duration::from_secs(15)).await;
     }
 
     /// The first node publishes; how it came to each of the others that had it within twenty seconds.
