@@ -358,3 +358,43 @@ fn what_was_shown_early_stays_until_its_tree_is_here() {
         assert!(shown(&ben).contains(&id(n).to_string()), "{n}");
     }
 }
+
+/// Of the first 27 posts a third each is left, edited and deleted, by one digit of its number to the base of three.
+fn rework(place: &Place, now: Millis, digit: u32) {
+    let with = |what| (1..=27).filter(move |n| n / 3_u32.pow(digit) % 3 == what);
+    let edit = |n| Item {
+        text: format!("as of {now}"),
+        written: Some(now),
+        edits: 1 + u32::from(digit > 0 && n % 3 == 1),
+        ..item(n)
+    };
+    let items = with(1).map(edit).chain([item(200 + digit)]);
+    put(place, now, items.collect(), &with(2).collect::<Vec<_>>());
+}
+
+#[test]
+fn both_versions_go_from_mirror_to_mirror_whatever_each_has_edited_or_deleted() {
+    for (first, second) in [(NOW + 10, NOW + 11), (NOW + 11, NOW + 10)] {
+        let (phone, laptop, mut mirror) = parted();
+        let account = phone.account();
+        rework(&phone, NOW + 3, 0);
+        merge_from(&phone, &laptop, NOW + 4);
+        for (device, now, digit) in [(&phone, first, 1), (&laptop, second, 2)] {
+            rework(device, now, digit);
+            tell(&device.home, &mirror.home, account);
+            pull(&served(&device.home), &mirror.home, account).unwrap();
+        }
+        for name in ["cleo", "dora"] {
+            let next = Place::of(name);
+            follow(&next.home, NOW, account, Wish::default()).unwrap();
+            tell(&mirror.home, &next.home, account);
+            pull(&served(&mirror.home), &next.home, account).unwrap();
+            assert_eq!(shown(&next), shown(&mirror));
+            mirror = next;
+        }
+        for device in [&phone, &laptop] {
+            merge_from(&mirror, device, NOW + 20);
+            assert_eq!(shown(device), shown(&mirror));
+        }
+    }
+}

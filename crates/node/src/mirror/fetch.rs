@@ -27,7 +27,7 @@ use super::{
     batch::{Batch, commit},
     error::MirrorError,
     pool::Pool,
-    signed::is_beside,
+    signed::{is_beside, keep},
     take::is_here,
 };
 use crate::{
@@ -292,7 +292,11 @@ impl<'h> Fetcher<'h> {
         home.store().write(|writer| {
             // Who was unfollowed meanwhile leaves nothing.
             match home.account()? == account || writer.follow(account)?.is_some() {
-                true => Ok(writer.put_fetched(account, &nodes, &[])?),
+                true => {
+                    // They are not fetched again, so this is the only time to keep them as signed.
+                    keep(writer, account, &self.batch.signed)?;
+                    Ok(writer.put_fetched(account, &nodes, &[])?)
+                }
                 false => Ok(()),
             }
         })

@@ -267,6 +267,24 @@ pub(super) fn made_again(
     Ok(found)
 }
 
+/// The directory of a post and the blocks of its files, as they follow from what is here now.
+pub(super) fn post_blocks(
+    feed: &Feed<'_>,
+    account: Account,
+    id: ItemId,
+) -> Result<Vec<Block>, SourceError> {
+    let mut blocks = Vec::new();
+    for (path, bytes) in post(feed, account, id, Codec::DagPb).map_err(SourceError::new)? {
+        match path.is_empty() {
+            true => blocks.push(Block::new(Codec::DagPb, bytes)),
+            false => each_block(&bytes, &mut |cid, bytes| {
+                blocks.extend(Block::check(cid, bytes.to_vec()));
+            }),
+        }
+    }
+    Ok(blocks)
+}
+
 /// The files at a place, by path; a directory without one.
 fn render(
     reader: &Reader<'_>,
@@ -282,7 +300,7 @@ fn render(
             let bytes = rendered(&feed, account, &path);
             bytes.map(|bytes| bytes.map(|bytes| (path, bytes)).into_iter().collect())
         }
-        Place::Post(id) => return post(&feed, account, *id, cid),
+        Place::Post(id) => return post(&feed, account, *id, cid.codec()),
     };
     known(files)
 }
@@ -292,7 +310,7 @@ fn post(
     feed: &Feed<'_>,
     account: Account,
     id: ItemId,
-    cid: &Cid,
+    wanted: Codec,
 ) -> Result<Vec<(String, Vec<u8>)>, ServeError> {
     let versions = feed.versions(id)?;
     let mut files = Vec::new();
@@ -304,7 +322,7 @@ fn post(
             files.extend(bytes.into_iter().map(|bytes| (path.clone(), bytes)));
         }
     }
-    if cid.codec() == Codec::DagPb {
+    if wanted == Codec::DagPb {
         let links: Vec<(&str, Option<Link>)> = files
             .iter()
             .map(|(path, bytes)| {

@@ -31,6 +31,11 @@ pub(super) fn is_beside(heads: &Heads, trees: &[Tree], root: Cid) -> bool {
     others.any(|other| is_here(trees, other))
 }
 
+/// Whether whoever fetches a post looks into its directory for older versions.
+pub(super) fn has_history(item: &Item) -> bool {
+    item.kind.is_post() && (item.edits > 0 || item.written.is_some())
+}
+
 /// Keeps those files as they are now that are different when posts are shown before their time.
 pub(super) fn keep_before(
     writer: &Writer<'_>,

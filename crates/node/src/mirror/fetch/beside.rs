@@ -2,15 +2,18 @@
 
 use std::collections::{HashMap, HashSet};
 
-use ourspace_protocol::dag::{Block, Cid, Codec, Link};
+use ourspace_protocol::{
+    dag::{Block, Cid, Codec, Link},
+    feed::{model::ItemId, state::FeedState as _},
+};
 use ourspace_store::StoreError;
 
 use super::{
     super::{
         error::{MirrorError, of_dag},
         pool::parts,
-        serve::made_again,
-        signed::keep,
+        serve::{made_again, post_blocks},
+        signed::{has_history, keep},
         take::current,
     },
     Fetcher, Taking,
@@ -72,8 +75,31 @@ impl Fetcher<'_> {
         made
     }
 
+    /// Keeps the older versions of posts that the tree which comes may change or delete, and the directories that lead
+    /// to them: without these nobody can take the tree that is here.
+    pub(super) fn keep_histories(
+        &self,
+        posts: impl Iterator<Item = ItemId>,
+    ) -> Result<(), MirrorError> {
+        if self.taking != Taking::Beside {
+            return Ok(());
+        }
+        let (account, mut blocks) = (self.account(), Vec::new());
+        self.pool.with(|reader| -> Result<(), MirrorError> {
+            let feed = reader.feed(account)?;
+            for id in posts {
+                if feed.versions(id)?.first().is_some_and(has_history) {
+                    let made = post_blocks(&feed, account, id);
+                    blocks.extend(made.map_err(|error| of_dag("a post", error.into()))?);
+                }
+            }
+            Ok(())
+        })?;
+        self.keep_blocks(&blocks)
+    }
+
     /// Makes files again from what is here, and keeps them.
-    pub(super) fn keep_made(&self, files: &[Cid]) -> Result<(), MirrorError> {
+    fn keep_made(&self, files: &[Cid]) -> Result<(), MirrorError> {
         let account = self.account();
         let mut blocks = Vec::new();
         let mut waiting = files.to_vec();
@@ -92,10 +118,17 @@ impl Fetcher<'_> {
             }
             blocks.push(block);
         }
+        self.keep_blocks(&blocks)
+    }
+
+    fn keep_blocks(&self, blocks: &[Block]) -> Result<(), MirrorError> {
+        if blocks.is_empty() {
+            return Ok(());
+        }
         self.pool.refresh();
         let home = self.pool.home();
         Ok(home
             .store()
-            .write(|writer| keep(writer, account, &blocks))?)
+            .write(|writer| keep(writer, self.account(), blocks))?)
     }
 }

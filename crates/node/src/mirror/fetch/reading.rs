@@ -15,6 +15,7 @@ use super::{
     super::{
         error::{Halt, MirrorError, halt, of_dag},
         pool::{ask, parts},
+        signed::has_history,
     },
     Fetcher, Job, Taking,
 };
@@ -46,9 +47,11 @@ impl Fetcher<'_> {
             for job in mem::take(&mut waiting) {
                 match self.read(&job) {
                     Ok(changes) => {
-                        let items = changes.items.iter();
-                        let own = items.filter(|item| item.edits > 0 || item.written.is_some());
-                        edited.extend(own.filter(|item| item.kind.is_post()).map(|item| item.id));
+                        let items = changes.items.iter().filter(|item| has_history(item));
+                        let ids: Vec<ItemId> = items.map(|item| item.id).collect();
+                        let dead = changes.tombstones.iter().map(|dead| dead.id);
+                        self.keep_histories(dead.chain(ids.iter().copied()))?;
+                        edited.extend(ids);
                         self.batch.add(changes);
                         self.batch.files.push(job.link.cid);
                     }
@@ -127,22 +130,13 @@ impl Fetcher<'_> {
             DagError::Absent(cid) => Halt::Absent(cid),
             error => Halt::Failed(of_dag(&path, error)),
         };
-        let find = |root: Cid| {
-            let root = Link {
-                cid: root,
-                tsize: 0,
-            };
-            entries::lookup(&self.pool, root, &path)
+        let root = Link {
+            cid: self.root(),
+            tsize: 0,
         };
-        let Some(link) = find(self.root()).map_err(wrong)? else {
+        let Some(link) = entries::lookup(&self.pool, root, &path).map_err(wrong)? else {
             return Ok(Vec::new());
         };
-        if let Some(old) = self.old.filter(|_| self.taking == Taking::Beside)
-            && let Ok(Some(ours)) = find(old.cid)
-            && ours.cid != link.cid
-        {
-            self.keep_made(&[ours.cid]).map_err(Halt::Failed)?;
-        }
         let files = LinkedFiles::new(&self.pool, [(path.clone(), link.cid)]);
         let at = self.record.record().timestamp;
         let sources = Sources::signed(&files, self.account(), at);
