@@ -14,7 +14,7 @@ use ourspace_protocol::{
 use super::{
     Progress,
     convert::{self, Ready, Workshop},
-    draft::{Draft, Media},
+    draft::{Draft, Excluded, Media},
     error::ImportError,
     input::Meter,
     persona::Persona,
@@ -99,6 +99,10 @@ impl<'b> Basket<'b> {
     /// # Errors
     /// [`ImportError::TooMuch`], [`ImportError::OwnPart`].
     pub(super) fn take(&mut self, draft: Draft) -> Result<(), ImportError> {
+        if let Some(why) = draft.excluded {
+            self.exclude(why);
+            return Ok(());
+        }
         if self.is_own(&draft) {
             return Err(ImportError::OwnPart);
         }
@@ -149,10 +153,14 @@ impl<'b> Basket<'b> {
         matches!(identity, Some(Ok(Target::Item(account, _))) if account == self.wish.account)
     }
 
-    /// Leaves out a post that not everyone could see.
-    pub(super) fn leave_private(&mut self) {
-        self.gathered.tally.found += 1;
-        self.gathered.tally.private += 1;
+    /// Counts an entry that must not be imported.
+    pub(super) fn exclude(&mut self, why: Excluded) {
+        let tally = &mut self.gathered.tally;
+        tally.found += 1;
+        match why {
+            Excluded::Private => tally.private += 1,
+            Excluded::NotAPost => tally.not_posts += 1,
+        }
     }
 
     /// Counts a post; says whether it is wanted.

@@ -38,6 +38,17 @@ pub(super) struct Draft {
     pub(super) media: Vec<Media>,
     /// The parts of its sound or film.
     pub(super) chapters: Vec<Chapter>,
+    /// Why it must not be imported, if its source says so.
+    pub(super) excluded: Option<Excluded>,
+}
+
+/// Why an entry of an export is skipped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Excluded {
+    /// A draft, or a private, scheduled, password-protected or trashed post.
+    Private,
+    /// A setting, template, menu entry, attachment record or comment.
+    NotAPost,
 }
 
 /// A text and what it is written in.

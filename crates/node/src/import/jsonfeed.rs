@@ -80,6 +80,7 @@ fn draft(post: &Map<String, Value>, head: &Map<String, Value>) -> Draft {
         about: reply(post),
         media: with_picture(post, media, base.as_deref()),
         chapters: Vec::new(),
+        excluded: None,
         base,
     }
 }

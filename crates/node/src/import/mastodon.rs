@@ -21,7 +21,7 @@ use serde_json::{Map, Value};
 use super::{
     basket::Basket,
     dates,
-    draft::{Draft, Media, Reference, Text},
+    draft::{Draft, Excluded, Media, Reference, Text},
     error::ImportError,
     input::Meter,
     json,
@@ -54,7 +54,7 @@ pub(super) fn read<R: BufRead>(
         match draft(&activity) {
             Some(Seen::Public(draft)) => basket.take(*draft),
             Some(Seen::Private) => {
-                basket.leave_private();
+                basket.exclude(Excluded::Private);
                 Ok(())
             }
             None => Ok(()),
@@ -143,6 +143,7 @@ fn of_note(note: &Map<String, Value>) -> Draft {
             .take(LIST)
             .collect(),
         chapters: Vec::new(),
+        excluded: None,
     }
 }
 

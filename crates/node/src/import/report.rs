@@ -43,6 +43,7 @@ pub(super) struct Tally {
     pub(super) deleted: u64,
     pub(super) twice: u64,
     pub(super) private: u64,
+    pub(super) not_posts: u64,
     pub(super) invalid: u64,
     pub(super) unknown_reply: u64,
     pub(super) lost_media: u64,
@@ -110,6 +111,7 @@ impl Tally {
                 count => warnings.push(format!("{count} posts: each {what}")),
             }
         }
+        warnings.extend(not_posts(self.not_posts));
         warnings.extend(only_linked(self.linked_media));
         warnings.extend(self.named);
         Report {
@@ -121,6 +123,18 @@ impl Tally {
             linked_media: self.linked_media,
             warnings,
         }
+    }
+}
+
+/// Says how many entries of a blog export were not posts.
+fn not_posts(count: u64) -> Option<String> {
+    let kinds = "settings, templates, menus, attachment records and comments are not imported";
+    match count {
+        0 => None,
+        1 => Some(format!("1 entry is not a post and was skipped: {kinds}")),
+        count => Some(format!(
+            "{count} entries are not posts and were skipped: {kinds}"
+        )),
     }
 }
 

@@ -7,6 +7,7 @@
 
 mod entry;
 mod names;
+mod visibility;
 
 use std::io::BufRead;
 

@@ -10,6 +10,7 @@ use super::{
     },
     join,
     names::Field,
+    visibility::{KIND_SCHEME, Visibility},
 };
 
 /// Files that a post names at most; a feed item has 32.
@@ -56,6 +57,7 @@ pub(super) struct Entry {
     chapters: Option<String>,
     body_base: Option<String>,
     body_language: Option<String>,
+    visibility: Visibility,
 }
 
 impl Entry {
@@ -110,6 +112,10 @@ impl Entry {
                 self.draft.updated = dates::parse(&text).or(self.draft.updated);
                 self.draft.early |= self.draft.published.is_none() && dates::is_early(&text);
             }
+            Field::Tag if attributes.get("scheme") == Some(KIND_SCHEME) => {
+                self.visibility.kind(attributes.get("term").unwrap_or(""));
+            }
+            Field::Visibility(marker) => self.visibility.mark(marker, &text),
             Field::Tag => {
                 let label = attributes.get("label").or_else(|| attributes.get("term"));
                 self.tag(label.unwrap_or(&text));
@@ -218,6 +224,7 @@ impl Entry {
     /// The post, with what it has from the feed around it.
     pub(super) fn finish(self, base: Option<String>, language: Option<String>) -> Draft {
         let mut draft = self.draft;
+        draft.excluded = self.visibility.excluded();
         if draft.url.is_none() && self.permalink {
             draft.url.clone_from(&draft.identity);
         }

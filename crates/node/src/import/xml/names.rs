@@ -1,5 +1,7 @@
 //! The names that feeds give their elements, and what we take each for.
 
+use super::visibility::Marker;
+
 /// The namespaces that say something to us.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Space {
@@ -27,6 +29,12 @@ pub(super) enum Space {
     Source,
     /// XHTML.
     Xhtml,
+    /// WordPress exports (WXR), every version.
+    WordPress,
+    /// Blogger exports from Google Takeout.
+    Blogger,
+    /// The Atom Publishing Protocol (RFC 5023) and its draft, which Blogger uses.
+    Publishing,
     /// Anything else.
     Other,
 }
@@ -67,6 +75,9 @@ impl Space {
             "http://purl.org/syndication/thread/1.0" => Self::Thread,
             "http://source.scripting.com/" | "https://source.scripting.com/" => Self::Source,
             "http://www.w3.org/1999/xhtml" => Self::Xhtml,
+            "http://www.w3.org/2007/app" | "http://purl.org/atom/app#" => Self::Publishing,
+            "http://schemas.google.com/blogger/2018" => Self::Blogger,
+            uri if uri.contains("wordpress.org/export/") => Self::WordPress,
             uri if uri.starts_with("http://backend.userland.com/") => Self::Core,
             _ => Self::Other,
         }
@@ -87,6 +98,9 @@ impl Space {
             "thr" => Self::Thread,
             "source" => Self::Source,
             "xhtml" => Self::Xhtml,
+            "wp" => Self::WordPress,
+            "blogger" => Self::Blogger,
+            "app" => Self::Publishing,
             _ => Self::Other,
         }
     }
@@ -137,6 +151,8 @@ pub(super) enum Field {
     Language,
     /// For how many minutes the feed need not be read again.
     Ttl,
+    /// Whether the post was public.
+    Visibility(Marker),
 }
 
 /// What an element is to us. Names are compared without case: many feeds do not care.
@@ -169,8 +185,20 @@ pub(super) fn field(space: Space, name: &str, in_post: bool) -> Field {
         Space::Thread if lower == "in-reply-to" => Field::Reply,
         Space::Source if lower == "markdown" => Field::Markdown,
         Space::Xhtml if in_post => Field::Body(3),
+        Space::WordPress | Space::Blogger | Space::Publishing if in_post => export(space, &lower),
         _ => Field::Skip,
     }
+}
+
+fn export(space: Space, name: &str) -> Field {
+    Field::Visibility(match (space, name) {
+        (Space::WordPress, "post_type") | (Space::Blogger, "type") => Marker::Type,
+        (Space::WordPress | Space::Blogger, "status") => Marker::Status,
+        (Space::WordPress, "post_password") | (Space::Blogger, "trashed") => Marker::Restriction,
+        (Space::Publishing, "draft") => Marker::Draft,
+        (Space::Publishing, "control") => return Field::Around,
+        _ => return Field::Skip,
+    })
 }
 
 fn core(name: &str, in_post: bool) -> Field {
