@@ -190,6 +190,32 @@ async fn redirects_are_followed_and_told_of() {
 }
 
 #[tokio::test]
+async fn twenty_redirects_and_locations_of_8_kib_are_followed() {
+    let village = Village::new();
+    let hop = async |axum::extract::Path(left): axum::extract::Path<u32>| match left {
+        0 => "arrived".into_response(),
+        _ => Redirect::to(&format!("/hop/{}", left - 1)).into_response(),
+    };
+    let signed = async |axum::extract::Path(bytes): axum::extract::Path<usize>| {
+        Redirect::to(&format!("{:x<bytes$}", "/hop/0?signature="))
+    };
+    let router = Router::new()
+        .route("/hop/{left}", get(hop))
+        .route("/signed/{bytes}", get(signed));
+    village.serve("a.example", router).await;
+    let client = village.client();
+    for path in ["hop/20", "signed/8192"] {
+        let answer = ask(&client, &format!("http://a.example/{path}")).await;
+        assert_eq!(answer.unwrap().body.whole().await.unwrap(), b"arrived");
+    }
+    for (path, why) in [("hop/21", "too many times"), ("signed/8193", "8 KiB")] {
+        let error = ask(&client, &format!("http://a.example/{path}")).await;
+        let error = error.unwrap_err().to_string();
+        assert!(error.contains(why), "{path}: {error}");
+    }
+}
+
+#[tokio::test]
 async fn redirects_that_lead_nowhere_good_are_not_followed() {
     let village = Village::new();
     let inside = village

@@ -75,7 +75,7 @@ pub(super) fn encoding(headers: &HeaderMap) -> String {
 }
 
 /// A header that is there once, is text, and not longer than anybody needs.
-pub(super) fn text(headers: &HeaderMap, name: &HeaderName) -> Option<String> {
+fn text(headers: &HeaderMap, name: &HeaderName) -> Option<String> {
     let text = headers.get(name)?.to_str().ok()?.trim();
     (!text.is_empty() && text.len() <= VALUE_BYTES).then(|| text.to_owned())
 }

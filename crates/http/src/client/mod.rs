@@ -34,8 +34,8 @@ use self::{
 };
 use crate::error::HttpError;
 
-/// Redirects that are followed.
-const REDIRECTS: usize = 5;
+/// Redirects that are followed, as in browsers. Podcast episodes pass through long chains of trackers.
+const REDIRECTS: usize = 20;
 /// Connections to one host at once.
 const CONNECTIONS: usize = 4;
 
@@ -89,8 +89,8 @@ impl Client {
             let (response, lease) = self.one(&ask, &url, &origin).await?;
             let status = response.status().as_u16();
             if let 301 | 302 | 303 | 307 | 308 = status {
-                let to = head::text(response.headers(), &header::LOCATION);
-                let next = origin::redirected(&url, to.as_deref());
+                let to = response.headers().get(header::LOCATION);
+                let next = origin::redirected(&url, to.map(|to| to.as_bytes()));
                 url = next.map_err(|why| HttpError::Redirect {
                     host: origin.host,
                     why,

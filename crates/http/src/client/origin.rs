@@ -4,8 +4,10 @@ use url::{Position, Url};
 
 use crate::error::HttpError;
 
-/// Bytes of an address that is asked.
-const URL_BYTES: usize = 4096;
+/// Bytes of a redirect's `Location`. Signed links of content delivery networks are long.
+const LOCATION_BYTES: usize = 8 * 1024;
+/// Bytes of a requested URL: a relative `Location` adds to the URL that it came from.
+const URL_BYTES: usize = 2 * LOCATION_BYTES;
 
 /// Ports where other things than web servers listen, which a link must not make us talk to
 /// (WHATWG Fetch, "bad port").
@@ -83,8 +85,13 @@ pub(super) fn target(url: &Url) -> &str {
 
 /// Where a redirect leads: resolved, and not from https to http, where anybody on the way
 /// could read and change what was safe before.
-pub(super) fn redirected(from: &Url, to: Option<&str>) -> Result<Url, &'static str> {
+pub(super) fn redirected(from: &Url, to: Option<&[u8]>) -> Result<Url, &'static str> {
+    let to = to.map(<[u8]>::trim_ascii).filter(|to| !to.is_empty());
     let to = to.ok_or("it does not say where")?;
+    if to.len() > LOCATION_BYTES {
+        return Err("the new address is longer than 8 KiB");
+    }
+    let to = str::from_utf8(to).map_err(|_| "that is no address")?;
     let mut url = from.join(to).map_err(|_| "that is no address")?;
     url.set_fragment(None);
     if from.scheme() == "https" && url.scheme() != "https" {
@@ -126,7 +133,9 @@ mod tests {
 
     #[test]
     fn redirects_stay_as_safe_as_they_were() {
-        let to = |from: &str, to| redirected(&url(from), to).map(String::from);
+        let to = |from: &str, to: Option<&str>| {
+            redirected(&url(from), to.map(str::as_bytes)).map(String::from)
+        };
         assert_eq!(
             to("http://a.example/x/", Some("../y#z")).as_deref(),
             Ok("http://a.example/y")

@@ -66,6 +66,10 @@ async fn record(door: &Door, url: Url) -> Asked {
             bytes,
             from: url.into(),
         }),
+        Ok(Err(404)) => Err(format!(
+            "{url}: it answers 404; a feed that `ourspace export` made has a record there, but \
+             some hosts and upload tools skip folders whose name starts with a dot"
+        )),
         Ok(Err(status)) => Err(format!(
             "{url}: it answers {status}; a feed that `ourspace export` made has a record there"
         )),
