@@ -58,10 +58,12 @@ pub(crate) fn open_writer(path: &Path, observer: &dyn Observer) -> Result<Connec
     let mut conn = Connection::open_with_flags(path, flags)?;
     let version = check_layout(&conn, path)?;
     // FULL: a commit is on the disk before it returns. What is deleted is written over.
+    // On macOS a plain fsync leaves data in the drive's cache; other systems ignore `fullfsync`.
     conn.execute_batch(
         "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON;
          PRAGMA temp_store = MEMORY; PRAGMA cache_size = -16384;
-         PRAGMA journal_size_limit = 33554432; PRAGMA secure_delete = ON;",
+         PRAGMA journal_size_limit = 33554432; PRAGMA secure_delete = ON;
+         PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON;",
     )?;
     keep_statements(&conn)?;
     migrate(&mut conn, version, observer)?;
@@ -222,6 +224,18 @@ fn migrate(conn: &mut Connection, version: i64, observer: &dyn Observer) -> Resu
 mod tests {
     use super::*;
     use crate::steps::Nobody;
+
+    #[test]
+    fn commits_flush_the_drive_on_macos() {
+        let folder = tempfile::tempdir().unwrap();
+        let conn = open_writer(&folder.path().join("store.db"), &Nobody).unwrap();
+        for pragma in ["fullfsync", "checkpoint_fullfsync"] {
+            let on: bool = conn
+                .pragma_query_value(None, pragma, |row| row.get(0))
+                .unwrap();
+            assert!(on, "{pragma}");
+        }
+    }
 
     #[test]
     fn a_database_of_another_program_is_neither_read_nor_written() {
