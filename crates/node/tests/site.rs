@@ -39,7 +39,7 @@ fn what_is_exported_verifies_and_only_changes_are_written() {
     let before = files(&site);
     let tree = before
         .keys()
-        .filter(|path| !path.starts_with(".well-known"));
+        .filter(|path| !path.starts_with(".well-known") && *path != ".nojekyll");
     assert_eq!(first.files, tree.count() as u64);
     assert!(before.keys().any(|path| path.starts_with("archive/")));
 

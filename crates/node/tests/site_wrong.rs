@@ -103,7 +103,7 @@ fn what_a_host_needs_for_itself_is_noted() {
         report.notes,
         [
             "not a part of the signed feed, but perhaps of the web host: \
-             .DS_Store, .git, .htaccess, .nojekyll, CNAME, favicon.ico, robots.txt"
+             .DS_Store, .git, .htaccess, CNAME, favicon.ico, robots.txt"
         ]
     );
     // Only at the top, and no pages.

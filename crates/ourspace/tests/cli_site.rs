@@ -66,6 +66,7 @@ fn a_feed_is_exported_and_verified() {
     place.run(&["export", "site"]).ok();
     place.run(&["verify", "site"]).ok();
     assert!(!site.join("podcast.xml").exists());
+    assert!(site.join(".nojekyll").is_file());
 }
 
 #[test]

@@ -50,7 +50,7 @@ fn write_feed(place: &Place) -> String {
 fn export(place: &Place) -> BTreeMap<String, Vec<u8>> {
     place.run(&["export", "site"]).ok();
     let mut files = read(&place.folder().join("site"));
-    files.retain(|name, _| !name.starts_with(".well-known/ourspace/"));
+    files.retain(|name, _| !name.starts_with(".well-known/ourspace/") && name != ".nojekyll");
     files
 }
 

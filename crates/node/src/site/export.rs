@@ -21,7 +21,7 @@ use ourspace_protocol::{
 use ourspace_store::Reader;
 
 use super::{
-    ABSOLUTE, FOLDER, RECORD, RECORD_JSON, RECORD_MOST, SUCCESSION, block_path,
+    ABSOLUTE, FOLDER, NO_JEKYLL, RECORD, RECORD_JSON, RECORD_MOST, SUCCESSION, block_path,
     blocks::{Part, each_part},
     error::{BaseUrl, ExportError},
     folder::{FileError, Folder, Found},
@@ -200,6 +200,10 @@ impl Export<'_, '_> {
         if let Some(base) = base {
             let bytes = all::absolute(&feed, account, base.as_str())?;
             self.put(ABSOLUTE, &bytes)?;
+        }
+        if matches!(self.folder.find(NO_JEKYLL)?, Found::Nothing) {
+            self.begin_write(NO_JEKYLL)?;
+            self.folder.put(NO_JEKYLL, &[])?;
         }
         if !self.sums.agree() {
             return Err(ExportError::Disagree);

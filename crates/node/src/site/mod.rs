@@ -38,6 +38,8 @@ pub const SUCCESSION: &str = ".well-known/ourspace/succession.cbor";
 pub const BLOCKS: &str = ".well-known/ourspace/blocks";
 /// The feed with absolute addresses, where there is one; no part of the tree.
 pub const ABSOLUTE: &str = "podcast.xml";
+/// An empty file that keeps GitHub Pages from dropping [`FOLDER`]; no part of the tree.
+pub const NO_JEKYLL: &str = ".nojekyll";
 /// What an export wrote, one path a line, for the next export.
 const LIST: &str = ".well-known/ourspace/files";
 /// The most bytes of a record's file that an export looks at.

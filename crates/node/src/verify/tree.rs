@@ -25,7 +25,7 @@ use super::{
     named::Named,
 };
 use crate::site::{
-    ABSOLUTE, BLOCKS, FOLDER, block_path,
+    ABSOLUTE, BLOCKS, FOLDER, NO_JEKYLL, block_path,
     folder::{FileError, Folder, Found},
     is_of_host,
 };
@@ -460,5 +460,5 @@ fn join(path: &str, name: &str) -> String {
 
 /// What may lie at the top of a site without being of the tree.
 fn is_beside(path: &str, name: &str) -> bool {
-    path.is_empty() && (name == ".well-known" || name == ABSOLUTE)
+    path.is_empty() && [".well-known", ABSOLUTE, NO_JEKYLL].contains(&name)
 }
