@@ -6,6 +6,8 @@ use std::{
 };
 
 use ourspace_node::{
+    connectivity::Connectivity,
+    discovery::Discovery,
     network::{Happenings, Input, Player, Playing},
     webfeeds::{Linked, card},
 };
@@ -26,7 +28,6 @@ use crate::{
     link::{self, worth_dialling},
     neighbours::{self, Neighbours},
     share::Share,
-    view,
 };
 
 /// So long somebody who wants to play something waits for whoever has it.
@@ -82,10 +83,7 @@ impl Around for Surroundings {
     }
 
     fn find(&self, account: Account, locations: Vec<String>) {
-        let home = Arc::clone(&self.control.home);
-        let meeting = self.control.meeting.clone();
-        self.runtime
-            .spawn(meeting.find_at_last(home, vec![account]));
+        self.control.uplink.discovery.followed(account);
         self.tell(Input::Find(account, locations));
     }
 
@@ -140,17 +138,16 @@ impl Around for Surroundings {
 
     fn network(&self) -> BoxFuture<'_, Option<NetworkView>> {
         Box::pin(async {
-            let status = self.control.node.status().await.ok()?;
+            let network = self.control.uplink.view().await.ok()?;
             let account = self.control.home.account().ok()?;
-            let network = view::NetworkView::new(&status);
-            let peers = status.peers.into_iter().map(|peer| PeerView {
+            let link = link::of(account, &network).to_string();
+            let peers = network.peers.into_iter().map(|peer| PeerView {
                 address: peer.address,
                 agent: peer.agent,
-                ourspace: peer.speaks,
+                ourspace: peer.ourspace,
                 relayed: peer.relayed,
                 overlap: peer.overlap,
             });
-            let link = link::of(account, &network).to_string();
             Some(NetworkView {
                 link,
                 peers: peers.collect(),
@@ -158,6 +155,17 @@ impl Around for Surroundings {
                 transfers: self.control.transfers.all(),
             })
         })
+    }
+
+    fn connectivity(&self) -> BoxFuture<'_, Connectivity> {
+        Box::pin(async {
+            let view = self.control.uplink.view().await;
+            view.map(|view| view.connectivity).unwrap_or_default()
+        })
+    }
+
+    fn discovery(&self) -> Option<&Discovery> {
+        Some(&self.control.uplink.discovery)
     }
 
     fn invite(&self) -> BoxFuture<'_, Result<Vec<Account>, String>> {

@@ -15,32 +15,61 @@ use crate::view::NetworkView;
 /// then in the local network, last through relays there. On this machine alone only where nothing
 /// else is listened at.
 pub(crate) fn of(account: Account, node: &NetworkView) -> Link {
-    let mut all: Vec<(u8, &str)> = node
-        .confirmed
-        .iter()
-        .map(|address| (0, address.as_str()))
-        .collect();
-    for text in &node.listen {
+    let mut all: Vec<(u8, Address)> = Vec::new();
+    for text in node.confirmed.iter().chain(&node.listen) {
         let Ok(address) = text.parse::<Address>() else {
             continue;
         };
         let rank = match address.ip() {
+            _ if node.confirmed.contains(text) => 0,
             ip if ip.is_loopback() => 4 + u8::from(relayed(text)),
             ip if relayed(text) && is_public(ip) => 1,
+            // Nobody dials these from a link.
+            ip if ip.is_ipv6() && !is_public(ip) => continue,
             _ => 2 + u8::from(relayed(text)),
         };
-        all.push((rank, text));
-    }
-    all.sort_by_key(|(rank, _)| *rank);
-    let best = all.first().map(|(rank, _)| *rank);
-    all.retain(|(rank, _)| *rank < 4 || best >= Some(4));
-    let mut seen = Vec::new();
-    for (_, text) in all {
-        if !seen.contains(&text) {
-            seen.push(text);
+        if all.iter().all(|(_, known)| *known != address) {
+            all.push((rank, address));
         }
     }
-    Link::new(account, seen)
+    all.sort_by_key(|(rank, address)| (*rank, address.ip().is_ipv6()));
+    let best = all.first().map(|(rank, _)| *rank);
+    all.retain(|(rank, _)| *rank < 4 || best >= Some(4));
+    Link::new(account, varied(&all))
+}
+
+/// Orders ranked addresses so that the few in a link cover the most cases: one for each rank,
+/// IP version and relay comes first. Relays alternate between QUIC and TCP, since some networks
+/// block UDP, and each is named once.
+fn varied(all: &[(u8, Address)]) -> Vec<&str> {
+    fn relay(address: &Address) -> Option<&str> {
+        let (relay, _) = address.as_str().split_once("/p2p-circuit")?;
+        relay.rsplit('/').next()
+    }
+    let kind = |(rank, address): &(u8, Address)| match relay(address) {
+        Some(relay) => (*rank, relay.to_owned()),
+        None => (*rank, address.ip().is_ipv6().to_string()),
+    };
+    let (mut first, mut kinds, mut relays) = (Vec::new(), Vec::new(), 0);
+    for one in all {
+        if kinds.contains(&kind(one)) {
+            continue;
+        }
+        kinds.push(kind(one));
+        let mut same = all.iter().filter(|other| kind(other) == kind(one));
+        let quic = relay(&one.1).is_none() || relays % 2 == 0;
+        relays += usize::from(relay(&one.1).is_some());
+        let preferred = same.find(|(_, other)| {
+            other.ip().is_ipv6() == one.1.ip().is_ipv6()
+                && other.as_str().contains("/quic-v1") == quic
+        });
+        first.push(preferred.unwrap_or(one).1.as_str());
+    }
+    let direct = all.iter().map(|(_, address)| address.as_str());
+    let rest: Vec<&str> = direct
+        .filter(|one| !relayed(one) && !first.contains(one))
+        .collect();
+    [first, rest].concat()
 }
 
 /// Whether it leads through another node.
@@ -113,6 +142,25 @@ mod tests {
             of(account, &NetworkView::default()).to_string(),
             format!("ourspace:{account}")
         );
+    }
+
+    #[test]
+    fn a_link_names_each_relay_once_and_keeps_room_for_the_local_network() {
+        let other = PEER.replace("SvW", "SvX");
+        let tcp = |address: String| address.replace("udp/4011/quic-v1", "tcp/4011");
+        let circuit = |relay: String| format!("{relay}/p2p-circuit/p2p/{PEER}");
+        let (one, two) = (at("11.1.0.1"), at("11.2.0.1").replace(PEER, &other));
+        let lan = at("192.168.1.2");
+        let relays = [tcp(one.clone()), one.clone(), two.clone(), tcp(two.clone())];
+        let mut listen = vec![tcp(lan.clone()), lan.clone()];
+        listen.extend(relays.map(circuit));
+        listen.push(format!("/ip6/fd00::2/tcp/4011/p2p/{PEER}"));
+        let node = NetworkView {
+            listen,
+            ..NetworkView::default()
+        };
+        let expected = [circuit(one), circuit(tcp(two)), lan.clone(), tcp(lan)];
+        assert_eq!(texts(&of(Account([1; 20]), &node)), expected);
     }
 
     #[test]

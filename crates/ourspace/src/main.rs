@@ -12,6 +12,7 @@ mod control;
 mod failure;
 mod farewell;
 mod file;
+mod internet;
 mod link;
 mod log;
 mod look;

@@ -1,52 +1,48 @@
-//! Meeting the first node: when nobody is connected and nobody is known, the Mainline DHT is
-//! asked who else is there; and whoever can be reached says so there, for others.
-//!
-//! It is the last way that is tried. Its own first nodes are those of the last run, those
-//! that a person names, and at the very last hosts that everybody knows, which is said.
+//! Rendezvous on BitTorrent's Mainline DHT: announcing this node there, and searching it for
+//! others. When to search is decided by [`ourspace_node::discovery`].
 
 use std::{
-    net::{IpAddr, SocketAddr},
-    sync::Arc,
+    net::SocketAddr,
+    sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
 
 use futures::StreamExt as _;
-use ourspace_node::Home;
-use ourspace_p2p::{Node, Status};
-use ourspace_protocol::{account::Account, seams::is_public};
+use ourspace_node::{
+    Home,
+    connectivity::{Dht, DhtState},
+    discovery::{Directory, Method, Outcome},
+};
+use ourspace_p2p::{IpfsState, Node, Status};
+use ourspace_protocol::{account::Account, seams::BoxFuture, time::Millis};
 use ourspace_store::{NetworkStore, StoreError};
 use ourspace_torrent::{Rendezvous, Settings};
 use tokio_util::sync::CancellationToken;
 
 use crate::clock::now;
 
-/// Hosts of the Mainline DHT that have been there for many years; nobody of ours.
-const WELL_KNOWN: [&str; 3] = [
-    "router.bittorrent.com:6881",
+/// Public bootstrap hosts of the Mainline DHT, none of them ours. The older `router.bittorrent.com`
+/// and `router.utorrent.com` no longer answer.
+const WELL_KNOWN: [&str; 4] = [
+    "dht.libtorrent.org:25401",
     "dht.transmissionbt.com:6881",
-    "router.utorrent.com:6881",
+    "relay.pkarr.org:6881",
+    "router.bt.ouinet.work:6881",
 ];
-/// So long the other ways are tried alone.
-const FIRST: Duration = Duration::from_secs(10);
-/// So long a search for one account waits for the other ways.
-const LAST: Duration = Duration::from_secs(5);
-/// And so often it is done, later each time: whoever has the feed may come online.
-const TRIES: u32 = 12;
-/// Accounts that are looked for in one search.
-const SOUGHT: usize = 32;
-/// Between two tries, at most; after all of them.
+/// How often it is checked whether to announce: the first time, and later.
+const FIRST: Duration = Duration::from_millis(500);
+const CHECK: Duration = Duration::from_secs(5);
+/// Between announcements, and the least time between two when something has changed.
 const AGAIN: Duration = Duration::from_secs(5 * 60);
-const RARELY: Duration = Duration::from_secs(3600);
-/// Whoever knows no more nodes than this elsewhere may be on an island, and looks for the rest now and then.
-const FEW: usize = 8;
-/// How large the network is taken to be: too small a number only means that more nodes say
-/// that they are there.
-const KNOWN: u64 = 1_000;
+const LEAST: Duration = Duration::from_secs(20);
+/// How long a node on IPFS waits to learn whether its port is open before it announces it untested.
+const PROBES: Duration = Duration::from_secs(30);
 /// Feeds of others that are announced, and how many of them at each time: all within half an hour.
 const MIRRORS: usize = 18;
 const MIRRORS_AT_ONCE: usize = 3;
-/// Nodes that are dialled in one try.
+/// Addresses that one search dials, and how long it waits for one of them to answer.
 const DIALS: usize = 24;
+const DIAL_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// What a person says of it.
 #[derive(Clone, Debug)]
@@ -55,21 +51,42 @@ pub(crate) struct MeetingWishes {
     pub(crate) on: bool,
     /// Nodes of the Mainline DHT to begin with, `host:port`.
     pub(crate) dht_nodes: Vec<String>,
-    /// Whether well-known hosts may be asked at the very last.
+    /// Whether well-known hosts may be asked when no other node answers.
     pub(crate) well_known: bool,
     /// Whether addresses in private networks count.
     pub(crate) private: bool,
 }
 
-/// What meets others.
+impl MeetingWishes {
+    fn fallback(&self) -> Vec<String> {
+        let hosts = WELL_KNOWN.iter().filter(|_| self.well_known);
+        hosts.map(|host| (*host).to_owned()).collect()
+    }
+
+    /// The named and the well-known bootstrap hosts.
+    pub(crate) fn hosts(&self) -> Vec<String> {
+        [self.dht_nodes.clone(), self.fallback()].concat()
+    }
+}
+
+/// The node's use of the Mainline DHT.
 #[derive(Clone)]
 pub(crate) struct Meeting {
     node: Node,
     rendezvous: Rendezvous,
     own: Account,
     memory: Arc<NetworkStore>,
-    /// Whether nodes in private networks count as others.
-    private: bool,
+    wishes: Arc<MeetingWishes>,
+    /// When the own account was last announced.
+    announced: Arc<Mutex<Option<Millis>>>,
+}
+
+/// What an announcement depends on: a change means that the node's address may be a new one.
+#[derive(Debug, PartialEq, Eq)]
+struct Endpoint {
+    port: u16,
+    confirmed: Vec<String>,
+    alone: bool,
 }
 
 impl Meeting {
@@ -83,67 +100,100 @@ impl Meeting {
         wishes: &MeetingWishes,
         memory: Arc<NetworkStore>,
     ) -> Result<Self, StoreError> {
-        let known = memory.mainline()?;
-        let mut bootstrap = wishes.dht_nodes.clone();
-        if wishes.well_known {
-            bootstrap.extend(WELL_KNOWN.map(str::to_owned));
-        }
+        let mut known = memory.mainline()?;
+        // `--local` must not contact the public nodes that an earlier run met.
+        known.retain(|node| !wishes.private || node.ip().is_loopback());
         let settings = Settings {
-            on: wishes.on && !(bootstrap.is_empty() && known.is_empty()),
-            bootstrap,
+            on: wishes.on && !(wishes.hosts().is_empty() && known.is_empty()),
+            bootstrap: wishes.dht_nodes.clone(),
             known,
             private: wishes.private,
             ..Settings::default()
         };
         Ok(Self {
             node,
-            rendezvous: Rendezvous::new(settings),
+            rendezvous: Rendezvous::with_fallback(settings, wishes.fallback()),
             own,
             memory,
-            private: wishes.private,
+            wishes: Arc::new(wishes.clone()),
+            announced: Arc::default(),
         })
     }
 
-    /// Meets others until it is told to stop.
-    pub(crate) async fn run(self, home: Arc<Home>, stop: CancellationToken) {
-        if self.rendezvous.is_on() {
-            tokio::join!(
-                self.clone()
-                    .find_the_missing(Arc::clone(&home), stop.clone()),
-                self.meet(&home, stop)
-            );
+    pub(crate) fn is_on(&self) -> bool {
+        self.rendezvous.is_on()
+    }
+
+    /// For the connectivity report.
+    pub(crate) fn status(&self) -> Dht {
+        let state = match (self.is_on(), self.rendezvous.joined()) {
+            (false, _) if self.wishes.on && !self.wishes.private => DhtState::NoPeers,
+            (false, _) => DhtState::Off,
+            (true, None) => DhtState::Joining,
+            (true, Some(true)) => DhtState::Joined,
+            (true, Some(false)) => DhtState::Failed,
+        };
+        let hosts = self.wishes.hosts().into_iter();
+        let failed = hosts.filter(|_| state == DhtState::Failed);
+        Dht {
+            state,
+            errors: failed.map(|host| format!("{host}: no answer")).collect(),
+            announced: *self
+                .announced
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner),
         }
     }
 
-    async fn meet(&self, home: &Home, stop: CancellationToken) {
-        let mut wait = FIRST;
+    /// Announces this node until it is told to stop.
+    pub(crate) async fn run(self, home: Arc<Home>, stop: CancellationToken) {
+        if self.is_on() {
+            stop.run_until_cancelled(self.keep_announcing(&home)).await;
+        }
+    }
+
+    async fn keep_announcing(&self, home: &Home) {
+        let started = Instant::now();
+        let mut last: Option<(Option<Endpoint>, Instant)> = None;
         let mut turn = 0;
-        let mut joined: Option<Instant> = None;
+        tokio::time::sleep(FIRST).await;
         loop {
-            tokio::select! {
-                () = stop.cancelled() => return,
-                () = tokio::time::sleep(wait) => {}
-            }
-            wait = AGAIN;
-            let Ok(status) = self.node.status().await else {
-                return;
-            };
-            let others = others(&status, self.private);
-            let is_time = joined.is_none_or(|at| at.elapsed() >= RARELY);
-            if others == 0 || others <= FEW && is_time {
-                self.join(others).await;
-                joined = Some(Instant::now());
-            }
-            if let Some(port) = reached_at(&status, others == 0) {
-                let all = async {
-                    self.announce(port).await;
-                    self.announce_mirrors(home, port, turn).await;
-                };
-                stop.run_until_cancelled(all).await;
+            let endpoint = self.endpoint(started.elapsed() >= PROBES).await;
+            let due = last.as_ref().is_none_or(|(before, at)| {
+                at.elapsed() >= if *before == endpoint { AGAIN } else { LEAST }
+            });
+            if let Some(endpoint) = endpoint.filter(|_| due)
+                && self.rendezvous.connect().await
+            {
+                let stored = self.announce(endpoint.port).await;
+                self.announce_mirrors(home, endpoint.port, turn).await;
+                self.remember().await;
+                // A failure looks like a change, so it is retried soon.
+                last = Some((stored.then_some(endpoint), Instant::now()));
                 turn += 1;
             }
-            self.remember().await;
+            tokio::time::sleep(CHECK).await;
         }
+    }
+
+    /// The port to announce: a confirmed one, or else the listen port until probes show that it is
+    /// closed. Without that the first two nodes of a network would never meet.
+    async fn endpoint(&self, waited: bool) -> Option<Endpoint> {
+        let status = self.node.status().await.ok()?;
+        let connectivity = self.node.connectivity().await.ok()?;
+        let probing = matches!(
+            connectivity.ipfs.state,
+            IpfsState::Joining | IpfsState::Joined
+        );
+        let untested = !connectivity.probes_failed && (waited || !probing);
+        let usable = |address: &&String| !address.starts_with("/ip6/");
+        let listen = status.listen.iter().filter(|_| untested);
+        let address = status.confirmed.iter().chain(listen).find(usable)?;
+        Some(Endpoint {
+            port: address.split('/').nth(4)?.parse().ok()?,
+            alone: !status.peers.iter().any(|peer| peer.speaks),
+            confirmed: status.confirmed,
+        })
     }
 
     /// Notes the nodes of the Mainline DHT that answered: the next run begins with them.
@@ -157,137 +207,119 @@ impl Meeting {
         }
     }
 
-    async fn join(&self, others: usize) {
-        if others == 0 {
-            tracing::warn!(
-                "no node elsewhere is known yet, so the Mainline DHT of BitTorrent is asked for one"
-            );
-        }
-        let found = self.rendezvous.join(now()).take(DIALS);
-        found.for_each(|address| self.dial(address)).await;
-    }
-
-    /// Connects to those who say that they hold an account's newest record.
-    async fn find(&self, account: Account) {
-        let found = self.rendezvous.find(account, now()).take(DIALS);
-        found.for_each(|address| self.dial(address)).await;
-        self.remember().await;
-    }
-
-    /// The same for several, after the other ways have had their time and found nothing.
-    pub(crate) async fn find_at_last(self, home: Arc<Home>, mut accounts: Vec<Account>) {
-        let mut wait = LAST;
-        for tried in 1.. {
-            tokio::time::sleep(wait).await;
-            accounts.retain(|account| is_missing(&home, *account));
-            if accounts.is_empty() {
-                return;
-            }
-            // One after the other: sixteen at once lose each other's answers.
-            for account in &accounts {
-                self.find(*account).await;
-            }
-            wait = match tried {
-                ..TRIES => AGAIN.min(wait * 2),
-                _ => RARELY,
-            };
-        }
-    }
-
-    /// Looks for those whom the home follows in public and of whom nothing was ever found, the
-    /// latest first.
-    async fn find_the_missing(self, home: Arc<Home>, stop: CancellationToken) {
-        let mut follows = match home.store().read().and_then(|reader| reader.follows()) {
-            Ok(follows) => follows,
-            Err(error) => {
-                tracing::warn!(%error, "whom the home follows cannot be read");
-                return;
-            }
-        };
-        follows.retain(|follow| !follow.quiet && is_missing(&home, follow.account));
-        follows.sort_by_key(|follow| std::cmp::Reverse(follow.since));
-        let accounts = follows.into_iter().map(|follow| follow.account);
-        let search = self.find_at_last(home, accounts.take(SOUGHT).collect());
-        stop.run_until_cancelled(search).await;
-    }
-
-    async fn dial(&self, address: SocketAddr) {
-        let host = match address {
-            SocketAddr::V4(v4) => format!("/ip4/{}", v4.ip()),
-            SocketAddr::V6(v6) => format!("/ip6/{}", v6.ip()),
-        };
-        let port = address.port();
-        for way in [format!("udp/{port}/quic-v1"), format!("tcp/{port}")] {
-            if let Err(error) = self.node.dial(format!("{host}/{way}")).await {
-                tracing::debug!(%address, %error, "not dialled");
-            }
-        }
-    }
-
-    /// The same for some of the feeds that are kept for everybody: they can be found when their author is gone.
+    /// Announces some of the feeds that are kept for everybody, so that they can be found when their author is gone.
     async fn announce_mirrors(&self, home: &Home, port: u16, turn: usize) {
-        let all = public_mirrors(home);
+        let all = public_mirrors(home).unwrap_or_else(|error| {
+            tracing::warn!(%error, "the follows cannot be read");
+            Vec::new()
+        });
         let turns = all.chunks(MIRRORS_AT_ONCE).count().max(1);
-        for account in all
-            .chunks(MIRRORS_AT_ONCE)
-            .nth(turn % turns)
-            .unwrap_or_default()
-        {
+        let some = all.chunks(MIRRORS_AT_ONCE).nth(turn % turns);
+        for account in some.unwrap_or_default() {
             if let Err(error) = self.rendezvous.announce(*account, port, now()).await {
                 tracing::debug!(%error, "a mirror is not announced on the Mainline DHT");
             }
         }
     }
 
-    async fn announce(&self, port: u16) {
-        for done in [
-            self.rendezvous.announce_here(port, KNOWN, now()).await,
-            self.rendezvous.announce(self.own, port, now()).await,
-        ] {
-            if let Err(error) = done {
-                tracing::debug!(%error, "not announced on the Mainline DHT");
+    /// Announces the own account and the node; says whether both were stored.
+    async fn announce(&self, port: u16) -> bool {
+        let (account, node) = tokio::join!(
+            self.rendezvous.announce(self.own, port, now()),
+            self.rendezvous.announce_node(port, now())
+        );
+        if account.is_ok() {
+            *self
+                .announced
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner) = Some(now());
+        }
+        let failed = |error: &_| tracing::debug!(%error, "not announced on the Mainline DHT");
+        account.and(node).inspect_err(failed).is_ok()
+    }
+
+    /// Dials what the DHT names, and waits for one of those to speak our protocol.
+    async fn find(&self, account: Option<Account>) -> Option<Outcome> {
+        let peers = match account {
+            Some(account) => self.rendezvous.find(account, now()),
+            None => self.rendezvous.join(now()),
+        };
+        let (mut peers, mut found) = (peers.take(DIALS), Vec::new());
+        let before = self.node.status().await.ok()?;
+        while let Some(address) = peers.next().await {
+            found.push(address);
+            if !is_connected(&before, address) {
+                self.dial(address).await;
+            }
+        }
+        self.remember().await;
+        if found.is_empty() {
+            return Some(Outcome::NotFound);
+        }
+        let until = Instant::now() + DIAL_TIMEOUT;
+        while Instant::now() < until {
+            let status = self.node.status().await.ok()?;
+            if found.iter().any(|address| is_connected(&status, *address)) {
+                return Some(Outcome::Connected);
+            }
+            tokio::time::sleep(Duration::from_millis(250)).await;
+        }
+        Some(Outcome::Unreachable)
+    }
+
+    async fn dial(&self, address: SocketAddr) {
+        for multiaddr in multiaddrs(address) {
+            if let Err(error) = self.node.dial(multiaddr).await {
+                tracing::debug!(%address, %error, "not dialled");
             }
         }
     }
 }
 
+impl Directory for Meeting {
+    fn method(&self) -> Method {
+        Method::Mainline
+    }
+
+    fn search(&self, account: Option<Account>) -> BoxFuture<'_, Outcome> {
+        Box::pin(async move {
+            match self.rendezvous.connect().await {
+                true => self.find(account).await.unwrap_or(Outcome::Offline),
+                false => Outcome::Offline,
+            }
+        })
+    }
+}
+
+fn multiaddrs(address: SocketAddr) -> [String; 2] {
+    let version = if address.is_ipv4() { 4 } else { 6 };
+    let (host, port) = (format!("/ip{version}/{}", address.ip()), address.port());
+    [
+        format!("{host}/udp/{port}/quic-v1"),
+        format!("{host}/tcp/{port}"),
+    ]
+}
+
+/// Whether an OurSpace node is connected directly at this address.
+fn is_connected(status: &Status, address: SocketAddr) -> bool {
+    let speaking = status
+        .peers
+        .iter()
+        .filter(|peer| peer.speaks && !peer.relayed);
+    let mut bare = speaking.filter_map(|peer| peer.address.split("/p2p/").next());
+    let wanted = multiaddrs(address);
+    bare.any(|at| wanted.iter().any(|one| one == at))
+}
+
 /// Feeds of others that this home keeps for everybody: those that are followed in public and pinned.
-fn public_mirrors(home: &Home) -> Vec<Account> {
-    let follows = home.store().read().and_then(|reader| reader.follows());
-    let follows = follows.unwrap_or_else(|error| {
-        tracing::warn!(%error, "whom the home follows cannot be read");
-        Vec::new()
-    });
-    let kept = follows.into_iter();
-    let kept = kept.filter(|follow| follow.pinned && !follow.quiet && !follow.text_only);
-    let kept = kept.filter(|follow| !is_missing(home, follow.account));
-    kept.map(|follow| follow.account).take(MIRRORS).collect()
-}
-
-/// Whether no record of an account was ever found that this home follows, or that is its own, on a new device.
-fn is_missing(home: &Home, account: Account) -> bool {
-    let own = home.account().is_ok_and(|own| own == account);
-    let missing = home.store().read().and_then(|reader| {
-        Ok((own || reader.follow(account)?.is_some()) && reader.heads(account)?.is_empty())
-    });
-    missing.unwrap_or(false)
-}
-
-/// Nodes that are connected from elsewhere: those in the network at home are no way out of it.
-fn others(status: &Status, private: bool) -> usize {
-    let ip = |address: &str| address.split('/').nth(2)?.parse::<IpAddr>().ok();
-    let speak = status.peers.iter().filter(|peer| peer.speaks);
-    speak
-        .filter(|peer| private || ip(&peer.address).is_none_or(is_public))
-        .count()
-}
-
-/// The port at which others have reached this node. Where there is nobody who could have
-/// tried, the one that it listens at: else the first two nodes would never meet.
-fn reached_at(status: &Status, alone: bool) -> Option<u16> {
-    let untried = status.listen.first().filter(|_| alone);
-    let address = status.confirmed.first().or(untried)?;
-    let mut parts = address.split('/');
-    parts.find(|part| matches!(*part, "udp" | "tcp"))?;
-    parts.next()?.parse().ok()
+fn public_mirrors(home: &Home) -> Result<Vec<Account>, StoreError> {
+    let reader = home.store().read()?;
+    let mut kept = Vec::new();
+    for follow in reader.follows()? {
+        let public = follow.pinned && !follow.quiet && !follow.text_only;
+        if public && kept.len() < MIRRORS && !reader.heads(follow.account)?.is_empty() {
+            kept.push(follow.account);
+        }
+    }
+    Ok(kept)
 }

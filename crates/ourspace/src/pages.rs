@@ -89,7 +89,7 @@ impl Pages {
                     node: node.node.clone(),
                     inputs: node.inputs.clone(),
                     ways: node.parts.ways.clone(),
-                    meeting: node.meeting.clone(),
+                    uplink: node.uplink.clone(),
                     served: Arc::clone(&node.served),
                     transfers: Arc::clone(&node.transfers),
                 };

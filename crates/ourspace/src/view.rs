@@ -1,6 +1,6 @@
 //! What the network looks like in JSON.
 
-use ourspace_node::network::Way;
+use ourspace_node::{connectivity::Connectivity, network::Way};
 use ourspace_p2p::Status;
 use ourspace_protocol::{account::Account, time::Millis};
 use serde::{Deserialize, Serialize};
@@ -27,6 +27,9 @@ pub(crate) struct NetworkView {
     pub(crate) relayed: RelayedView,
     /// What was counted.
     pub(crate) counts: BTreeMap<String, u64>,
+    /// How it is reached, and what it is searching for. An older node that still runs sends none.
+    #[serde(default)]
+    pub(crate) connectivity: Connectivity,
 }
 
 /// Bytes of connections through relays since the start, as they are encrypted.
@@ -60,7 +63,7 @@ pub(crate) struct PeerView {
 }
 
 impl NetworkView {
-    pub(crate) fn new(status: &Status) -> Self {
+    pub(crate) fn new(status: &Status, connectivity: Connectivity) -> Self {
         let peers = status.peers.iter().map(|peer| PeerView {
             peer: peer.peer.clone(),
             address: peer.address.clone(),
@@ -72,6 +75,7 @@ impl NetworkView {
             round_trip_ms: peer.round_trip.map(|time| time as f64 / 1000.0),
         });
         Self {
+            connectivity,
             peer: status.peer.clone(),
             listen: status.listen.clone(),
             confirmed: status.confirmed.clone(),

@@ -9,11 +9,12 @@ use std::{
 use ourspace_http::{client::Client, site::Sites};
 use ourspace_node::{
     Home,
+    discovery::Discovery,
     mirror::Served,
     network::{Happenings, Input, NEWS, Parts, Runtime, Transfers},
     notices::{Letter, Mailroom},
 };
-use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Switches, Task};
+use ourspace_p2p::{Budget, Config, Event, Internet, Ipfs, Node, Switches, Task};
 use ourspace_protocol::{
     link::Address,
     seams::{self, Mailer as _},
@@ -26,13 +27,14 @@ use crate::{
     clock::now,
     failure::Failure,
     farewell,
+    internet::Uplink,
     link::worth_dialling,
     meet::{Meeting, MeetingWishes},
     net::{Net, ThisMachine},
 };
 
 /// The port at which other nodes are listened for, if it is free: routers may be told of it.
-const PORT: u16 = 4011;
+pub(crate) const PORT: u16 = 4011;
 /// Nodes of the last run that are tried at the start.
 pub(crate) const REMEMBERED: usize = 32;
 
@@ -52,6 +54,8 @@ pub(crate) struct Wishes {
     pub(crate) switches: Switches,
     /// How a first node is met.
     pub(crate) meeting: MeetingWishes,
+    /// IPFS bootstrap peers and external addresses.
+    pub(crate) internet: Internet,
 }
 
 /// A node that runs until it is told to stop.
@@ -62,8 +66,8 @@ pub(crate) struct Running {
     pub(crate) inputs: mpsc::Sender<Input>,
     /// What it is built of.
     pub(crate) parts: Parts,
-    /// What meets others.
-    pub(crate) meeting: Meeting,
+    /// What finds other nodes.
+    pub(crate) uplink: Uplink,
     /// What came since the start.
     pub(crate) transfers: Arc<Transfers>,
     /// What gives blocks of the home's feeds.
@@ -83,7 +87,7 @@ pub(crate) fn start(home: &Arc<Home>, wishes: &Wishes) -> Result<Running, Failur
     let memory = Arc::new(NetworkStore::open(home.path())?);
     let served = Arc::new(Served::new(Arc::clone(home))?);
     let config = config(wishes, &memory, &served)?;
-    let (node, events, task) = listen(wishes, config)?;
+    let (node, events, task) = listen(wishes, &memory, config)?;
     let transfers = Arc::new(Transfers::default());
     let parts = parts(home, &node, wishes.local, &transfers)?;
     let (runtime, inputs, happened) = Runtime::new(parts.clone())?;
@@ -95,12 +99,7 @@ pub(crate) fn start(home: &Arc<Home>, wishes: &Wishes) -> Result<Running, Failur
         Arc::new(now),
         happened.clone(),
     );
-    let meeting = Meeting::new(
-        node.clone(),
-        home.account()?,
-        &wishes.meeting,
-        Arc::clone(&memory),
-    )?;
+    let uplink = uplink(home, &node, wishes, (&memory, &inputs))?;
     let stop = CancellationToken::new();
     let tasks = vec![
         tokio::spawn(task.run(stop.clone())),
@@ -111,7 +110,8 @@ pub(crate) fn start(home: &Arc<Home>, wishes: &Wishes) -> Result<Running, Failur
         )),
         tokio::spawn(run(runtime, stop.clone())),
         tokio::spawn(mailroom.run(stop.clone())),
-        tokio::spawn(meeting.clone().run(Arc::clone(home), stop.clone())),
+        tokio::spawn(uplink.meeting.clone().run(Arc::clone(home), stop.clone())),
+        tokio::spawn(uplink.clone().discover(stop.clone())),
         tokio::spawn(dial_linked(node.clone(), memory.take_linked(REMEMBERED)?)),
         tokio::spawn(go_on_remembering(
             node.clone(),
@@ -124,13 +124,28 @@ pub(crate) fn start(home: &Arc<Home>, wishes: &Wishes) -> Result<Running, Failur
         node,
         inputs,
         parts,
-        meeting,
+        uplink,
         transfers,
         served,
         happened,
         memory,
         stop,
         tasks,
+    })
+}
+
+fn uplink(
+    home: &Arc<Home>,
+    node: &Node,
+    wishes: &Wishes,
+    (memory, inputs): (&Arc<NetworkStore>, &mpsc::Sender<Input>),
+) -> Result<Uplink, Failure> {
+    let (own, memory) = (home.account()?, Arc::clone(memory));
+    Ok(Uplink {
+        node: node.clone(),
+        meeting: Meeting::new(node.clone(), own, &wishes.meeting, memory)?,
+        discovery: Discovery::new(Arc::clone(home), inputs.clone(), Arc::new(now))?,
+        wishes: Arc::new(wishes.clone()),
     })
 }
 
@@ -174,13 +189,17 @@ fn parts(
     };
     let (runtime, asked) = (Handle::current(), node.clone());
     let peers = move || {
-        let status = runtime.block_on(asked.status());
-        status.map_or(0, |status| status.peers.len())
+        let presence = runtime.block_on(asked.presence());
+        presence.map_or(0, |presence| presence.peers)
     };
     Ok(Parts {
         home: Arc::clone(home),
         push: Arc::new(node.clone()),
-        transports: vec![node_blocks, transfers.over(sites.clone())],
+        transports: vec![
+            node_blocks,
+            transfers.over(sites.clone()),
+            transfers.over(Arc::new(node.ranges())),
+        ],
         ways: vec![Arc::new(node.swarm()), Arc::new(node.dht()), sites],
         web: Arc::new(client),
         mirrors: Arc::new(mirrors),
@@ -260,22 +279,27 @@ async fn pass_on(
 /// At the usual port, or at any that is free.
 fn listen(
     wishes: &Wishes,
+    memory: &NetworkStore,
     config: impl Fn(Vec<String>) -> Config,
 ) -> Result<(Node, mpsc::Receiver<Event>, Task), Failure> {
-    let address = |port: u16| {
-        let host = if wishes.local { "127.0.0.1" } else { "0.0.0.0" };
-        vec![
-            format!("/ip4/{host}/tcp/{port}"),
-            format!("/ip4/{host}/udp/{port}/quic-v1"),
-        ]
-    };
-    if let Some(port) = wishes.port {
-        return Ok(Task::new(&config(address(port)))?);
+    let mut internet = wishes.internet.clone();
+    if wishes.switches.ipfs == Ipfs::Public {
+        internet.remembered_ipfs_peers = memory.ipfs_peers()?;
     }
-    match Task::new(&config(address(PORT))) {
-        Ok(made) => Ok(made),
-        Err(ourspace_p2p::NodeError::Listen(..)) => Ok(Task::new(&config(address(0)))?),
-        Err(error) => Err(error.into()),
+    let mut at = |port: u16| {
+        let both = |host| {
+            let tcp = format!("{host}/tcp/{port}");
+            vec![tcp, format!("{host}/udp/{port}/quic-v1")]
+        };
+        if wishes.local {
+            return Task::with_internet(&config(both("/ip4/127.0.0.1")), &internet);
+        }
+        internet.optional_listen = both("/ip6/::");
+        Task::with_internet(&config(both("/ip4/0.0.0.0")), &internet)
+    };
+    match at(wishes.port.unwrap_or(PORT)) {
+        Err(ourspace_p2p::NodeError::Listen(..)) if wishes.port.is_none() => Ok(at(0)?),
+        made => Ok(made?),
     }
 }
 
@@ -305,7 +329,7 @@ impl Running {
         if tokio::time::timeout(OPENING, open).await.is_err() {
             tracing::warn!(?listen, "some sockets are not open yet");
         }
-        listen.sort_by_key(|address| address.starts_with("/ip4/127."));
+        listen.sort_by_key(|one| one.starts_with("/ip4/127.") || one.starts_with("/ip6/::1/"));
         listen
     }
 
@@ -313,6 +337,7 @@ impl Running {
     pub(crate) async fn stop(self) {
         farewell::hand_over(&self.parts.home, &self.node, &self.inputs).await;
         remember(&self.node, &self.memory, &mut BTreeSet::new()).await;
+        remember_ipfs(&self.node, &self.memory, &mut Vec::new()).await;
         self.stop.cancel();
         for task in self.tasks {
             // It has ended, or panicked, which was told then.
@@ -330,9 +355,10 @@ async fn go_on_remembering(
     stop: CancellationToken,
 ) {
     let mut wait = REMEMBER_FIRST;
-    let mut noted = BTreeSet::new();
+    let (mut noted, mut ipfs_peers) = (BTreeSet::new(), Vec::new());
     while tokio::time::timeout(wait, stop.cancelled()).await.is_err() {
         remember(&node, &memory, &mut noted).await;
+        remember_ipfs(&node, &memory, &mut ipfs_peers).await;
         served.tidy();
         wait = (wait * 2).min(REMEMBER_AGAIN);
     }
@@ -346,7 +372,8 @@ async fn remember(node: &Node, memory: &NetworkStore, noted: &mut BTreeSet<Strin
     let peers = status
         .peers
         .iter()
-        .filter(|peer| peer.speaks && peer.lasting);
+        // Remembered addresses are trusted, and a name could later lead into the local network.
+        .filter(|peer| peer.speaks && peer.lasting && !peer.address.starts_with("/dns"));
     let addresses: BTreeSet<String> = peers
         .map(|peer| match peer.address.contains("/p2p/") {
             true => peer.address.clone(),
@@ -363,9 +390,25 @@ async fn remember(node: &Node, memory: &NetworkStore, noted: &mut BTreeSet<Strin
     }
 }
 
-/// Whether a node that listens by TCP and by QUIC does so at the same addresses already.
+/// Saves the IPFS peers that answered, if they are not those that were `saved`.
+async fn remember_ipfs(node: &Node, memory: &NetworkStore, saved: &mut Vec<String>) {
+    let Ok(connectivity) = node.connectivity().await else {
+        return;
+    };
+    let peers = connectivity.ipfs.peers;
+    if peers.is_empty() || peers == *saved {
+        return;
+    }
+    match memory.put_ipfs_peers(&peers) {
+        Ok(()) => *saved = peers,
+        Err(error) => tracing::warn!(%error, "the IPFS peers are not remembered"),
+    }
+}
+
+/// Whether a node that listens by TCP and by QUIC does so at the same IPv4 addresses already.
 fn is_whole(listen: &[String]) -> bool {
-    let own = listen.iter().filter(|one| !one.contains("/p2p-circuit"));
+    let ipv4 = listen.iter().filter(|one| one.starts_with("/ip4/"));
+    let own = ipv4.filter(|one| !one.contains("/p2p-circuit"));
     let (mut tcp, mut quic) = (BTreeSet::new(), BTreeSet::new());
     for address in own {
         let mut parts = address.split('/').skip(2);

@@ -44,6 +44,7 @@ impl Node {
             .unwrap()
             .to_owned();
         let mut words = vec!["run", "--no-mdns", "--no-upnp", "--no-rendezvous", "--json"];
+        words.push("--no-well-known-hosts");
         words.extend(known.iter().flat_map(|known| ["--peer", known]));
         let mut command = host.moved(&place.command(&words));
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();

@@ -1,8 +1,14 @@
-//! Addresses of nodes, as people type them.
+//! Multiaddrs: reading the ones that people type, and classifying the ones that peers send.
+
+use std::net::{IpAddr, SocketAddr};
 
 use libp2p::{Multiaddr, multiaddr::Protocol};
+use ourspace_protocol::seams::is_public;
 
-use crate::error::NodeError;
+use crate::{
+    dialling::{ip, is_relayed},
+    error::NodeError,
+};
 
 /// Reads an address.
 pub(crate) fn parse(address: &str) -> Result<Multiaddr, NodeError> {
@@ -17,6 +23,7 @@ pub(crate) fn parse(address: &str) -> Result<Multiaddr, NodeError> {
             | Protocol::Dns(_)
             | Protocol::Dns4(_)
             | Protocol::Dns6(_)
+            | Protocol::Dnsaddr(_)
             | Protocol::Memory(_),
         ) => Ok(parsed),
         _ => Err(wrong("it begins with no host".to_owned())),
@@ -26,7 +33,8 @@ pub(crate) fn parse(address: &str) -> Result<Multiaddr, NodeError> {
 /// Bytes of an address that a person may type.
 const LONGEST: usize = 512;
 
-/// Whether a text is the address of a node: a multiaddr that begins with a host, and names one port.
+/// Whether a text is the address of a node: a multiaddr that begins with a host and names one port, or
+/// a `/dnsaddr`.
 ///
 /// # Errors
 /// [`NodeError::Address`], which says what one looks like.
@@ -43,6 +51,7 @@ pub fn check_address(address: &str) -> Result<(), NodeError> {
     let own = |part: &Protocol<'_>| !matches!(part, Protocol::P2pCircuit);
     let ports = parsed.iter().take_while(own).filter(is_port).count();
     match ports {
+        0 if matches!(parsed.iter().next(), Some(Protocol::Dnsaddr(_))) => Ok(()),
         0 => Err(wrong("it names no port")),
         1 => Ok(()),
         _ => Err(wrong("it names several ports")),
@@ -53,9 +62,177 @@ fn is_port(part: &Protocol<'_>) -> bool {
     matches!(part, Protocol::Tcp(1..) | Protocol::Udp(1..))
 }
 
+/// Expands an external address as a user gives it: `IP`, `HOST`, either with `:PORT`, or a
+/// multiaddr. Without a port, `port` is used. A host stands for both QUIC and TCP.
+///
+/// # Errors
+/// [`NodeError::Address`].
+pub fn external_addresses(text: &str, port: u16) -> Result<Vec<String>, NodeError> {
+    let wrong = |why: &str| NodeError::Address(text.chars().take(64).collect(), why.to_owned());
+    let all = match text.starts_with('/') {
+        true => vec![text.to_owned()],
+        false => {
+            let (host, port) = host_and_port(text, port)
+                .ok_or_else(|| wrong("expected IP, HOST, IP:PORT, HOST:PORT or a multiaddr"))?;
+            let tcp = format!("{host}/tcp/{port}");
+            vec![format!("{host}/udp/{port}/quic-v1"), tcp]
+        }
+    };
+    let check = |text: &String| {
+        check_address(text)?;
+        let address = without_peer(&parse(text)?);
+        let usable = ip(&address).is_none_or(|ip| !ip.is_unspecified() && !ip.is_multicast());
+        match usable && is_supported(&address) && !is_relayed(&address) {
+            true => Ok(address.to_string()),
+            false => Err(wrong("others cannot dial it over TCP or QUIC")),
+        }
+    };
+    all.iter().map(check).collect()
+}
+
+/// The host as the start of a multiaddr, and the port.
+fn host_and_port(text: &str, port: u16) -> Option<(String, u16)> {
+    let host = |ip: IpAddr| Multiaddr::from(ip).to_string();
+    if let Ok(ip) = text.trim_matches(['[', ']']).parse() {
+        return Some((host(ip), port));
+    }
+    if let Ok(socket) = text.parse::<SocketAddr>() {
+        return Some((host(socket.ip()), socket.port()));
+    }
+    let (name, port) = match text.rsplit_once(':') {
+        Some((name, port)) => (name, port.parse().ok()?),
+        None => (text, port),
+    };
+    let is_label = |label: &str| {
+        !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+    };
+    let (_, top) = name.rsplit_once('.')?;
+    let is_name = name.split('.').all(is_label) && top.contains(char::is_alphabetic);
+    is_name.then(|| (format!("/dns/{}", name.to_ascii_lowercase()), port))
+}
+
+/// Whether our transports can dial it: TCP or QUIC, directly or through one relay. IPFS peers also
+/// list WebSocket, WebTransport and WebRTC addresses.
+pub(crate) fn is_supported(address: &Multiaddr) -> bool {
+    use Protocol as P;
+    let parts: Vec<Protocol<'_>> = address.iter().take(8).collect();
+    let is_host = |part: &P<'_>| {
+        matches!(
+            part,
+            P::Ip4(_) | P::Ip6(_) | P::Dns(_) | P::Dns4(_) | P::Dns6(_)
+        )
+    };
+    let rest = match parts.as_slice() {
+        [P::Dnsaddr(_) | P::Memory(_), rest @ ..] => rest,
+        [host, P::Tcp(1..), rest @ ..] | [host, P::Udp(1..), P::QuicV1, rest @ ..]
+            if is_host(host) =>
+        {
+            rest
+        }
+        _ => return false,
+    };
+    matches!(
+        rest,
+        [] | [P::P2p(_)] | [P::P2p(_), P::P2pCircuit] | [P::P2p(_), P::P2pCircuit, P::P2p(_)]
+    )
+}
+
+/// Whether it starts with an IP address of the public internet.
+pub(crate) fn is_outside(address: &Multiaddr) -> bool {
+    ip(address).is_some_and(is_public)
+}
+
+/// Whether it starts with an IPv6 address.
+pub(crate) fn is_ipv6(address: &Multiaddr) -> bool {
+    ip(address).is_some_and(|ip| ip.is_ipv6())
+}
+
+/// Whether it uses QUIC.
+pub(crate) fn is_quic(address: &Multiaddr) -> bool {
+    address.iter().any(|part| part == Protocol::QuicV1)
+}
+
+/// Its first TCP or UDP port.
+pub(crate) fn port(address: &Multiaddr) -> Option<u16> {
+    address.iter().find_map(|part| match part {
+        Protocol::Tcp(port) | Protocol::Udp(port) => Some(port),
+        _ => None,
+    })
+}
+
+/// The address without the peer id at its end.
+pub(crate) fn without_peer(address: &Multiaddr) -> Multiaddr {
+    let mut bare = address.clone();
+    if let Some(Protocol::P2p(_)) = address.iter().last() {
+        bare.pop();
+    }
+    bare
+}
+
+/// The address of the relay in a relayed address.
+pub(crate) fn relay_part(address: &Multiaddr) -> Multiaddr {
+    let parts = address.iter();
+    parts
+        .take_while(|part| *part != Protocol::P2pCircuit)
+        .collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_tcp_and_quic_are_supported() {
+        let supported = |text: &str| is_supported(&text.parse().unwrap());
+        let relayed = format!("/ip4/11.0.0.1/tcp/1/p2p/{PEER}/p2p-circuit/p2p/{PEER}");
+        for text in [
+            &relayed,
+            "/dnsaddr/a.example",
+            "/dns6/a.example/udp/1/quic-v1",
+        ] {
+            assert!(supported(text), "{text}");
+        }
+        for text in [
+            "/dns4/a.example/tcp/443/tls/ws",
+            "/ip4/11.0.0.1/udp/1/quic-v1/webtransport",
+            "/ip4/11.0.0.1/udp/1/webrtc-direct",
+            "/ip4/11.0.0.1/tcp/1/p2p-circuit",
+            &format!("{relayed}/p2p-circuit/p2p/{PEER}"),
+        ] {
+            assert!(!supported(text), "{text}");
+        }
+    }
+
+    #[test]
+    fn external_addresses_are_expanded() {
+        for (text, host, port) in [
+            ("11.0.0.1", "/ip4/11.0.0.1", 4011),
+            ("11.0.0.1:5000", "/ip4/11.0.0.1", 5000),
+            ("2a00::1", "/ip6/2a00::1", 4011),
+            ("[2a00::1]:5000", "/ip6/2a00::1", 5000),
+            ("Home.example:5000", "/dns/home.example", 5000),
+        ] {
+            let expected = [
+                format!("{host}/udp/{port}/quic-v1"),
+                format!("{host}/tcp/{port}"),
+            ];
+            assert_eq!(external_addresses(text, 4011).unwrap(), expected);
+        }
+        let tcp = "/ip4/11.0.0.1/tcp/1";
+        let with_peer = external_addresses(&format!("{tcp}/p2p/{PEER}"), 4011);
+        assert_eq!(with_peer.unwrap(), [tcp]);
+        for text in [
+            "",
+            "home",
+            "0.0.0.0",
+            "11.0.0.300",
+            "11.0.0.1:0",
+            "a.example/tcp/1",
+            "/ip4/11.0.0.1/tcp/1/ws",
+        ] {
+            assert!(external_addresses(text, 4011).is_err(), "{text}");
+        }
+    }
 
     const PEER: &str = "12D3KooWLCY4gacWkCSKCwveJb5322AwXdZDL29g7Gos3zHT9SvW";
 
@@ -65,6 +242,7 @@ mod tests {
             "/ip4/192.0.2.7/tcp/4011".to_owned(),
             format!("/ip6/2001:db8::7/udp/4011/quic-v1/p2p/{PEER}"),
             format!("/dns4/node.example/tcp/4011/p2p/{PEER}"),
+            format!("/dnsaddr/node.example/p2p/{PEER}"),
             format!("/ip4/192.0.2.7/tcp/4011/p2p/{PEER}/p2p-circuit/p2p/{PEER}"),
         ] {
             assert!(check_address(&right).is_ok(), "{right}");

@@ -16,12 +16,14 @@ use ourspace_protocol::machine::dice::Dice;
 
 use crate::{
     NodeError,
+    address_book::AddressBook,
     asking::Asking,
     autonat, bitswap,
-    config::{Config, Switches},
+    config::{Config, Ipfs, Switches},
     dht::{self, Guarded, RowStore},
     lines,
     passing::PassingOn,
+    ranges,
 };
 
 /// How this program calls itself.
@@ -53,6 +55,7 @@ pub(crate) const OF_A_PEER: u32 = 8;
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
     limits: Limits,
+    pub(crate) addresses: AddressBook,
     pub(crate) ping: ping::Behaviour,
     pub(crate) identify: identify::Behaviour,
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
@@ -79,6 +82,7 @@ pub(crate) struct Reach {
     pub(crate) relay_client: Asking,
     pub(crate) relay: Toggle<PassingOn>,
     pub(crate) dcutr: dcutr::Behaviour,
+    pub(crate) ranges: ranges::Behaviour,
 }
 
 impl Behaviour {
@@ -108,6 +112,7 @@ impl Behaviour {
                 connections: connection_limits::Behaviour::new(limits(config.budget.connections)),
                 memory: real.then(memory).into(),
             },
+            addresses: AddressBook::default(),
             ping: ping::Behaviour::new(ping::Config::new().with_interval(PING)),
             identify: identify::Behaviour::new(identify),
             mdns: mdns.into(),
@@ -116,7 +121,7 @@ impl Behaviour {
             rows: rows(own, config),
             ipfs: dht::ipfs::join(own, config.switches.ipfs).into(),
             lines: lines::Behaviour::default(),
-            bitswap: bitswap::Behaviour::new(config.blocks.clone(), bitswap::Limits::default()),
+            bitswap: bitswap::Behaviour::new(config.blocks.clone(), bitswap_limits(config)),
         })
     }
 
@@ -145,6 +150,7 @@ impl Reach {
             relay_client: Asking::new(relay_client),
             relay: relay.into(),
             dcutr: dcutr::Behaviour::new(own),
+            ranges: ranges::behaviour(),
         }
     }
 }
@@ -166,6 +172,14 @@ fn limits(kept: u32) -> ConnectionLimits {
 /// Room for newcomers above the connections that are kept; the least worthy of all are ended soon.
 pub(crate) fn spare(kept: u32) -> u32 {
     kept / 4 + 8
+}
+
+fn bitswap_limits(config: &Config) -> bitswap::Limits {
+    let mut limits = bitswap::Limits::default();
+    if config.switches.ipfs == Ipfs::Public {
+        limits.search = dht::ipfs::LOOKUP_TIMEOUT;
+    }
+    limits
 }
 
 fn rows(own: PeerId, config: &Config) -> Guarded {

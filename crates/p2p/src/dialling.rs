@@ -9,7 +9,7 @@
 //! node, for its part, dials nothing beyond this machine.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeSet, HashMap},
     net::IpAddr,
     pin::Pin,
     sync::{
@@ -17,6 +17,7 @@ use std::{
         atomic::{AtomicBool, Ordering},
     },
     task::{Context, Poll},
+    time::{Duration, Instant},
 };
 
 use libp2p::{
@@ -26,8 +27,17 @@ use libp2p::{
 };
 use ourspace_protocol::seams::is_public;
 
+use crate::{address::is_supported, dns::host_name};
+
 /// Peers in private networks that are remembered; of more, none.
 const MOST: usize = 1_024;
+/// How long a router may let a host in after this node has dialled it.
+const NAT_MAPPING: Duration = Duration::from_secs(5 * 60);
+/// Dialled hosts that are remembered for that long.
+const DIALLED: usize = 8_192;
+/// Addresses of one relay that are advertised. Kubo lists a dozen, and libp2p refuses an identify
+/// message of more than 4 KiB.
+const RELAY_ADDRESSES: usize = 4;
 
 /// What is known of it, shared with whoever learns more.
 #[derive(Clone, Debug, Default)]
@@ -42,14 +52,57 @@ struct Shared {
     here: AtomicBool,
     open: AtomicBool,
     near: Mutex<BTreeSet<(PeerId, IpAddr)>>,
+    /// Host names that the user gave.
+    names: Mutex<BTreeSet<String>>,
+    /// When public hosts were last dialled.
+    dialled: Mutex<HashMap<IpAddr, Instant>>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Neighbours {
     fn near(&self) -> MutexGuard<'_, BTreeSet<(PeerId, IpAddr)>> {
-        self.shared
-            .near
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        lock(&self.shared.near)
+    }
+
+    /// Whether the node listens on loopback only.
+    pub(crate) fn is_local(&self) -> bool {
+        !self.shared.open.load(Ordering::Relaxed) && self.shared.here.load(Ordering::Relaxed)
+    }
+
+    /// Allows an address that the user gave to lead into a private network.
+    pub(crate) fn trust(&self, address: &Multiaddr) {
+        let mut names = lock(&self.shared.names);
+        if names.len() < MOST {
+            names.extend(host_name(address));
+        }
+        if let Some(peer) = peer(address) {
+            self.met(peer, address);
+        }
+    }
+
+    /// Whether the user gave this host name.
+    pub(crate) fn is_named_host(&self, name: &str) -> bool {
+        lock(&self.shared.names).contains(name)
+    }
+
+    fn record_dial(&self, ip: IpAddr) {
+        let mut dialled = lock(&self.shared.dialled);
+        if dialled.len() >= DIALLED {
+            dialled.retain(|_, at| at.elapsed() < NAT_MAPPING);
+        }
+        if dialled.len() < DIALLED {
+            dialled.insert(ip, Instant::now());
+        }
+    }
+
+    /// Whether a connection from this host may have come through a hole that our own dial punched.
+    pub(crate) fn was_dialled(&self, ip: IpAddr) -> bool {
+        let dialled = lock(&self.shared.dialled);
+        let recent = |at: &Instant| at.elapsed() < NAT_MAPPING;
+        dialled.len() >= DIALLED || dialled.get(&ip).is_some_and(recent)
     }
 
     /// A peer is at this address: a person, multicast or a connection says so.
@@ -81,7 +134,7 @@ impl Neighbours {
         };
         let peer = peer(address);
         let open = self.shared.open.load(Ordering::Relaxed);
-        if !open && self.shared.here.load(Ordering::Relaxed) {
+        if self.is_local() {
             return ip.is_loopback();
         }
         let foreign = self.shared.outside.load(Ordering::Relaxed) || ip.is_loopback() && open;
@@ -111,16 +164,41 @@ pub(crate) fn is_relayed(address: &Multiaddr) -> bool {
     address.iter().any(|part| part == Protocol::P2pCircuit)
 }
 
-/// A transport that dials only what is admitted.
+/// A transport that dials only what is admitted, and reports only listen addresses that others can
+/// use.
 pub(crate) struct Choosy<T> {
     inner: T,
     neighbours: Neighbours,
+    /// The addresses that were reported for each relay reservation.
+    relayed: HashMap<ListenerId, Vec<Multiaddr>>,
 }
 
 impl<T> Choosy<T> {
     pub(crate) fn new(inner: T, neighbours: Neighbours) -> Self {
-        Self { inner, neighbours }
+        Self {
+            inner,
+            neighbours,
+            relayed: HashMap::new(),
+        }
     }
+
+    fn reports(&mut self, listener: ListenerId, address: &Multiaddr) -> bool {
+        if !is_relayed(address) {
+            return !is_link_local(address);
+        }
+        let reported = self.relayed.entry(listener).or_default();
+        let usable = is_supported(address) && host_name(address).is_none();
+        let new = usable && reported.len() < RELAY_ADDRESSES && !reported.contains(address);
+        if new {
+            reported.push(address.clone());
+        }
+        new
+    }
+}
+
+/// A multiaddr has no zone, so nobody can dial these.
+fn is_link_local(address: &Multiaddr) -> bool {
+    matches!(ip(address), Some(IpAddr::V6(ip)) if ip.is_unicast_link_local())
 }
 
 impl<T: Transport + Unpin> Transport for Choosy<T> {
@@ -134,7 +212,7 @@ impl<T: Transport + Unpin> Transport for Choosy<T> {
         id: ListenerId,
         address: Multiaddr,
     ) -> Result<(), TransportError<Self::Error>> {
-        if let Some(ip) = ip(&address) {
+        if let Some(ip) = ip(&address).filter(|_| !is_relayed(&address)) {
             let shared = &self.neighbours.shared;
             let which = match ip.is_loopback() {
                 true => &shared.here,
@@ -154,17 +232,38 @@ impl<T: Transport + Unpin> Transport for Choosy<T> {
         address: Multiaddr,
         options: DialOpts,
     ) -> Result<Self::Dial, TransportError<Self::Error>> {
-        match self.neighbours.admit(&address) {
-            true => self.inner.dial(address, options),
-            false => Err(TransportError::MultiaddrNotSupported(address)),
+        if !self.neighbours.admit(&address) {
+            return Err(TransportError::MultiaddrNotSupported(address));
         }
+        if let Some(ip) = ip(&address).filter(|ip| is_public(*ip)) {
+            self.neighbours.record_dial(ip);
+        }
+        self.inner.dial(address, options)
     }
 
     fn poll(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<TransportEvent<Self::ListenerUpgrade, Self::Error>> {
-        Pin::new(&mut self.get_mut().inner).poll(cx)
+        let this = self.get_mut();
+        loop {
+            let event = std::task::ready!(Pin::new(&mut this.inner).poll(cx));
+            let reported = match &event {
+                TransportEvent::NewAddress {
+                    listener_id,
+                    listen_addr,
+                } => this.reports(*listener_id, listen_addr),
+                TransportEvent::AddressExpired { listen_addr, .. } => !is_link_local(listen_addr),
+                TransportEvent::ListenerClosed { listener_id, .. } => {
+                    this.relayed.remove(listener_id);
+                    true
+                }
+                _ => true,
+            };
+            if reported {
+                return Poll::Ready(event);
+            }
+        }
     }
 }
 

@@ -10,7 +10,9 @@ use ourspace_protocol::{
     link::{self, Address},
     message::Mail,
     record::SignedRecord,
-    seams::{BoxFuture, Candidate, Lookup, Mailer, Member, Push, Resolver, Session, Transport},
+    seams::{
+        BoxFuture, Candidate, Lookup, Mailer, Member, Presence, Push, Resolver, Session, Transport,
+    },
     verify::Verified,
 };
 use tokio::{
@@ -21,7 +23,12 @@ use tokio::{
     },
 };
 
-use crate::{NodeError, bitswap, status::Status};
+use crate::{
+    NodeError, bitswap,
+    internet::{Connectivity, Searched},
+    ranges::{self, Ranges},
+    status::Status,
+};
 
 /// Found records that wait for whoever asked.
 pub(crate) const FOUND: usize = 64;
@@ -59,6 +66,11 @@ pub(crate) enum Command {
     Dial(String, oneshot::Sender<Result<(), NodeError>>),
     HangUp(String),
     Status(oneshot::Sender<Status>),
+    Connectivity(oneshot::Sender<Connectivity>),
+    Presence(oneshot::Sender<Presence>),
+    SearchIpfs(Option<Account>, oneshot::Sender<Option<Searched>>),
+    LimitedMirrors(Account, oneshot::Sender<Vec<PeerId>>),
+    Range(PeerId, ranges::Request, oneshot::Sender<ranges::Response>),
     Post(Post),
 }
 
@@ -138,6 +150,16 @@ impl Node {
         sent.map_err(|_| NodeError::Stopped)
     }
 
+    /// Sends a command and waits for its answer.
+    async fn call<T>(
+        &self,
+        command: impl FnOnce(oneshot::Sender<T>) -> Command,
+    ) -> Result<T, NodeError> {
+        let (tell, told) = oneshot::channel();
+        self.ask(command(tell)).await?;
+        told.await.map_err(|_| NodeError::Stopped)
+    }
+
     /// To a node that has stopped, nothing is said.
     fn quietly(&self, command: Command) -> BoxFuture<'_, ()> {
         Box::pin(async move {
@@ -153,9 +175,7 @@ impl Node {
     /// # Errors
     /// [`NodeError::Stopped`].
     pub async fn put(&self, account: Account) -> Result<Stored, NodeError> {
-        let (tell, told) = oneshot::channel();
-        self.ask(Command::Put(account, tell)).await?;
-        told.await.map_err(|_| NodeError::Stopped)
+        self.call(|tell| Command::Put(account, tell)).await
     }
 
     /// Connects to a node.
@@ -163,9 +183,7 @@ impl Node {
     /// # Errors
     /// [`NodeError::Address`], [`NodeError::Stopped`].
     pub async fn dial(&self, address: String) -> Result<(), NodeError> {
-        let (tell, told) = oneshot::channel();
-        self.ask(Command::Dial(address, tell)).await?;
-        told.await.map_err(|_| NodeError::Stopped)?
+        self.call(|tell| Command::Dial(address, tell)).await?
     }
 
     /// Ends the connections to a peer. Nothing is held against it: it may come back.
@@ -181,9 +199,72 @@ impl Node {
     /// # Errors
     /// [`NodeError::Stopped`].
     pub async fn status(&self) -> Result<Status, NodeError> {
-        let (tell, told) = oneshot::channel();
-        self.ask(Command::Status(tell)).await?;
-        told.await.map_err(|_| NodeError::Stopped)
+        self.call(Command::Status).await
+    }
+
+    /// How it can be reached, and whether it has joined IPFS.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    pub async fn connectivity(&self) -> Result<Connectivity, NodeError> {
+        self.call(Command::Connectivity).await
+    }
+
+    /// Which OurSpace peers are connected, and which accounts they mirror.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    pub async fn presence(&self) -> Result<Presence, NodeError> {
+        self.call(Command::Presence).await
+    }
+
+    /// Searches the IPFS DHT for nodes that keep an account's feed, or for any OurSpace nodes, and
+    /// connects to them. Takes up to a minute. None while the node has not joined that DHT.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    pub async fn search_ipfs(
+        &self,
+        account: Option<Account>,
+    ) -> Result<Option<Searched>, NodeError> {
+        self.call(|tell| Command::SearchIpfs(account, tell)).await
+    }
+
+    /// The transport for text blocks that are too large for a stock relay's circuit.
+    #[must_use]
+    pub fn ranges(&self) -> impl Transport + use<> {
+        Ranges(self.clone())
+    }
+
+    /// The mirrors of an account that are connected through limited circuits only.
+    pub(crate) async fn limited_mirrors(&self, account: Account) -> Vec<PeerId> {
+        let mirrors = self.call(|tell| Command::LimitedMirrors(account, tell));
+        mirrors.await.unwrap_or_default()
+    }
+
+    /// Requests a range of a block; none if the connection failed.
+    pub(crate) async fn range(
+        &self,
+        peer: PeerId,
+        request: ranges::Request,
+    ) -> Option<ranges::Response> {
+        let response = self.call(|tell| Command::Range(peer, request, tell));
+        response.await.ok()
+    }
+
+    /// Opens a bitswap session. The peers that follow the account are asked, and nodes among the
+    /// locations; where these do not have all, those that the DHT names.
+    fn session(&self, account: Option<Account>, at: &[String], bulk: bool) -> Box<dyn Session> {
+        let session = self.bitswap.open_session(&nodes(at), bulk);
+        let command = Command::Providers(session.id(), account);
+        // A node that has much to do is told a little later.
+        if let Err(TrySendError::Full(command)) = self.commands.try_send(command)
+            && let Ok(runtime) = Handle::try_current()
+        {
+            let commands = self.commands.clone();
+            runtime.spawn(async move { commands.send(command).await });
+        }
+        Box::new(session)
     }
 
     /// The way by the DHT.
@@ -275,19 +356,12 @@ impl Transport for Node {
         "ipfs"
     }
 
-    /// The peers that follow the account are asked, and nodes among the locations; where
-    /// these do not have all, those that the DHT names.
     fn open(&self, account: Option<Account>, locations: &[String]) -> Box<dyn Session> {
-        let session = self.bitswap.open(&nodes(locations));
-        let command = Command::Providers(session.id(), account);
-        // A node that has much to do is told a little later.
-        if let Err(TrySendError::Full(command)) = self.commands.try_send(command)
-            && let Ok(runtime) = Handle::try_current()
-        {
-            let commands = self.commands.clone();
-            runtime.spawn(async move { commands.send(command).await });
-        }
-        Box::new(session)
+        self.session(account, locations, false)
+    }
+
+    fn open_media(&self, account: Option<Account>, locations: &[String]) -> Box<dyn Session> {
+        self.session(account, locations, true)
     }
 }
 

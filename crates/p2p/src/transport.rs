@@ -23,6 +23,7 @@ use crate::{
     config::Clock,
     counted::Meter,
     dialling::{Choosy, Neighbours},
+    dns::Dns,
     entrance::Entrance,
     lingering::Lingering,
     slow::Slow,
@@ -122,6 +123,7 @@ pub(crate) fn build(
         });
     let neighbours = Neighbours::default();
     let all = Choosy::new(all, neighbours.clone()).boxed();
+    let all = Dns::new(all, neighbours.clone());
     Ok(Built {
         transport: Entrance::new(all, clock).boxed(),
         neighbours,

@@ -30,6 +30,7 @@ const LAYOUT: &str = "
     CREATE TABLE IF NOT EXISTS node (address TEXT PRIMARY KEY, met INTEGER NOT NULL) STRICT;
     CREATE TABLE IF NOT EXISTS linked (address TEXT PRIMARY KEY) STRICT;
     CREATE TABLE IF NOT EXISTS mainline (address TEXT PRIMARY KEY) STRICT;
+    CREATE TABLE IF NOT EXISTS ipfs_peer (address TEXT PRIMARY KEY) STRICT;
     CREATE TABLE IF NOT EXISTS secret (name TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT;
 ";
 
@@ -181,6 +182,33 @@ impl NetworkStore {
         let rows = find.query_map([], |row| row.get::<_, String>(0))?;
         let rows = rows.collect::<Result<Vec<_>, _>>()?;
         Ok(rows.iter().filter_map(|row| row.parse().ok()).collect())
+    }
+
+    /// Replaces the IPFS peers to bootstrap from.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn put_ipfs_peers(&self, addresses: &[String]) -> Result<(), StoreError> {
+        let mut conn = self.conn();
+        let tx = conn.transaction()?;
+        tx.execute("DELETE FROM ipfs_peer", [])?;
+        for address in addresses {
+            tx.prepare_cached("INSERT OR IGNORE INTO ipfs_peer (address) VALUES (?)")?
+                .execute([address])?;
+        }
+        tx.commit()?;
+        Ok(())
+    }
+
+    /// The IPFS peers to bootstrap from, in the order in which they were given.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn ipfs_peers(&self) -> Result<Vec<String>, StoreError> {
+        let conn = self.conn();
+        let mut find = conn.prepare("SELECT address FROM ipfs_peer ORDER BY rowid")?;
+        let rows = find.query_map([], |row| row.get(0))?;
+        Ok(rows.collect::<Result<_, _>>()?)
     }
 
     /// A row of the DHT that is kept here, in its encoding.

@@ -1,5 +1,6 @@
 //! What tests of several rooms share. Never part of the program.
 
+pub mod internet;
 pub mod lab;
 pub mod mainline;
 pub mod peers;

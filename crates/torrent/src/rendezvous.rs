@@ -86,7 +86,14 @@ impl Rendezvous {
     /// Nothing is opened or sent before something is asked.
     #[must_use]
     pub fn new(settings: Settings) -> Self {
+        Self::with_fallback(settings, Vec::new())
+    }
+
+    /// The same, with hosts (`host:port`) that are contacted only when no other node answers.
+    #[must_use]
+    pub fn with_fallback(settings: Settings, fallback: Vec<String>) -> Self {
         let start = Start {
+            fallback,
             bootstrap: settings.bootstrap,
             bind: settings.bind,
         };
@@ -108,6 +115,18 @@ impl Rendezvous {
     #[must_use]
     pub fn is_on(&self) -> bool {
         self.lookup.client.is_on()
+    }
+
+    /// Joins the DHT if that is due; says whether any of its nodes answers. Failed joins are retried
+    /// with backoff, however often this is called.
+    pub async fn connect(&self) -> bool {
+        self.dht().await.is_ok() && self.joined() == Some(true)
+    }
+
+    /// Whether any node answered when the DHT was last joined; none before that was tried.
+    #[must_use]
+    pub fn joined(&self) -> Option<bool> {
+        self.lookup.client.joined()
     }
 
     /// What was asked and told so far.
@@ -171,12 +190,37 @@ impl Rendezvous {
         Ok(announced(made, 0))
     }
 
-    /// Looks for any nodes of the network, in two shards. Needs a runtime of tokio.
+    /// Announces that a node of the network listens at `port` of this machine, without assuming
+    /// how large the network is: in shard 0 while that has room, so that the first search in a
+    /// small network finds everybody; else in another one, less often the fuller that is.
+    ///
+    /// # Errors
+    /// [`RendezvousError`].
+    pub async fn announce_node(
+        &self,
+        port: u16,
+        now: Millis,
+    ) -> Result<Announced, RendezvousError> {
+        let dht = self.dht().await?;
+        let _turn = self.lookup.client.turn().await;
+        let mut key = keys::of_shard(0, keys::hour(now));
+        let mut others = self.count(&dht, key).await;
+        if others >= pace::HOLDERS {
+            key = keys::of_shard(draw::shards()[0], keys::hour(now));
+            others = self.count(&dht, key).await;
+        }
+        let made = pace::holder_announces(others, draw::number());
+        self.put(&dht, key, port, made).await?;
+        Ok(announced(made, others))
+    }
+
+    /// Looks for any nodes of the network, in shard 0 and two others. Needs a runtime of tokio.
     #[must_use]
     pub fn join(&self, now: Millis) -> Peers {
-        let shards = draw::shards();
+        let mut shards = vec![0];
+        shards.extend(draw::shards().into_iter().filter(|shard| *shard != 0));
         let hours = keys::hours(now);
-        let each = |hour: u64| shards.map(|shard| keys::of_shard(shard, hour));
+        let each = |hour: u64| shards.iter().map(move |shard| keys::of_shard(*shard, hour));
         self.lookup
             .clone()
             .begin(hours.into_iter().flat_map(each).collect())
@@ -230,6 +274,7 @@ impl Rendezvous {
             None => add(&counters.announced, 1),
             Some(why) => {
                 add(&counters.failed, 1);
+                self.lookup.client.expire().await;
                 return Err(RendezvousError::NotTaken(why));
             }
         }

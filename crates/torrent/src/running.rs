@@ -27,6 +27,10 @@ const IDLE: Duration = Duration::from_secs(60);
 const LONGEST: Duration = Duration::from_secs(10 * 60);
 /// How long a node of the DHT may take to answer.
 const PATIENCE: Duration = Duration::from_millis(1000);
+/// Timeout of joining through one set of nodes.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// First and longest pause before joining is tried again.
+const RETRY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(5 * 60));
 /// Nodes that are remembered for the next time.
 const KNOWN: usize = 64;
 
@@ -39,6 +43,8 @@ const AT_ONCE: usize = 4;
 pub(crate) struct Start {
     /// Nodes to begin with, `host:port`.
     pub(crate) bootstrap: Vec<String>,
+    /// Nodes that are contacted only when none of the others answers.
+    pub(crate) fallback: Vec<String>,
     /// The address of this machine to use.
     pub(crate) bind: Option<Ipv4Addr>,
 }
@@ -46,6 +52,8 @@ pub(crate) struct Start {
 struct Running {
     dht: AsyncDht,
     since: Instant,
+    /// When it is replaced: soon, if no node answered.
+    until: Instant,
     used: Instant,
 }
 
@@ -56,6 +64,8 @@ pub(crate) struct Client {
     known: Mutex<Vec<SocketAddrV4>>,
     turns: Semaphore,
     running: AsyncMutex<Option<Running>>,
+    /// Failed joins in a row; none before the first try.
+    failures: Mutex<Option<u32>>,
 }
 
 impl Client {
@@ -66,7 +76,52 @@ impl Client {
             known: Mutex::new(known),
             turns: Semaphore::new(AT_ONCE),
             running: AsyncMutex::new(None),
+            failures: Mutex::new(None),
         })
+    }
+
+    fn failures(&self) -> std::sync::MutexGuard<'_, Option<u32>> {
+        self.failures.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether any node answered when the client last joined; none before it has tried.
+    pub(crate) fn joined(&self) -> Option<bool> {
+        self.failures().map(|failures| failures == 0)
+    }
+
+    /// Makes the next use join again: the network may have changed.
+    pub(crate) async fn expire(&self) {
+        if let Some(running) = self.running.lock().await.as_mut() {
+            running.until = running.until.min(Instant::now() + RETRY.0);
+        }
+    }
+
+    /// Starts a client; says whether any node answers it.
+    async fn join(&self, with_fallback: bool) -> io::Result<(AsyncDht, bool)> {
+        let (mut start, known) = (self.start.clone(), self.lock().clone());
+        if with_fallback {
+            start.bootstrap.append(&mut start.fallback);
+        }
+        let began = tokio::task::spawn_blocking(move || begin(&start, &known));
+        let dht = began.await.map_err(io::Error::other)??;
+        let found = time::timeout(JOIN_TIMEOUT, dht.bootstrapped()).await;
+        let answered = found.unwrap_or(false) || !dht.to_bootstrap().await.is_empty();
+        Ok((dht, answered))
+    }
+
+    /// Joins the DHT; returns the client and how long it is good for.
+    async fn connect(&self) -> io::Result<(AsyncDht, Duration)> {
+        let only_fallback = self.start.bootstrap.is_empty() && self.lock().is_empty();
+        let (mut dht, mut answered) = self.join(only_fallback).await?;
+        if !answered && !only_fallback && !self.start.fallback.is_empty() {
+            drop(dht);
+            (dht, answered) = self.join(true).await?;
+        }
+        let mut failures = self.failures();
+        let before = failures.unwrap_or(0);
+        *failures = Some(if answered { 0 } else { before + 1 });
+        let retry = RETRY.1.min(RETRY.0 * (1 << before.min(8)));
+        Ok((dht, if answered { LONGEST } else { retry }))
     }
 
     pub(crate) fn is_on(&self) -> bool {
@@ -114,7 +169,7 @@ impl Client {
         let mut running = self.running.lock().await;
         let now = Instant::now();
         if let Some(running) = running.as_mut()
-            && now < running.since + LONGEST
+            && now < running.until
         {
             running.used = now;
             return Ok(running.dht.clone());
@@ -122,12 +177,11 @@ impl Client {
         if let Some(old) = running.take() {
             self.remember(&old.dht).await;
         }
-        let (start, known) = (self.start.clone(), self.lock().clone());
-        let began = tokio::task::spawn_blocking(move || begin(&start, &known));
-        let dht = began.await.map_err(io::Error::other)??;
+        let (dht, lifetime) = self.connect().await?;
         *running = Some(Running {
             dht: dht.clone(),
             since: now,
+            until: Instant::now() + lifetime,
             used: now,
         });
         drop(running);

@@ -90,8 +90,6 @@ posts-count = { $n ->
 }
 
 people-whom = Wem möchtest du folgen? Eine Adresse, ein Link oder eine Seite im Web
-people-link = Dein eigener Link
-people-link-text = Gib ihn deinen Freunden: wer ihn in OurSpace unter Leute einfügt oder scannt, findet dich und deinen Knoten.
 people-empty = Du folgst noch niemandem.
 people-coming = unterwegs
 people-quiet = im Stillen
@@ -123,8 +121,8 @@ reason-follow = folgt dir
 search-what = Wörter, ein #Stichwort oder ein Name
 search-nothing = Nichts, was hier ist, hat diese Wörter.
 
-network-alone = Dein Knoten ist allein
-network-alone-text = Niemand ist verbunden. Deine Beiträge bleiben hier und gehen hinaus, sobald jemand da ist.
+network-alone = Mit keinem Peer verbunden
+network-alone-text = Deine Beiträge werden hier gespeichert und gesendet, sobald sich ein Peer verbindet.
 network-peers = { $n ->
     [one] Mit einem Knoten verbunden
    *[other] Mit { $n } Knoten verbunden
@@ -416,3 +414,63 @@ reader-file-absent = Diese Datei ist nicht hier.
 reader-not-shown = Nicht gezeigt: { $x }
 reader-play = Abspielen
 reader-follow = Zum Folgen füge diese Adresse in deinem OurSpace unter Leute ein.
+
+invite = Einladen
+invite-text = Schick deinen Freunden deinen Link oder lass sie den QR-Code scannen. Um dir zu folgen, fügen sie ihn unter Leute ein oder scannen ihn dort.
+invite-direct = Dieser Link funktioniert überall im Internet.
+invite-relayed = Dieser Link funktioniert überall im Internet, über ein Relay.
+invite-ipv6 = Außerhalb deines lokalen Netzwerks funktioniert dieser Link nur für Leute mit IPv6.
+invite-lan = Vorerst funktioniert dieser Link nur in deinem lokalen Netzwerk. Außerhalb davon bekommen deine Freunde deine Beiträge, sobald dein oder ihr Knoten erreichbar ist.
+invite-local = Dieser Link funktioniert nur auf diesem Rechner, weil der Knoten mit --local läuft.
+invite-offline = Dein Knoten läuft nicht, daher enthält dieser Link nur dein Konto. Starte OurSpace, damit sich deine Freunde verbinden können.
+
+search-pending = Folgen ausstehend
+search-title = Dieses Konto wird gesucht
+search-retry = Erneut versuchen
+search-peers = OurSpace-Peers
+search-ipfs = IPFS-DHT
+search-mainline = Mainline-DHT
+search-running = Suche läuft
+search-offline = nicht verbunden
+search-not-found = nicht gefunden
+search-unreachable = eingetragen, aber der Knoten hat nicht geantwortet
+search-connected = mit einem eingetragenen Knoten verbunden
+search-ago = vor { $x }
+search-next = In { $x } folgt der nächste Versuch.
+search-waiting = Warten auf einen Peer, der diesen Feed hat.
+time-seconds = { $n } Sek.
+media-relayed = Medien warten auf eine direkte Verbindung. Eure Router lassen nur ein öffentliches Relay zu, das Text überträgt. Die Medien kommen an, sobald jemand von euch eine Portweiterleitung einrichtet oder ein erreichbarer OurSpace-Knoten verfügbar ist.
+
+network-status = Verbindung
+network-problem = Problem:
+network-parties = Wen dein Knoten kontaktiert
+reach-local = Dieser Knoten läuft mit --local und ist daher nur von diesem Rechner aus erreichbar.
+reach-direct = Andere können diesen Knoten direkt erreichen.
+reach-relayed = Andere erreichen diesen Knoten über ein Relay und verbinden sich dann direkt, wenn beide Router es zulassen.
+reach-ipv6 = Andere können diesen Knoten nur über IPv6 erreichen, und er hat kein Relay.
+reach-unknown = Es ist noch nicht bekannt, ob andere diesen Knoten erreichen können, und er hat kein Relay.
+reach-unreachable = Andere können diesen Knoten nicht erreichen, und er hat kein Relay. Richte in deinem Router eine Weiterleitung für seinen Port ein (standardmäßig 4011, TCP und UDP). Von erreichbaren Knoten kann er trotzdem Daten abrufen.
+reach-relay-error = Letzter Relay-Fehler: { $x }
+reach-external-failed = Verbindungstests haben diesen Knoten unter { $x } nicht erreicht. Prüfe --external-address und die Portweiterleitung in deinem Router.
+dht-causes = Ursache: { $x }
+ipfs-off = Nicht in der öffentlichen IPFS-DHT (--no-ipfs oder --local).
+ipfs-no-peers = Nicht in der IPFS-DHT: Es ist kein Peer gespeichert, und --no-well-known-hosts schließt die Bootstrap-Liste aus. Gib mit --ipfs-peer einen Peer an.
+ipfs-joining = Beitritt zur IPFS-DHT läuft.
+ipfs-joined = Der IPFS-DHT beigetreten. Dein Konto wird dort bekannt gegeben, sobald der Knoten eine öffentliche Adresse oder eine Relay-Adresse hat.
+ipfs-announced = Der IPFS-DHT beigetreten. Dein Konto ist dort bekannt gegeben, sodass andere dich über deine Adresse finden können.
+ipfs-failed = Der Beitritt zur IPFS-DHT ist fehlgeschlagen; der Knoten versucht es weiter. Prüfe deine Internetverbindung oder gib mit --ipfs-peer einen Peer an.
+mainline-off = Nicht in der Mainline-DHT (--no-rendezvous oder --local).
+mainline-no-peers = Nicht in der Mainline-DHT: Es ist kein Knoten gespeichert, und --no-well-known-hosts schließt die Bootstrap-Hosts aus. Gib mit --dht-node einen Knoten an.
+mainline-joining = Der Knoten tritt der Mainline-DHT bei Bedarf bei.
+mainline-joined = Der Mainline-DHT beigetreten. Dein Konto wird dort nur bekannt gegeben, solange der Port des Knotens offen sein könnte.
+mainline-announced = Der Mainline-DHT beigetreten und dein Konto dort bekannt gegeben.
+mainline-failed = Der Beitritt zur Mainline-DHT ist fehlgeschlagen; der Knoten versucht es weiter. Prüfe, ob dein Netzwerk UDP zulässt, oder gib mit --dht-node einen Knoten an.
+party-ipfs-bootstrap = IPFS-Bootstrap-Peers ({ $x }) erfahren deine IP-Adresse und die ID deines Knotens, und dein DNS-Resolver sieht ihre Namen. Die voreingestellten werden nur kontaktiert, wenn kein gespeicherter Peer antwortet; --no-well-known-hosts schaltet sie ab.
+party-ipfs-dht = IPFS-DHT-Server erfahren deine IP-Adressen, dein Konto, die Feeds, denen du öffentlich folgst, und die Konten, die du suchst, auch solche, denen du im Stillen folgst. Wer dein Konto kennt, kann dort deine IP-Adresse finden. --no-ipfs schaltet das ab.
+party-relays = Relays ({ $x }) sehen deine IP-Adresse, wer sich mit dir verbindet und wie viele Daten fließen. Lesen können sie die Daten nicht.
+party-mainline-bootstrap = Mainline-Bootstrap-Hosts ({ $x }) erfahren deine IP-Adresse. Die voreingestellten werden nur kontaktiert, wenn kein anderer Knoten antwortet; --no-well-known-hosts schaltet sie ab.
+party-mainline-dht = Mainline-DHT-Knoten erfahren deine IP-Adresse sowie Hashes deines Kontos, der Feeds, die du für immer behältst, und der Konten, die du suchst. Wer dein Konto kennt, kann dort deine IP-Adresse finden. --no-rendezvous schaltet das ab.
+party-peers = Andere OurSpace-Knoten erfahren deine IP-Adressen, dein Konto, wem du öffentlich folgst und welche Feeds du bei ihnen anfragst.
+party-local-network = Geräte in deinem lokalen Netzwerk sehen, dass hier ein OurSpace-Knoten läuft (mDNS). --no-mdns schaltet das ab.
+party-router = Dein Router wird aufgefordert, den Port des Knotens zu öffnen (UPnP). --no-upnp schaltet das ab.
+party-web-hosts = Websites erfahren deine IP-Adresse, wenn du einem dort gehosteten Feed folgst oder die Vorschau eines Links zu ihnen lädst.

@@ -90,8 +90,6 @@ posts-count = { $n ->
 }
 
 people-whom = Whom do you want to follow? An address, a link, or a page of the web
-people-link = Your own link
-people-link-text = Give it to your friends: who pastes it under People in their OurSpace, or scans it, finds you and your node.
 people-empty = You follow nobody yet.
 people-coming = on the way
 people-quiet = quietly
@@ -123,8 +121,8 @@ reason-follow = follows you
 search-what = Words, a #tag, or a name
 search-nothing = Nothing that is here has these words.
 
-network-alone = Your node is alone
-network-alone-text = Nobody is connected. Your posts are kept here and go out as soon as somebody is there.
+network-alone = Not connected to any peers
+network-alone-text = Your posts are stored here and go out as soon as a peer connects.
 network-peers = { $n ->
     [one] Connected with one node
    *[other] Connected with { $n } nodes
@@ -416,3 +414,63 @@ reader-file-absent = This file is not here.
 reader-not-shown = Not shown: { $x }
 reader-play = Play
 reader-follow = To follow, paste this address under People in your OurSpace.
+
+invite = Invite
+invite-text = Send your link to a friend, or let them scan the QR code. They paste or scan it under People to follow you.
+invite-direct = This link works anywhere on the internet.
+invite-relayed = This link works anywhere on the internet, through a relay.
+invite-ipv6 = Outside your local network, this link works only for people who have IPv6.
+invite-lan = For now this link works only in your local network. Outside it, your friend gets your posts once either of your nodes can be reached.
+invite-local = This link works only on this computer, because the node runs with --local.
+invite-offline = Your node is not running, so this link holds only your account. Start OurSpace so that your friend can connect.
+
+search-pending = Pending follows
+search-title = Looking for this account
+search-retry = Retry
+search-peers = OurSpace peers
+search-ipfs = IPFS DHT
+search-mainline = Mainline DHT
+search-running = searching
+search-offline = not connected
+search-not-found = not found
+search-unreachable = listed, but the node did not answer
+search-connected = connected to a listed node
+search-ago = { $x } ago
+search-next = Next try in { $x }.
+search-waiting = Waiting for a peer that has this feed.
+time-seconds = { $n } s
+media-relayed = Media is waiting for a direct connection. Your routers allow only a public relay, which carries text. It arrives when either of you forwards a port, or a reachable OurSpace node is available.
+
+network-status = Connection
+network-problem = Problem:
+network-parties = Who your node contacts
+reach-local = This node runs with --local, so nobody outside this computer can reach it.
+reach-direct = Others can reach this node directly.
+reach-relayed = Others reach this node through a relay, then connect directly where both routers allow it.
+reach-ipv6 = Others can reach this node over IPv6 only, and it has no relay.
+reach-unknown = It is not known yet whether others can reach this node, and it has no relay.
+reach-unreachable = Others cannot reach this node, and it has no relay. Forward its port (4011 by default, TCP and UDP) in your router. It can still fetch from reachable nodes.
+reach-relay-error = Last relay error: { $x }
+reach-external-failed = Probes did not reach this node at { $x }. Check --external-address and the port forwarding in your router.
+dht-causes = Cause: { $x }
+ipfs-off = Not in the public IPFS DHT (--no-ipfs or --local).
+ipfs-no-peers = Not in the IPFS DHT: no peer is remembered, and --no-well-known-hosts rules out the bootstrap list. Name one with --ipfs-peer.
+ipfs-joining = Joining the IPFS DHT.
+ipfs-joined = Joined the IPFS DHT. Your account is announced there as soon as the node has a public or relay address.
+ipfs-announced = Joined the IPFS DHT. Your account is announced there, so people can find you by your address.
+ipfs-failed = Could not join the IPFS DHT; the node keeps trying. Check your internet connection, or name a peer with --ipfs-peer.
+mainline-off = Not in the Mainline DHT (--no-rendezvous or --local).
+mainline-no-peers = Not in the Mainline DHT: no node is remembered, and --no-well-known-hosts rules out the bootstrap hosts. Name one with --dht-node.
+mainline-joining = The Mainline DHT is joined when it is needed.
+mainline-joined = Joined the Mainline DHT. Your account is announced there only while the node's port may be open.
+mainline-announced = Joined the Mainline DHT, and announced your account there.
+mainline-failed = Could not join the Mainline DHT; the node keeps trying. Check that your network allows UDP, or name a node with --dht-node.
+party-ipfs-bootstrap = IPFS bootstrap peers ({ $x }) learn your IP address and your node's ID, and your DNS resolver sees their names. The built-in ones are contacted only when no remembered peer answers; --no-well-known-hosts turns them off.
+party-ipfs-dht = IPFS DHT servers learn your IP addresses, your account, the feeds you follow publicly, and the accounts you search for, including quiet follows. Anyone who knows your account can find your IP address there. --no-ipfs turns this off.
+party-relays = Relays ({ $x }) see your IP address, who connects to you, and how much data flows. They cannot read it.
+party-mainline-bootstrap = Mainline bootstrap hosts ({ $x }) learn your IP address. The built-in ones are contacted only when no other node answers; --no-well-known-hosts turns them off.
+party-mainline-dht = Mainline DHT nodes learn your IP address and hashes of your account, of feeds you pin, and of accounts you search for. Anyone who knows your account can find your IP address there. --no-rendezvous turns this off.
+party-peers = Other OurSpace nodes learn your IP addresses, your account, whom you follow publicly, and the feeds you ask them for.
+party-local-network = Devices in your local network see that an OurSpace node runs here (mDNS). --no-mdns turns this off.
+party-router = Your router is asked to open the node's port (UPnP). --no-upnp turns this off.
+party-web-hosts = Websites learn your IP address when you follow a feed that they host, or preview a link to them.

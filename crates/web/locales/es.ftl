@@ -90,8 +90,6 @@ posts-count = { $n ->
 }
 
 people-whom = ¿A quién quieres seguir? Una dirección, un enlace o una página web
-people-link = Tu propio enlace
-people-link-text = Dáselo a tus amigos: quien lo pegue en Personas en su OurSpace, o lo escanee, te encuentra a ti y a tu nodo.
 people-empty = Todavía no sigues a nadie.
 people-coming = en camino
 people-quiet = en silencio
@@ -123,8 +121,8 @@ reason-follow = te sigue
 search-what = Palabras, una #etiqueta o un nombre
 search-nothing = Nada de lo que hay aquí tiene estas palabras.
 
-network-alone = Tu nodo está solo
-network-alone-text = No hay nadie conectado. Tus publicaciones se guardan aquí y saldrán en cuanto aparezca alguien.
+network-alone = Sin conexión con ningún par
+network-alone-text = Tus publicaciones se guardan aquí y se enviarán en cuanto se conecte un par.
 network-peers = { $n ->
     [one] Conectado con un nodo
    *[other] Conectado con { $n } nodos
@@ -416,3 +414,63 @@ reader-file-absent = Este archivo no está aquí.
 reader-not-shown = No se muestra: { $x }
 reader-play = Reproducir
 reader-follow = Para seguir, pega esta dirección en Personas, en tu OurSpace.
+
+invite = Invitar
+invite-text = Envía tu enlace a un amigo o deja que escanee el código QR. Para seguirte, tiene que pegarlo o escanearlo en Personas.
+invite-direct = Este enlace funciona desde cualquier lugar de internet.
+invite-relayed = Este enlace funciona desde cualquier lugar de internet, a través de un relé.
+invite-ipv6 = Fuera de tu red local, este enlace solo funciona para quienes tienen IPv6.
+invite-lan = Por ahora, este enlace solo funciona en tu red local. Fuera de ella, tu amigo recibirá tus publicaciones cuando tu nodo o el suyo sea accesible.
+invite-local = Este enlace solo funciona en este ordenador, porque el nodo se ejecuta con --local.
+invite-offline = Tu nodo no está en marcha, así que este enlace solo contiene tu cuenta. Inicia OurSpace para que tu amigo pueda conectarse.
+
+search-pending = Seguimientos pendientes
+search-title = Buscando esta cuenta
+search-retry = Reintentar
+search-peers = Pares de OurSpace
+search-ipfs = DHT de IPFS
+search-mainline = DHT Mainline
+search-running = buscando
+search-offline = sin conexión
+search-not-found = no se ha encontrado
+search-unreachable = figura en la lista, pero el nodo no ha respondido
+search-connected = conectado con un nodo de la lista
+search-ago = hace { $x }
+search-next = Próximo intento en { $x }.
+search-waiting = Esperando a un par que tenga este feed.
+time-seconds = { $n } s
+media-relayed = El contenido multimedia espera una conexión directa. Vuestros routers solo permiten un relé público, que transmite texto. El contenido llegará cuando uno de los dos redirija un puerto o haya un nodo de OurSpace accesible.
+
+network-status = Conexión
+network-problem = Problema:
+network-parties = Con quién contacta tu nodo
+reach-local = Este nodo se ejecuta con --local, así que nadie puede acceder a él desde fuera de este ordenador.
+reach-direct = Los demás pueden acceder a este nodo directamente.
+reach-relayed = Los demás acceden a este nodo a través de un relé y luego se conectan directamente si ambos routers lo permiten.
+reach-ipv6 = Los demás solo pueden acceder a este nodo por IPv6, y no tiene relé.
+reach-unknown = Aún no se sabe si los demás pueden acceder a este nodo, y no tiene relé.
+reach-unreachable = Los demás no pueden acceder a este nodo, y no tiene relé. Redirige su puerto (4011 por defecto, TCP y UDP) en tu router. Aun así, el nodo puede descargar de los nodos accesibles.
+reach-relay-error = Último error de relé: { $x }
+reach-external-failed = Las pruebas de conexión no han llegado a este nodo en { $x }. Revisa --external-address y la redirección de puertos de tu router.
+dht-causes = Causa: { $x }
+ipfs-off = Fuera de la DHT pública de IPFS (--no-ipfs o --local).
+ipfs-no-peers = Fuera de la DHT de IPFS: no hay ningún par guardado y --no-well-known-hosts excluye la lista de arranque. Indica un par con --ipfs-peer.
+ipfs-joining = Conectando a la DHT de IPFS.
+ipfs-joined = Conectado a la DHT de IPFS. Tu cuenta se anunciará allí en cuanto el nodo tenga una dirección pública o de relé.
+ipfs-announced = Conectado a la DHT de IPFS. Tu cuenta está anunciada allí, así que pueden encontrarte por tu dirección.
+ipfs-failed = No se ha podido conectar a la DHT de IPFS; el nodo sigue intentándolo. Comprueba tu conexión a internet o indica un par con --ipfs-peer.
+mainline-off = Fuera de la DHT Mainline (--no-rendezvous o --local).
+mainline-no-peers = Fuera de la DHT Mainline: no hay ningún nodo guardado y --no-well-known-hosts excluye los servidores de arranque. Indica un nodo con --dht-node.
+mainline-joining = El nodo se conecta a la DHT Mainline cuando hace falta.
+mainline-joined = Conectado a la DHT Mainline. Tu cuenta solo se anuncia allí mientras sea posible que el puerto del nodo esté abierto.
+mainline-announced = Conectado a la DHT Mainline. Tu cuenta se ha anunciado allí.
+mainline-failed = No se ha podido conectar a la DHT Mainline; el nodo sigue intentándolo. Comprueba que tu red permite UDP o indica un nodo con --dht-node.
+party-ipfs-bootstrap = Los pares de arranque de IPFS ({ $x }) conocen tu dirección IP y el ID de tu nodo, y tu servidor DNS ve sus nombres. Solo se contacta con los predefinidos cuando no responde ningún par guardado; --no-well-known-hosts los desactiva.
+party-ipfs-dht = Los servidores de la DHT de IPFS conocen tus direcciones IP, tu cuenta, los feeds que sigues en público y las cuentas que buscas, incluidas las que sigues en silencio. Cualquiera que conozca tu cuenta puede encontrar allí tu dirección IP. --no-ipfs lo desactiva.
+party-relays = Los relés ({ $x }) ven tu dirección IP, quién se conecta contigo y cuántos datos circulan. No pueden leerlos.
+party-mainline-bootstrap = Los servidores de arranque de Mainline ({ $x }) conocen tu dirección IP. Solo se contacta con los predefinidos cuando no responde ningún otro nodo; --no-well-known-hosts los desactiva.
+party-mainline-dht = Los nodos de la DHT Mainline conocen tu dirección IP y los hashes de tu cuenta, de los feeds que conservas para siempre y de las cuentas que buscas. Cualquiera que conozca tu cuenta puede encontrar allí tu dirección IP. --no-rendezvous lo desactiva.
+party-peers = Otros nodos de OurSpace conocen tus direcciones IP, tu cuenta, a quién sigues en público y los feeds que les pides.
+party-local-network = Los dispositivos de tu red local ven que aquí se ejecuta un nodo de OurSpace (mDNS). --no-mdns lo desactiva.
+party-router = Se pide a tu router que abra el puerto del nodo (UPnP). --no-upnp lo desactiva.
+party-web-hosts = Los sitios web conocen tu dirección IP cuando sigues un feed alojado en ellos o previsualizas un enlace a ellos.

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use ourspace_node::{
+    connectivity::Connectivity,
+    discovery::Discovery,
     network::{Happenings, Playing, Transfer},
     webfeeds::Linked,
 };
@@ -44,6 +46,16 @@ pub trait Around: Send + Sync + 'static {
 
     /// How the network is doing; none where no node runs.
     fn network(&self) -> BoxFuture<'_, Option<NetworkView>>;
+
+    /// How the node is reached, and whom it contacts; the default where no node runs.
+    fn connectivity(&self) -> BoxFuture<'_, Connectivity> {
+        Box::pin(async { Connectivity::default() })
+    }
+
+    /// The node's peer discovery; none where no node runs.
+    fn discovery(&self) -> Option<&Discovery> {
+        None
+    }
 
     /// Has some example neighbours move in: real nodes on this machine only, whom this node is
     /// connected with. Gives who they are; fails with the reason, for people.

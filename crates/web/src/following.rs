@@ -139,6 +139,15 @@ fn begin_web(place: &Place, whom: &str, how: How) -> Result<Account, FollowingEr
     Ok(account)
 }
 
+/// Searches for a followed account again at once.
+pub(crate) fn retry(place: &Place, account: Account) -> Result<(), FollowingError> {
+    follows::wish_of(place.home(), account)?.ok_or(FollowError::Unknown(account))?;
+    if let Some(discovery) = place.around.discovery() {
+        discovery.retry(account);
+    }
+    Ok(())
+}
+
 /// Follows somebody no longer, and forgets what was kept of them.
 pub(crate) fn end(place: &Place, account: Account) -> Result<(), FollowingError> {
     let (home, now) = (place.home(), place.around.now());

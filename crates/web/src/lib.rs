@@ -22,6 +22,7 @@ mod api;
 mod around;
 mod assets;
 mod door;
+mod explain;
 mod files;
 mod following;
 mod front;
@@ -40,6 +41,7 @@ mod words;
 
 pub use around::{Around, NetworkView, PeerView};
 pub use door::{Hosts, Key};
+pub use explain::{Explain, Finding};
 pub use front::Front;
 pub use server::serve;
 pub use site::Site;

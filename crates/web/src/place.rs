@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use ourspace_node::{
     Home,
+    connectivity::Invite,
     network::{Happened, Happenings},
 };
 use ourspace_protocol::account::Account;
@@ -37,6 +38,17 @@ impl Place {
         if let Some(happened) = self.around.happened() {
             happened.tell(Happened::Notices(self.own()));
         }
+    }
+
+    /// The link to this account by its node's current addresses.
+    pub(crate) async fn invite(&self) -> Invite {
+        // Reachability first: the link then has at least the addresses that it promises.
+        let reach = self.around.connectivity().await.reach;
+        let link = self.around.network().await.map(|network| network.link);
+        Invite::new(
+            link.unwrap_or_else(|| format!("ourspace:{}", self.own())),
+            reach,
+        )
     }
 
     pub(crate) fn own(&self) -> Account {

@@ -123,7 +123,7 @@ impl Words {
         found.unwrap_or_else(Self::english)
     }
 
-    fn english() -> Self {
+    pub(crate) fn english() -> Self {
         let first: &'static [Language] = &ALL;
         #[expect(clippy::indexing_slicing, reason = "English is always there")]
         Self(&first[0])

@@ -34,6 +34,7 @@ const fn program(name: &'static str, least: &'static str, program: &'static str)
 
 const PACKAGES: &[Package] = &[
     program("chromium", "130", "chromium"),
+    program("dnsmasq-base", "2.85", "dnsmasq"),
     program("firefox-esr", "128", "firefox-esr"),
     program("gpodder", "3.11", "gpo"),
     program("iproute2", "6", "ip"),

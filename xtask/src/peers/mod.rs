@@ -6,6 +6,7 @@
 //! files in `peers/` of the repository and the table in [`debian`].
 
 pub(crate) mod beside;
+mod conda;
 mod debian;
 mod npm;
 mod pypi;
@@ -29,6 +30,9 @@ const VARIABLE: &str = "OURSPACE_PEERS";
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     no_arguments(arguments)?;
     let peers = Peers::install()?;
+    if let Some(kubo) = &peers.kubo {
+        println!("{}={}", conda::VARIABLE, kubo.display());
+    }
     println!("{VARIABLE}={}", peers.folder.display());
     Ok(ExitCode::SUCCESS)
 }
@@ -36,6 +40,8 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
 /// The folder with everything that the tests need.
 pub(crate) struct Peers {
     folder: PathBuf,
+    /// A current Kubo for the lab.
+    kubo: Option<PathBuf>,
 }
 
 impl Peers {
@@ -47,7 +53,8 @@ impl Peers {
         print_needs(&parts, &folder);
         debian::install()?;
         install(&parts, &folder)?;
-        Ok(Self { folder })
+        let kubo = conda::kubo()?;
+        Ok(Self { folder, kubo })
     }
 
     /// Lets a command find the peers: the same Node.js everywhere, and no files written
@@ -58,7 +65,8 @@ impl Peers {
         command
             .env(VARIABLE, &self.folder)
             .env("PATH", env::join_paths(path)?)
-            .env("PYTHONDONTWRITEBYTECODE", "1");
+            .env("PYTHONDONTWRITEBYTECODE", "1")
+            .envs(self.kubo.iter().map(|kubo| (conda::VARIABLE, kubo)));
         Ok(())
     }
 }

@@ -72,7 +72,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         ],
     ),
     (&["tokio-tun"], &["ourspace-testkit"]),
-    (&["libp2p", "prost"], &["ourspace-p2p"]),
+    (&["libp2p", "prost", "hickory-resolver"], &["ourspace-p2p"]),
     (&["tokio-rustls", "webpki-roots"], &["ourspace-http"]),
     (&["mainline"], &["ourspace-torrent", "ourspace-testkit"]),
     (

@@ -105,11 +105,7 @@ impl Tally {
                 "names a file that is not there or cannot be kept",
             ),
         ] {
-            match count {
-                0 => {}
-                1 => warnings.push(format!("1 post {what}")),
-                count => warnings.push(format!("{count} posts: each {what}")),
-            }
+            warnings.extend(posts(count, what));
         }
         warnings.extend(not_posts(self.not_posts));
         warnings.extend(only_linked(self.linked_media));
@@ -123,6 +119,15 @@ impl Tally {
             linked_media: self.linked_media,
             warnings,
         }
+    }
+}
+
+/// Says to how many posts something applies.
+fn posts(count: u64, what: &str) -> Option<String> {
+    match count {
+        0 => None,
+        1 => Some(format!("1 post {what}")),
+        count => Some(format!("{count} posts: each {what}")),
     }
 }
 

@@ -184,9 +184,12 @@ impl Tools {
         done
     }
 
-    fn session(&self, account: Account, locations: &[String]) -> Chain {
+    fn session(&self, account: Account, part: Part, locations: &[String]) -> Chain {
         let all: Vec<String> = self.hints.iter().chain(locations).cloned().collect();
-        let open = |way: &Arc<dyn Transport>| way.open(Some(account), &all);
+        let open = |way: &Arc<dyn Transport>| match part {
+            Part::Trees => way.open(Some(account), &all),
+            Part::Media => way.open_media(Some(account), &all),
+        };
         Chain::new(self.transports.iter().map(open).collect())
     }
 
@@ -229,7 +232,7 @@ impl Tools {
         }
         let heads = self.home.store().read()?.heads(account)?;
         for record in older::offered(&self.ways, (account, &heads), self.now).await {
-            let mut session = self.session(account, &[]);
+            let mut session = self.session(account, Part::Trees, &[]);
             match mirror::fetch(&self.home, &record, &mut session, &mut |_| {}).await {
                 Ok(fetched) => return Ok(fetched != Fetched::Here),
                 Err(error) => tracing::debug!(%account, %error, "an older tree has not come"),
@@ -280,7 +283,8 @@ impl Tools {
         own: bool,
         moved: &AtomicU64,
     ) -> Result<bool, MirrorError> {
-        let mut session = self.session(head.record().account, &head.record().locations);
+        let record = head.record();
+        let mut session = self.session(record.account, Part::Trees, &record.locations);
         let mut watch = |_| {
             moved.fetch_add(1, Ordering::Relaxed);
         };
@@ -383,7 +387,7 @@ impl Tools {
             let newest = heads.newest();
             newest.map_or_else(Vec::new, |head| head.record().locations.clone())
         };
-        let mut session = self.session(account, &locations);
+        let mut session = self.session(account, Part::Media, &locations);
         let mut told = 0;
         let mut watch = |media: MediaDone| {
             // A picture that has come looks different in an open page.

@@ -86,7 +86,7 @@ impl Player {
         };
         let ways = self.transports.iter();
         let mut session = Chain::new(
-            ways.map(|way| way.open(Some(account), &locations))
+            ways.map(|way| way.open_media(Some(account), &locations))
                 .collect(),
         );
         let Some(pieces) = mirror::pieces((cid, size), &mut session).await? else {

@@ -69,7 +69,16 @@ impl Transport for Counted {
     }
 
     fn open(&self, account: Option<Account>, locations: &[String]) -> Box<dyn Session> {
-        let session = self.transport.open(account, locations);
+        self.count(account, self.transport.open(account, locations))
+    }
+
+    fn open_media(&self, account: Option<Account>, locations: &[String]) -> Box<dyn Session> {
+        self.count(account, self.transport.open_media(account, locations))
+    }
+}
+
+impl Counted {
+    fn count(&self, account: Option<Account>, session: Box<dyn Session>) -> Box<dyn Session> {
         let Some(account) = account else {
             return session;
         };

@@ -7,8 +7,8 @@ use std::{
 };
 
 use clap::Args;
-use ourspace_node::{account, status, verify};
-use serde::Serialize;
+use ourspace_node::{account, connectivity::DhtState, status, verify};
+use ourspace_web::{Explain, Finding};
 
 use super::Outcome;
 use crate::{
@@ -31,17 +31,6 @@ const SPACE: usize = 1 << 20;
 #[command(after_help = "Examples:\n  ourspace doctor\n  ourspace doctor --json")]
 pub(crate) struct Arguments {}
 
-/// One thing that was looked at.
-#[derive(Debug, Serialize)]
-struct Finding {
-    /// What.
-    what: &'static str,
-    /// Whether it is as it should be.
-    ok: bool,
-    /// What is the case, and what to do.
-    text: String,
-}
-
 /// Looks.
 pub(crate) fn run(context: &Context) -> Outcome {
     let mut findings = match Client::connect(&context.home)? {
@@ -56,7 +45,10 @@ pub(crate) fn run(context: &Context) -> Outcome {
                     .to_owned(),
             }]
         }
-        Some(mut node) => look(&serde_json::from_value(node.one(&Request::Network)?)?),
+        Some(mut node) => {
+            let network = serde_json::from_value(node.one(&Request::Network)?)?;
+            look(&network, context.now()?)
+        }
     };
     findings.push(posts(context));
     findings.extend(files(context));
@@ -138,13 +130,12 @@ fn device(context: &Context) -> Option<Finding> {
     })
 }
 
-fn look(network: &NetworkView) -> Vec<Finding> {
-    vec![
-        ports(network),
-        peers(network),
-        reach(network),
-        clock(network),
-    ]
+fn look(network: &NetworkView, now: u64) -> Vec<Finding> {
+    let shared = Explain::english().findings(&network.connectivity, now);
+    let mut findings = vec![ports(network), peers(network)];
+    findings.extend(shared);
+    findings.push(clock(network));
+    findings
 }
 
 fn ports(network: &NetworkView) -> Finding {
@@ -166,10 +157,14 @@ fn ports(network: &NetworkView) -> Finding {
 fn peers(network: &NetworkView) -> Finding {
     let ours = network.peers.iter().filter(|peer| peer.ourspace).count();
     let away = network.counts.get("named_away").copied().unwrap_or(0);
+    let findable = network.connectivity.ipfs.state == DhtState::Joined;
     Finding {
         what: "peers",
-        ok: ours > 0,
+        ok: ours > 0 || findable,
         text: match ours {
+            0 if findable => "no OurSpace node is connected yet: follow someone, or send a friend \
+                              your link (`ourspace invite`)"
+                .to_owned(),
             0 if away > 0 => format!(
                 "none of the {} that were named or met before answers: see whether they run, \
                  and whether this machine is in the same network; they are dialled again now \
@@ -184,46 +179,9 @@ fn peers(network: &NetworkView) -> Finding {
             0 => "no other node is known: start a second one in your local network, or name one \
                   that you know (`ourspace peers --dial MULTIADDR`)"
                 .to_owned(),
-            1 => "1 node is connected".to_owned(),
-            ours => format!("{ours} nodes are connected"),
+            1 => "1 OurSpace node is connected".to_owned(),
+            ours => format!("{ours} OurSpace nodes are connected"),
         },
-    }
-}
-
-fn reach(network: &NetworkView) -> Finding {
-    if keeps_to_itself(network) {
-        return Finding {
-            what: "reach",
-            ok: true,
-            text: "this node keeps to this machine (--local): nobody elsewhere reaches it"
-                .to_owned(),
-        };
-    }
-    let count = |name: &str| network.counts.get(name).copied().unwrap_or(0);
-    let through = network.listen.iter().any(|address| relayed(address));
-    let (ok, text) = match (network.confirmed.is_empty(), through, count("unreachable")) {
-        (false, ..) => (true, "others can reach this node directly".to_owned()),
-        (true, true, _) => (
-            true,
-            "a router is in the way; others reach this node through a relay or by a hole that \
-             both punch"
-                .to_owned(),
-        ),
-        (true, false, 0) => (
-            true,
-            "nobody has tried yet whether this node can be reached".to_owned(),
-        ),
-        (true, false, _) => (
-            false,
-            "others cannot reach this node: let UDP and TCP through to its port in your router, \
-             or go on with what it fetches by itself"
-                .to_owned(),
-        ),
-    };
-    Finding {
-        what: "reach",
-        ok,
-        text,
     }
 }
 

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
+    connectivity::{Dht, DhtState},
     follows::{self, Wish},
     webfeeds::{self, WebWish},
 };
@@ -173,7 +174,13 @@ fn said(whom: &str, node: Option<&mut Client>, somewhere: bool) -> Result<String
     };
     let network: NetworkView = serde_json::from_value(node.one(&Request::Network)?)?;
     let alone = !network.peers.iter().any(|peer| peer.ourspace);
+    let dhts = [&network.connectivity.ipfs, &network.connectivity.mainline];
+    let searchable = |dht: &&Dht| matches!(dht.state, DhtState::Joining | DhtState::Joined);
     Ok(match alone && !somewhere {
+        true if dhts.iter().any(searchable) => format!(
+            "you follow {whom}; their node is being searched for: `ourspace follows` shows what \
+             was tried"
+        ),
         true => format!(
             "you follow {whom}; no other node is connected, so nothing of theirs can be fetched \
              before one is: `ourspace doctor` says more, and --peer or a link names one"

@@ -4,37 +4,63 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
-    follows::{self, FollowedView},
+    connectivity::FollowStatus,
+    follows,
     webfeeds::{self, WebFeedView},
 };
+use ourspace_protocol::account::Account;
+use ourspace_web::Explain;
 use serde::Serialize;
 
 use super::Outcome;
 use crate::{
     context::Context,
+    control::{self, Request},
+    failure::Failure,
+    parse,
     people::{self, push},
 };
 
-/// What it takes: nothing.
+/// What it takes.
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:\n  ourspace follows\n  ourspace follows --json")]
-pub(crate) struct Arguments {}
+#[command(after_help = "Examples:
+  ourspace follows
+  ourspace follows --json
+  ourspace follows --retry 0x52908400098527886E0F7030069857D2E4169EE7")]
+pub(crate) struct Arguments {
+    /// Search for this account again now
+    #[arg(long, value_name = "ADDRESS", value_parser = parse::account)]
+    retry: Option<Account>,
+}
 
 /// What it answers.
 #[derive(Debug, Serialize)]
 struct Answer {
-    accounts: Vec<FollowedView>,
+    accounts: Vec<FollowStatus>,
     feeds: Vec<WebFeedView>,
 }
 
 /// Shows them.
-pub(crate) fn run(context: &Context) -> Outcome {
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let home = context.open_reader()?;
+    if let Some(account) = arguments.retry {
+        if follows::wish_of(&home, account)?.is_none() {
+            return Err(Failure::refused(format!(
+                "you do not follow {account}; `ourspace follow {account}` does"
+            )));
+        }
+        super::peers::node(context)?.one(&Request::Retry { account })?;
+        context.output.say(format!("searching for {account} again"));
+    }
+    let (connectivity, now) = (
+        control::network(&context.home)?.connectivity,
+        context.now()?,
+    );
     let answer = Answer {
-        accounts: follows::list_all(&home)?,
+        accounts: connectivity.annotate(follows::list_all(&home)?),
         feeds: webfeeds::list_all(&home)?,
     };
-    let accounts = answer.accounts.iter().map(describe);
+    let accounts = answer.accounts.iter().map(|one| describe(one, now));
     let lines: Vec<String> = accounts
         .chain(answer.feeds.iter().map(describe_feed))
         .collect();
@@ -67,7 +93,8 @@ fn describe_feed(feed: &WebFeedView) -> String {
     text
 }
 
-fn describe(followed: &FollowedView) -> String {
+fn describe(status: &FollowStatus, now: u64) -> String {
+    let followed = &status.follow;
     let mut text = followed.account.to_string();
     if !followed.display_name.is_empty() {
         push(
@@ -92,6 +119,16 @@ fn describe(followed: &FollowedView) -> String {
     ];
     for (_, name) in switches.iter().filter(|(on, _)| *on) {
         push(&mut text, format_args!("  {name}"));
+    }
+    let explain = Explain::english();
+    if let Some(search) = status.search.as_ref().filter(|search| search.pending) {
+        push(&mut text, format_args!("  pending"));
+        for line in explain.search(search, now) {
+            push(&mut text, format_args!("\n  {line}"));
+        }
+    }
+    if status.media_waiting {
+        push(&mut text, format_args!("\n  {}", explain.media_waiting()));
     }
     text
 }

@@ -22,6 +22,7 @@ mod follow;
 mod follows;
 mod import;
 mod init;
+mod invite;
 mod mirror;
 mod notifications;
 mod peers;
@@ -80,6 +81,8 @@ pub(crate) enum Command {
     Init(init::Arguments),
     /// Show the account of this home
     Whoami(whoami::Arguments),
+    /// Show the link and QR code that a friend follows you with
+    Invite(invite::Arguments),
     /// Publish a post, reply, quote, repost or like
     Post(Box<post::Arguments>),
     /// Publish a new version of an item
@@ -193,6 +196,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
     match command {
         Command::Init(arguments) => init::run(&arguments, context),
         Command::Whoami(arguments) => whoami::run(&arguments, context),
+        Command::Invite(arguments) => invite::run(&arguments, context),
         Command::Post(arguments) => post::run(*arguments, context),
         Command::Edit(arguments) => edit::run(arguments, context),
         Command::Delete(arguments) => delete::run(&arguments, context),
@@ -205,7 +209,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Run(arguments) => run::run(&arguments, context),
         Command::Follow(arguments) => follow::run(&arguments, context),
         Command::Unfollow(arguments) => unfollow::run(&arguments, context),
-        Command::Follows(follows::Arguments {}) => follows::run(context),
+        Command::Follows(arguments) => follows::run(&arguments, context),
         Command::Resolve(arguments) => resolve::run(&arguments, context),
         Command::Publish(arguments) => publish::run(&arguments, context),
         Command::Peers(arguments) => peers::run(&arguments, context),

@@ -23,6 +23,9 @@ use crate::{
 const LOOK: Duration = Duration::from_millis(50);
 const PATIENCE: Duration = Duration::from_secs(10);
 
+/// Peers that are not OurSpace nodes are listed up to this many: a DHT lookup connects to dozens.
+const IPFS_SHOWN: usize = 5;
+
 /// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
@@ -78,7 +81,7 @@ fn dial(node: &mut Client, address: &str) -> Result<NetworkView, Failure> {
         let here = view.peers.iter().any(|one| match named {
             Some(peer) => one.peer == peer,
             // It is somebody who was not there before, or who is at this address.
-            None => !known.contains(&one.peer) || one.address.starts_with(address),
+            None => one.address.starts_with(address) || one.ourspace && !known.contains(&one.peer),
         });
         if here {
             return Ok(view);
@@ -96,7 +99,11 @@ fn describe(view: &NetworkView) -> String {
         return "no other node is connected; `ourspace doctor` says what to do".to_owned();
     }
     let mut lines = Vec::new();
-    for peer in &view.peers {
+    let (ours, ipfs): (Vec<_>, Vec<_>) = view.peers.iter().partition(|peer| peer.ourspace);
+    for peer in ours
+        .into_iter()
+        .chain(ipfs.iter().copied().take(IPFS_SHOWN))
+    {
         let mut line = format!("{}\n  {}  {}", peer.peer, peer.agent, peer.address);
         if let Some(time) = peer.round_trip_ms {
             push(&mut line, format_args!("  {time:.1} ms"));
@@ -114,6 +121,10 @@ fn describe(view: &NetworkView) -> String {
             line.push_str("  directly, after a relay");
         }
         lines.push(line);
+    }
+    if ipfs.len() > IPFS_SHOWN {
+        let more = counted((ipfs.len() - IPFS_SHOWN) as u64, "more IPFS peer");
+        lines.push(format!("and {more}; --json lists all"));
     }
     lines.join("\n")
 }

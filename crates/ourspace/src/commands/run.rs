@@ -9,7 +9,7 @@ use ourspace_node::{
     account::{self, Place, Unfinished},
     running::Running as Claim,
 };
-use ourspace_p2p::Switches;
+use ourspace_p2p::{IPFS_BOOTSTRAP, Internet, Ipfs, Switches, external_addresses};
 use ourspace_protocol::account::Account;
 use ourspace_store::StoreError;
 use serde::Serialize;
@@ -72,7 +72,7 @@ pub(crate) struct Network {
     /// Listen for other nodes at this port [default: 4011, or any that is free]
     #[arg(long, value_name = "PORT", value_parser = parse::port)]
     node_port: Option<u16>,
-    /// Begin with this node (may be given again)
+    /// Connect to this peer at startup (repeatable)
     #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer)]
     peers: Vec<String>,
     /// Stay within this machine: listen on loopback only, and look for nobody
@@ -87,8 +87,27 @@ pub(crate) struct Network {
     /// Let nobody reach others through this node
     #[arg(long)]
     no_relay: bool,
+    /// The public address of this node, if a port is forwarded to it: IP or HOST, with :PORT if that
+    /// differs from --node-port, or a multiaddr (repeatable)
+    #[arg(long = "external-address", value_name = "ADDRESS")]
+    external_addresses: Vec<String>,
+    #[command(flatten)]
+    ipfs: IpfsOptions,
     #[command(flatten)]
     meeting: Meet,
+}
+
+/// Options for the public IPFS network.
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[group(skip)]
+struct IpfsOptions {
+    /// Join IPFS through this peer instead of the standard bootstrap list (repeatable)
+    #[arg(long = "ipfs-peer", value_name = "MULTIADDR", value_parser = parse::peer)]
+    ipfs_peers: Vec<String>,
+    /// Stay out of the IPFS DHT. Behind NAT, others then find this node only if an OurSpace node
+    /// that both know is reachable
+    #[arg(long, conflicts_with = "ipfs_peers")]
+    no_ipfs: bool,
 }
 
 /// What a person says of meeting a first node.
@@ -99,10 +118,10 @@ struct Meet {
     /// that this node has your feed (which shows your address to who asks)
     #[arg(long)]
     no_rendezvous: bool,
-    /// Begin there with this node (may be given again)
+    /// Join the Mainline DHT through this node (repeatable)
     #[arg(long = "dht-node", value_name = "HOST:PORT", value_parser = parse::host_and_port)]
     dht_nodes: Vec<String>,
-    /// Do not begin there with well-known hosts, even at the very last
+    /// Never contact the built-in bootstrap hosts of IPFS and Mainline
     #[arg(long)]
     no_well_known_hosts: bool,
 }
@@ -119,8 +138,32 @@ impl Meet {
 }
 
 impl Network {
-    fn wishes(&self) -> Wishes {
-        let switches = match self.local {
+    fn internet(&self) -> Result<Internet, Failure> {
+        let IpfsOptions {
+            ipfs_peers,
+            no_ipfs,
+        } = &self.ipfs;
+        let ruled_out = self.local || *no_ipfs || self.meeting.no_well_known_hosts;
+        let standard = IPFS_BOOTSTRAP
+            .iter()
+            .filter(|_| !ruled_out && ipfs_peers.is_empty());
+        let mut external = Vec::new();
+        for text in &self.external_addresses {
+            let expanded = external_addresses(text, self.node_port.unwrap_or(wire::PORT));
+            external.extend(
+                expanded.map_err(|error| Failure::usage(format!("--external-address: {error}")))?,
+            );
+        }
+        Ok(Internet {
+            ipfs_peers: ipfs_peers.clone(),
+            fallback_ipfs_peers: standard.map(|peer| (*peer).to_owned()).collect(),
+            external_addresses: external,
+            ..Internet::default()
+        })
+    }
+
+    fn wishes(&self) -> Result<Wishes, Failure> {
+        let mut switches = match self.local {
             true => wire::loopback(),
             false => Switches {
                 mdns: !self.no_mdns,
@@ -129,13 +172,19 @@ impl Network {
                 ..Switches::default()
             },
         };
-        Wishes {
+        if self.ipfs.no_ipfs {
+            switches.ipfs = Ipfs::Off;
+        }
+        // A forwarded port leads to this one, so any other free port would be of no use.
+        let forwarded = (!self.external_addresses.is_empty()).then_some(wire::PORT);
+        Ok(Wishes {
             local: self.local,
-            port: self.node_port,
+            port: self.node_port.or(forwarded),
+            internet: self.internet()?,
             peers: self.peers.clone(),
             switches,
             meeting: self.meeting.wishes(self.local),
-        }
+        })
     }
 }
 
@@ -154,12 +203,13 @@ struct Answer<'a> {
 
 /// Runs until it is told to stop.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let wishes = arguments.network.wishes()?;
     let opened = open(context)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
         .build()?;
-    runtime.block_on(serve(arguments, context, opened))
+    runtime.block_on(serve(arguments, &wishes, context, opened))
 }
 
 /// A home, and the right to be its node; none where it can only be read.
@@ -197,7 +247,12 @@ fn begins_in_browser(home: &Path) -> Result<bool, Failure> {
     })
 }
 
-async fn serve(arguments: &Arguments, context: &Context, opened: Option<Opened>) -> Outcome {
+async fn serve(
+    arguments: &Arguments,
+    wishes: &Wishes,
+    context: &Context,
+    opened: Option<Opened>,
+) -> Outcome {
     // Listened for before anything is told, so that no signal is missed.
     let stop = stopping()?;
     let home = opened.as_ref().map(|(home, _)| &**home);
@@ -214,7 +269,7 @@ async fn serve(arguments: &Arguments, context: &Context, opened: Option<Opened>)
         return Ok(ExitCode::SUCCESS);
     };
     let node = match running {
-        Some(_) => Some(wire::start(&home, &arguments.network.wishes())?),
+        Some(_) => Some(wire::start(&home, wishes)?),
         None => None,
     };
     let url = pages

@@ -13,9 +13,9 @@ use serde::Serialize;
 use super::Outcome;
 use crate::{
     context::Context,
-    control::{Client, Request},
+    control,
     people::{self, push},
-    view::{NetworkView, RelayedView},
+    view::RelayedView,
 };
 
 /// What it takes: nothing.
@@ -49,10 +49,7 @@ struct Answer<'s> {
 pub(crate) fn run(context: &Context) -> Outcome {
     let home = context.open_reader()?;
     let status = status::status(&home, context.now()?)?;
-    let network = match Client::connect(&context.home)? {
-        Some(mut node) => serde_json::from_value(node.one(&Request::Network)?)?,
-        None => NetworkView::default(),
-    };
+    let network = control::network(&context.home)?;
     let all = follows::list_all(&home)?;
     let answer = Answer {
         status: &status,

@@ -16,15 +16,7 @@ use ourspace_node::{
 use serde::Serialize;
 
 use super::Outcome;
-use crate::{
-    context::Context,
-    control::{Client, Request},
-    failure::Failure,
-    file, link,
-    people::push,
-    qr,
-    view::NetworkView,
-};
+use crate::{context::Context, control, failure::Failure, file, link, people::push, qr};
 
 /// What it takes.
 #[derive(Debug, Args)]
@@ -71,10 +63,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if let Some(path) = &arguments.qr {
         qr::write(&qr, path)?;
     }
-    let network = match Client::connect(&context.home)? {
-        Some(mut node) => serde_json::from_value(node.one(&Request::Network)?)?,
-        None => NetworkView::default(),
-    };
+    let network = control::network(&context.home)?;
     let link = link::of(whoami.account, &network).to_string();
     if let Some(path) = &arguments.link_qr {
         qr::write(&Qr::of(&link)?, path)?;

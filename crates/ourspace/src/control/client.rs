@@ -10,7 +10,7 @@ use std::{
 use serde_json::Value;
 
 use super::{Line, Request, socket_path};
-use crate::{failure::Failure, net::connect_local};
+use crate::{failure::Failure, net::connect_local, view::NetworkView};
 
 /// How long a node may be silent before it is taken for stuck.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -80,6 +80,17 @@ impl Client {
             Ok(())
         })?;
         Ok(answer)
+    }
+}
+
+/// How the node of a home is doing; empty where none runs.
+///
+/// # Errors
+/// As [`Client::connect`] and [`Client::ask`].
+pub(crate) fn network(home: &Path) -> Result<NetworkView, Failure> {
+    match Client::connect(home)? {
+        Some(mut node) => Ok(serde_json::from_value(node.one(&Request::Network)?)?),
+        None => Ok(NetworkView::default()),
     }
 }
 

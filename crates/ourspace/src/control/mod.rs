@@ -7,7 +7,7 @@
 mod client;
 mod server;
 
-pub(crate) use client::{Client, changed};
+pub(crate) use client::{Client, changed, network};
 pub(crate) use server::{Control, serve};
 
 use std::{
@@ -48,6 +48,11 @@ pub(crate) enum Request {
         account: Account,
         /// Where the feed may be, besides.
         locations: Vec<String>,
+    },
+    /// Search for a followed account again at once.
+    Retry {
+        /// Whose.
+        account: Account,
     },
     /// Put the newest record of an account into the DHT, and announce it.
     Publish,

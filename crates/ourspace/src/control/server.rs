@@ -22,7 +22,7 @@ use tokio::{
 };
 
 use super::{Line, REQUEST, Request, socket_path};
-use crate::{failure::Failure, look::Looking, meet::Meeting, net::listen_local};
+use crate::{failure::Failure, internet::Uplink, look::Looking, net::listen_local};
 
 /// What answers commands.
 #[derive(Clone)]
@@ -35,8 +35,8 @@ pub(crate) struct Control {
     pub(crate) inputs: mpsc::Sender<Input>,
     /// Ways to the newest record.
     pub(crate) ways: Vec<Arc<dyn Resolver>>,
-    /// What meets others.
-    pub(crate) meeting: Meeting,
+    /// What finds other nodes.
+    pub(crate) uplink: Uplink,
     /// What gives blocks of the home's feeds.
     pub(crate) served: Arc<Served>,
     /// What came of whom.
@@ -118,9 +118,12 @@ impl Control {
                 self.input(Input::Again).await
             }
             Request::Find { account, locations } => {
-                let home = Arc::clone(&self.home);
-                tokio::spawn(self.meeting.clone().find_at_last(home, vec![account]));
+                self.uplink.discovery.followed(account);
                 self.input(Input::Find(account, locations)).await
+            }
+            Request::Retry { account } => {
+                self.uplink.discovery.retry(account);
+                Ok(())
             }
             Request::Network => self.network(&tell).await,
             Request::Came => {
@@ -158,12 +161,8 @@ impl Control {
     }
 
     async fn network(&self, tell: &mpsc::Sender<Line>) -> Result<(), String> {
-        let status = self
-            .node
-            .status()
-            .await
-            .map_err(|error| error.to_string())?;
-        let value = serde_json::to_value(crate::view::NetworkView::new(&status));
+        let view = self.uplink.view().await;
+        let value = serde_json::to_value(view.map_err(|error| error.to_string())?);
         let value = value.map_err(|error| error.to_string())?;
         drop(tell.send(Line::Part(value)).await);
         Ok(())

@@ -103,6 +103,15 @@ fn random() -> u64 {
 impl Candidates {
     /// Somebody says that this node is at an address.
     pub(super) fn seen(&mut self, address: &Multiaddr, now: Instant) {
+        if let Some(ip @ IpAddr::V4(_)) = dialling::ip(address).filter(|ip| is_public(*ip))
+            && !self.all.contains_key(address)
+        {
+            // The router may have a new address, and then the old one no longer works.
+            let other = |known: IpAddr| known.is_ipv4() && known != ip;
+            let all = self.all.iter_mut();
+            all.filter(|(known, one)| one.works && dialling::ip(known).is_some_and(other))
+                .for_each(|(_, one)| one.due = now);
+        }
         if let Some(one) = self.entry(address, now) {
             one.seen = one.seen.saturating_add(1);
         }
@@ -113,6 +122,14 @@ impl Candidates {
         if let Some(one) = self.entry(address, now) {
             one.works(now);
         }
+    }
+
+    /// Makes an address due; says whether any server could try it.
+    pub(super) fn probe(&mut self, address: &Multiaddr, now: Instant) -> bool {
+        if let Some(one) = self.entry(address, now) {
+            one.due = now;
+        }
+        choose(self.servers.values(), address, None, &mut self.dice).is_some()
     }
 
     /// An address may work no longer.
@@ -296,6 +313,10 @@ fn choose<'a>(
 ) -> Option<Server> {
     let outside = dialling::ip(address).is_some_and(is_public);
     let able = servers.filter(|server| server.ip.map_or(outside, is_public) == outside);
+    // A server that is connected over IPv4 may have no IPv6, and the other way round.
+    let version = |ip: IpAddr| ip.is_ipv4();
+    let wanted = dialling::ip(address).map(version);
+    let able = able.filter(|server| server.ip.is_none_or(|ip| Some(version(ip)) == wanted));
     let (others, same): (Vec<&Server>, Vec<&Server>) =
         able.partition(|server| Some(server.peer) != last);
     let from = if others.is_empty() { same } else { others };

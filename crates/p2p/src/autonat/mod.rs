@@ -69,6 +69,11 @@ impl Client {
         }
     }
 
+    /// Has an address probed as soon as possible; says whether a server is there to do it.
+    pub(crate) fn probe(&mut self, address: &Multiaddr) -> bool {
+        self.candidates.probe(address, Instant::now())
+    }
+
     /// Asks servers to try what is due.
     fn ask(&mut self) {
         for (server, request) in self.candidates.due(Instant::now()) {

@@ -33,7 +33,7 @@ use super::{
     server::{self, Server},
     session::{TICK, Time},
 };
-use crate::pace::Meters;
+use crate::{circuits::CircuitLimits, pace::Meters};
 
 /// Wants that one part of the network may send: a node of ours that fetches the smallest files as
 /// fast as it can stays below, and what may come at once is the largest list that anybody needs,
@@ -90,6 +90,8 @@ pub enum Misbehaviour {
 struct Link {
     connection: ConnectionId,
     relayed: bool,
+    /// Whether it is a circuit with a small data limit.
+    limited: bool,
     /// The bytes that come on it.
     came: Arc<AtomicU64>,
     /// Bytes of blocks that were handed over to it and have not left.
@@ -130,6 +132,7 @@ struct Clock {
 struct Bounds {
     limits: Limits,
     meters: Meters,
+    circuits: CircuitLimits,
 }
 
 impl Bounds {
@@ -180,6 +183,7 @@ impl Behaviour {
             bounds: Bounds {
                 limits,
                 meters: Meters::new(WANTS),
+                circuits: CircuitLimits::default(),
             },
             blocks,
             server: Server::new(limits),
@@ -205,6 +209,17 @@ impl Behaviour {
     #[must_use]
     pub fn handle(&self) -> Handle {
         self.outside.handle.clone()
+    }
+
+    /// Where the limits of circuits are recorded.
+    pub(crate) fn circuits(&self) -> &CircuitLimits {
+        &self.bounds.circuits
+    }
+
+    /// Whether a peer is connected through limited circuits only.
+    pub(crate) fn is_limited(&self, peer: &PeerId) -> bool {
+        let links = self.links.get(peer);
+        links.is_some_and(|links| links.connections.iter().all(|link| link.limited))
     }
 
     /// Whether a session needs a peer.
@@ -377,6 +392,7 @@ impl Behaviour {
                 self.outside.owners.remove(&id);
                 client::Input::Close(id)
             }
+            Command::Bulk(id) => client::Input::Bulk(id),
             Command::Want(id, cids, first) => client::Input::Want(id, cids, first),
             Command::Cancel(id, cids) => client::Input::Cancel(id, cids),
             Command::SearchOver(id) => client::Input::SearchOver(id),

@@ -26,6 +26,10 @@ pub(super) type Id = u64;
 pub(super) enum Input<P> {
     /// A new session.
     Open(Id),
+    /// A session fetches media, so it does not use peers behind limited circuits.
+    Bulk(Id),
+    /// Whether all connections to a peer are limited circuits; said before [`Input::Up`].
+    Limited(P, bool),
     /// A session is over.
     Close(Id),
     /// These are wanted, before all others if so.
@@ -85,6 +89,7 @@ pub(super) enum Effect<P> {
 #[derive(Debug, Default)]
 struct Remote {
     up: bool,
+    limited: bool,
     /// Whether it knows what is wanted of it. At first it may still have what an earlier run of this
     /// program wanted.
     told: bool,
@@ -97,6 +102,7 @@ struct Remote {
 pub(super) struct Client<P> {
     limits: Limits,
     sessions: BTreeMap<Id, Session<P>>,
+    bulk: HashSet<Id>,
     peers: HashMap<P, Remote>,
     /// What one `handle` sends to whom.
     out: BTreeMap<P, Vec<Entry>>,
@@ -107,6 +113,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
         Self {
             limits,
             sessions: BTreeMap::new(),
+            bulk: HashSet::new(),
             peers: HashMap::new(),
             out: BTreeMap::new(),
         }
@@ -138,6 +145,8 @@ impl<P: Copy + Ord + Hash> Client<P> {
             Input::Open(id) => {
                 self.sessions.insert(id, Session::new(self.limits));
             }
+            Input::Bulk(id) => drop(self.bulk.insert(id)),
+            Input::Limited(peer, limited) => self.limit(peer, limited, now, &mut effects),
             Input::Close(id) => self.close(id),
             Input::Want(id, cids, false) => {
                 self.tell(id, session::Input::Want(cids), now, &mut effects);
@@ -149,17 +158,14 @@ impl<P: Copy + Ord + Hash> Client<P> {
                 self.tell(id, session::Input::Cancel(cids), now, &mut effects);
             }
             Input::Providers(id, peers) => {
-                let up = |peer: &P| self.peers.get(peer).is_some_and(|remote| remote.up);
-                let peers = peers.into_iter().map(|peer| (peer, up(&peer))).collect();
-                self.tell(id, session::Input::Providers(peers), now, &mut effects);
+                let peers = peers.into_iter().map(|peer| (peer, self.is_up(id, &peer)));
+                let providers = session::Input::Providers(peers.collect());
+                self.tell(id, providers, now, &mut effects);
             }
             Input::SearchOver(id) => {
                 self.tell(id, session::Input::SearchOver, now, &mut effects);
             }
-            Input::Up(peer) => {
-                self.peers.entry(peer).or_default().up = true;
-                self.tell_all(now, &mut effects, || session::Input::Up(peer));
-            }
+            Input::Up(peer) => self.up(peer, now, &mut effects),
             Input::Down(peer) => {
                 self.peers.remove(&peer);
                 self.tell_all(now, &mut effects, || session::Input::Down(peer));
@@ -193,7 +199,36 @@ impl<P: Copy + Ord + Hash> Client<P> {
         effects
     }
 
+    /// Whether a session can ask a peer.
+    fn is_up(&self, id: Id, peer: &P) -> bool {
+        let remote = self.peers.get(peer);
+        remote.is_some_and(|remote| remote.up && !(remote.limited && self.bulk.contains(&id)))
+    }
+
+    fn up(&mut self, peer: P, now: Time, effects: &mut Vec<Effect<P>>) {
+        self.peers.entry(peer).or_default().up = true;
+        let ids = self.sessions.keys().copied();
+        let ids: Vec<Id> = ids.filter(|id| self.is_up(*id, &peer)).collect();
+        for id in ids {
+            self.tell(id, session::Input::Up(peer), now, effects);
+        }
+    }
+
+    fn limit(&mut self, peer: P, limited: bool, now: Time, effects: &mut Vec<Effect<P>>) {
+        let remote = self.peers.entry(peer).or_default();
+        if std::mem::replace(&mut remote.limited, limited) == limited || !remote.up {
+            return;
+        }
+        if !limited {
+            return self.tell_all(now, effects, || session::Input::Upgraded(peer));
+        }
+        for id in self.bulk.clone() {
+            self.tell(id, session::Input::Down(peer), now, effects);
+        }
+    }
+
     fn close(&mut self, id: Id) {
+        self.bulk.remove(&id);
         if let Some(session) = self.sessions.remove(&id) {
             let open: Vec<(P, Cid)> = session.open().collect();
             open.into_iter()
@@ -354,147 +389,4 @@ fn take(blocks: &mut HashMap<Cid, (Block, usize)>, cid: &Cid) -> Option<Block> {
 }
 
 #[cfg(test)]
-mod tests {
-    use ourspace_protocol::dag::Codec;
-
-    use super::*;
-
-    fn block(n: u8) -> Block {
-        Block::new(Codec::Raw, vec![n; 9])
-    }
-
-    /// A client with a session that asks peer 1 for the blocks 0, 1 and 2.
-    fn client() -> Client<u8> {
-        let mut client = Client::new(Limits::default());
-        give(&mut client, Input::Up(1));
-        give(&mut client, Input::Open(7));
-        give(&mut client, Input::Providers(7, vec![1]));
-        let cids = (0..3).map(|n| block(n).cid()).collect();
-        let effects = give(&mut client, Input::Want(7, cids, false));
-        let [Effect::Send(1, entries, true)] = &effects[..] else {
-            panic!("{effects:?}");
-        };
-        assert_eq!(entries.len(), 3);
-        client
-    }
-
-    fn give(client: &mut Client<u8>, input: Input<u8>) -> Vec<Effect<u8>> {
-        client.handle(input, Time::ZERO)
-    }
-
-    fn blocks(list: &[u8]) -> Received {
-        Received {
-            blocks: list.iter().map(|n| block(*n)).collect(),
-            ..Received::default()
-        }
-    }
-
-    #[test]
-    fn blocks_go_to_all_who_want_them() {
-        let mut client = client();
-        give(&mut client, Input::Open(8));
-        give(&mut client, Input::Providers(8, vec![1]));
-        // It is asked already: nothing is sent again.
-        let effects = give(&mut client, Input::Want(8, vec![block(1).cid()], false));
-        assert!(effects.is_empty(), "{effects:?}");
-        let effects = give(&mut client, Input::Received(1, blocks(&[1, 0])));
-        let mut got: Vec<(Id, Arrival)> = Vec::new();
-        for effect in effects {
-            if let Effect::Deliver(id, arrival) = effect {
-                got.push((id, arrival));
-            }
-        }
-        let expected = [(7, 1), (7, 0), (8, 1)].map(|(id, n)| (id, Arrival::Block(block(n))));
-        assert_eq!(got, expected);
-    }
-
-    #[test]
-    fn a_want_that_another_session_has_is_not_taken_back() {
-        let mut client = client();
-        give(&mut client, Input::Open(8));
-        give(&mut client, Input::Providers(8, vec![1]));
-        give(&mut client, Input::Want(8, vec![block(1).cid()], false));
-        let effects = give(&mut client, Input::Close(7));
-        let [Effect::Send(1, entries, false)] = &effects[..] else {
-            panic!("{effects:?}");
-        };
-        assert_eq!(entries.len(), 2);
-        assert!(entries.iter().all(|entry| entry.ask == Ask::Cancel));
-        let effects = give(&mut client, Input::Close(8));
-        assert_eq!(effects.len(), 2, "{effects:?}");
-        assert!(matches!(effects[0], Effect::Need(1, false)));
-    }
-
-    #[test]
-    fn what_nobody_asked_for_is_told_and_its_sender_left() {
-        let mut client = client();
-        let effects = give(&mut client, Input::Received(1, blocks(&[99])));
-        assert!(
-            matches!(effects[0], Effect::Unasked(1, 9, true)),
-            "{effects:?}"
-        );
-        assert!(matches!(effects[1], Effect::Search(7)), "{effects:?}");
-        let effects = give(&mut client, Input::Received(2, blocks(&[99])));
-        assert!(matches!(effects[..], [Effect::Unasked(2, 9, false)]));
-    }
-
-    #[test]
-    fn late_and_double_blocks_are_duplicates_and_no_lies() {
-        let mut client = client();
-        give(&mut client, Input::Cancel(7, vec![block(0).cid()]));
-        let effects = give(&mut client, Input::Received(1, blocks(&[0])));
-        assert!(effects.is_empty(), "{effects:?}");
-        assert_eq!(client.figures(7).unwrap().duplicates, 1);
-        // After the session is gone, too.
-        give(&mut client, Input::Close(7));
-        let effects = give(&mut client, Input::Received(1, blocks(&[1, 2])));
-        assert!(effects.is_empty(), "{effects:?}");
-        // But each only once.
-        let effects = give(&mut client, Input::Received(1, blocks(&[1])));
-        assert!(matches!(effects[..], [Effect::Unasked(1, 9, false)]));
-    }
-
-    #[test]
-    fn what_the_only_provider_has_lost_is_sent_to_it_again() {
-        let mut client = client();
-        let ticks = (1..8).flat_map(|second| client.handle(Input::Tick, Time::from_secs(second)));
-        let sent: Vec<Entry> = ticks
-            .filter_map(|effect| match effect {
-                Effect::Send(1, entries, _) => Some(entries),
-                _ => None,
-            })
-            .flatten()
-            .collect();
-        let asked = sent.iter().filter(|entry| entry.ask == Ask::Block);
-        assert!(asked.count() >= 2, "{sent:?}");
-    }
-
-    #[test]
-    fn a_lost_connection_is_made_again_and_what_was_asked_is_asked_again() {
-        let mut client = client();
-        let effects = give(&mut client, Input::Down(1));
-        assert!(matches!(effects[..], [Effect::Dial(1)]), "{effects:?}");
-        let effects = give(&mut client, Input::Up(1));
-        let sent = effects.iter().find_map(|effect| match effect {
-            Effect::Send(1, entries, true) => Some(entries.len()),
-            _ => None,
-        });
-        assert_eq!(sent, Some(3), "{effects:?}");
-    }
-
-    #[test]
-    fn what_was_under_way_on_one_of_two_connections_is_asked_again_and_may_come_twice() {
-        let mut client = client();
-        let effects = give(&mut client, Input::Moved(1));
-        let [Effect::Send(1, entries, true)] = &effects[..] else {
-            panic!("{effects:?}");
-        };
-        assert_eq!(entries.len(), 3);
-        for _ in 0..2 {
-            let effects = give(&mut client, Input::Received(1, blocks(&[0, 1, 2])));
-            let lies = |effect: &Effect<u8>| matches!(effect, Effect::Unasked(..));
-            assert!(!effects.iter().any(lies), "{effects:?}");
-        }
-        assert_eq!(client.figures(7).unwrap().duplicates, 3);
-    }
-}
+mod tests;

@@ -25,6 +25,7 @@ use super::{client::Id, server::Served, session::Figures};
 #[derive(Debug)]
 pub(super) enum Command {
     Open(Id, Owner),
+    Bulk(Id),
     Close(Id),
     Want(Id, Vec<Cid>, bool),
     Cancel(Id, Vec<Cid>),
@@ -81,6 +82,11 @@ impl Handle {
     /// or an address that ends with one. What is neither is left out.
     #[must_use]
     pub fn open(&self, providers: &[String]) -> BitswapSession {
+        self.open_session(providers, false)
+    }
+
+    /// The same; a `bulk` session does not use peers behind limited circuits.
+    pub(crate) fn open_session(&self, providers: &[String], bulk: bool) -> BitswapSession {
         let id = self.next.fetch_add(1, Ordering::Relaxed);
         let (arrivals, received) = unbounded();
         let figures = Arc::<Mutex<Figures>>::default();
@@ -89,6 +95,9 @@ impl Handle {
             figures: Arc::clone(&figures),
         };
         self.tell(Command::Open(id, owner));
+        if bulk {
+            self.tell(Command::Bulk(id));
+        }
         self.add_providers(id, providers);
         BitswapSession {
             id,

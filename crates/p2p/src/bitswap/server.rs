@@ -6,7 +6,7 @@
 //! receives them does that.
 
 use std::{
-    collections::{HashMap, VecDeque},
+    collections::{HashMap, HashSet, VecDeque},
     hash::Hash,
 };
 
@@ -17,6 +17,7 @@ use super::{
     limits::Limits,
     message::{Entry, Message, Name, Payload},
 };
+use crate::circuits::LARGEST_BLOCK;
 
 /// Blocks up to this size are sent to whoever asks only whether they are there, as Kubo
 /// does: the question costs as much as the answer.
@@ -37,6 +38,9 @@ pub(super) enum Input<P> {
     Read(Done<P>),
     /// So many bytes of blocks have left for the peer.
     Sent(P, usize),
+    /// Whether all connections to the peer are limited circuits. It then gets one block in each
+    /// message, and no large ones: a message that the relay cuts off is lost whole.
+    Limited(P, bool),
     /// The peer is gone.
     Gone(P),
 }
@@ -50,6 +54,8 @@ pub(super) struct Job<P> {
     wants: Vec<Wanted>,
     /// Bytes after which it stops.
     fill: usize,
+    /// Bytes of the largest block that is sent.
+    largest: usize,
 }
 
 /// What a job found.
@@ -87,6 +93,10 @@ impl<P> Job<P> {
                 done.failures += 1;
                 Found::Absent
             });
+            let found = match found {
+                Found::Bytes(data) if data.len() > self.largest => Found::Absent,
+                found => found,
+            };
             done.absent += usize::from(matches!(found, Found::Absent));
             let name = wanted.name.clone();
             match (found, &name) {
@@ -175,6 +185,7 @@ struct Peer {
 pub(super) struct Server<P> {
     limits: Limits,
     peers: HashMap<P, Peer>,
+    limited: HashSet<P>,
     line: VecDeque<P>,
     reads: usize,
     under_way: usize,
@@ -187,6 +198,7 @@ impl<P: Copy + Eq + Hash> Server<P> {
         Self {
             limits,
             peers: HashMap::new(),
+            limited: HashSet::new(),
             line: VecDeque::new(),
             reads: 0,
             under_way: 0,
@@ -223,7 +235,10 @@ impl<P: Copy + Eq + Hash> Server<P> {
             }
             Input::Read(done) => self.read(done, &mut effects),
             Input::Sent(peer, bytes) => self.sent(peer, bytes),
+            Input::Limited(peer, true) => drop(self.limited.insert(peer)),
+            Input::Limited(peer, false) => drop(self.limited.remove(&peer)),
             Input::Gone(peer) => {
+                self.limited.remove(&peer);
                 if let Some(gone) = self.peers.remove(&peer) {
                     self.under_way -= gone.under_way;
                 }
@@ -312,12 +327,14 @@ impl<P: Copy + Eq + Hash> Server<P> {
             state.under_way += MESSAGE_FILLS;
             self.reads += 1;
             self.under_way += MESSAGE_FILLS;
-            let fill = if full { 1 } else { MESSAGE_FILLS };
+            let limited = self.limited.contains(&peer);
+            let fill = if full || limited { 1 } else { MESSAGE_FILLS };
             effects.push(Effect::Read(Job {
                 peer,
                 visit: state.visit,
                 wants,
                 fill,
+                largest: if limited { LARGEST_BLOCK } else { usize::MAX },
             }));
             self.line_up(peer);
         }

@@ -43,6 +43,8 @@ pub(super) enum Input<P> {
     SearchOver,
     /// A provider can be asked.
     Up(P),
+    /// It has a connection without a data limit now: it may send blocks that it refused before.
+    Upgraded(P),
     /// Its connection is lost.
     Down(P),
     /// One of its connections is, with what was asked on it.
@@ -198,6 +200,10 @@ impl<P: Copy + Ord> Session<P> {
             Input::Providers(peers) => self.add_providers(peers, now, &mut effects),
             Input::SearchOver => self.give_up(&mut effects),
             Input::Up(peer) => self.link(peer, Link::Up),
+            Input::Upgraded(peer) => {
+                self.link(peer, Link::Up);
+                self.ask_again(peer);
+            }
             Input::Down(peer) => self.down(peer, now, &mut effects),
             Input::Moved(peer) => self.moved(peer),
             Input::Unusable(peer) => self.out(peer, Link::Out, &mut effects),

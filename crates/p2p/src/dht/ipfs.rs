@@ -4,7 +4,7 @@
 //! billions of keys, and who takes a record and forgets it harms those who believe it kept.
 //! In private networks it keeps what it is told.
 
-use std::{borrow::Cow, iter, time::Duration};
+use std::{borrow::Cow, iter, num::NonZeroUsize, time::Duration};
 
 use libp2p::{
     PeerId, StreamProtocol,
@@ -13,13 +13,25 @@ use libp2p::{
         store::{Error, RecordStore, Result},
     },
 };
-use ourspace_protocol::dag::Cid;
+use ourspace_protocol::{
+    account::Account,
+    dag::{Cid, Codec},
+};
 
-use super::{QUERY, providers::Providers};
+use super::providers::Providers;
 use crate::config::Ipfs;
 
-/// The routing table is looked after so often.
+/// How often a DHT server refreshes its routing table. A client's is filled by its own lookups.
 const REFRESH: Duration = Duration::from_secs(30 * 60);
+/// Timeout of a query. An announcement whose walk times out is stored nowhere, and walks of the
+/// public DHT often take 20 seconds.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(120);
+/// A search for providers is ended after this.
+pub(crate) const LOOKUP_TIMEOUT: Duration = Duration::from_secs(30);
+/// Requests of one query in flight, as in Kubo.
+const PARALLELISM: NonZeroUsize = NonZeroUsize::MIN.saturating_add(9);
+/// Bytes of one answer. Kubo allows 8 KiB for each peer that it names.
+const PACKET_BYTES: usize = 1 << 20;
 
 /// Kademlia over a [`Providing`].
 pub(crate) type Behaviour = kad::Behaviour<Providing>;
@@ -35,8 +47,13 @@ pub(crate) fn join(own: PeerId, which: Ipfs) -> Option<Behaviour> {
     // What is said again, and when, is decided elsewhere.
     settings
         .set_provider_publication_interval(None)
-        .set_query_timeout(QUERY)
-        .set_periodic_bootstrap_interval(Some(REFRESH));
+        .set_query_timeout(QUERY_TIMEOUT)
+        .set_periodic_bootstrap_interval((mode == kad::Mode::Server).then_some(REFRESH));
+    if mode == kad::Mode::Client {
+        settings
+            .set_parallelism(PARALLELISM)
+            .set_max_packet_size(PACKET_BYTES);
+    }
     let store = Providing {
         own,
         providers: Providers::default(),
@@ -50,6 +67,17 @@ pub(crate) fn join(own: PeerId, which: Ipfs) -> Option<Behaviour> {
 pub(crate) fn key(cid: &Cid) -> RecordKey {
     let [_version, _codec, multihash @ ..] = cid.to_bytes();
     RecordKey::new(&multihash)
+}
+
+/// The key under which the nodes that keep an account's feed are found (spec 8.8).
+pub(crate) fn account_key(account: Account) -> RecordKey {
+    let name = [b"ourspace/account/1".as_slice(), &account.0].concat();
+    key(&Cid::of(Codec::Raw, &name))
+}
+
+/// The key under which reachable OurSpace nodes are found.
+pub(crate) fn network_key() -> RecordKey {
+    key(&Cid::of(Codec::Raw, b"ourspace/network/1"))
 }
 
 /// Who is said to have what, bounded. It takes no records: names of IPNS would have to be
@@ -102,7 +130,7 @@ mod tests {
 
     #[test]
     fn a_block_is_looked_for_by_its_multihash() {
-        let cid = Cid::from_digest(ourspace_protocol::dag::Codec::DagPb, [7; 32]);
+        let cid = Cid::from_digest(Codec::DagPb, [7; 32]);
         let found = key(&cid);
         let (head, digest) = found.as_ref().split_at(2);
         assert_eq!(head, [0x12, 0x20]);

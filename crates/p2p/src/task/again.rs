@@ -20,7 +20,7 @@ use libp2p::{
 use ourspace_protocol::time::Millis;
 
 use super::{Task, peers::Peer};
-use crate::dialling;
+use crate::{address::is_ipv6, dialling};
 
 /// The first try comes after this, each later one after twice as long,
 const FIRST: Millis = 2_000;
@@ -166,7 +166,7 @@ impl Task {
         };
         let lasted = known.is_some_and(|known| known.since + LASTING <= now);
         let leased = self.desk.leases.peers.contains(&peer);
-        let few = self.peers.len() <= FEW.max(self.desk.leases.budget / 2);
+        let few = self.peers.speaking() <= FEW.max(self.desk.leases.budget / 2);
         if few || leased && lasted {
             self.desk.reach.again.note(peer, address, now);
         } else if leased || named {
@@ -188,7 +188,11 @@ impl Task {
             return;
         }
         let now = self.now();
-        let away = |known: &Peer| dialling::ip(&known.address).is_some_and(|ip| !ip.is_loopback());
+        // Temporary IPv6 addresses expire every day, which IPv4 connections survive.
+        let away = |known: &Peer| {
+            let remote = dialling::ip(&known.address).is_some_and(|ip| !ip.is_loopback());
+            remote && is_ipv6(&known.address) == is_ipv6(address)
+        };
         let all = self.peers.iter().filter(|(_, known)| away(known));
         let all: Vec<(PeerId, bool)> = all.map(|(peer, known)| (*peer, known.speaks)).collect();
         for (peer, speaks) in all {

@@ -1,50 +1,78 @@
-//! The side that faces IPFS: in its DHT it is said which feeds are here, and there is looked
-//! for nodes that have a feed, stock ones too, which do not speak our protocols.
+//! The IPFS DHT: joining it, announcing the feeds that are here, and finding providers, both
+//! OurSpace nodes and stock ones that only speak bitswap.
+
+mod announce;
+mod bootstrap;
+mod search;
 
 use std::{
     collections::{BTreeMap, HashMap},
     sync::Arc,
+    time::Duration,
 };
 
 use libp2p::{
-    Multiaddr,
+    Multiaddr, PeerId, identify,
     kad::{self, QueryId},
-    swarm::{FromSwarm, NetworkBehaviour as _, behaviour::ExternalAddrConfirmed},
+    swarm::{ConnectionId, FromSwarm, NetworkBehaviour as _, behaviour::ExternalAddrConfirmed},
 };
 use ourspace_protocol::{account::Account, dag::Cid, machine::dice::Dice, time::Millis};
 use tokio::task::{JoinError, JoinSet};
 
+use self::{
+    announce::{Announcements, Subject},
+    search::Searches,
+};
+pub(super) use self::{
+    bootstrap::{Bootstrap, cause, root_cause},
+    search::Waiter,
+};
 use super::{
     Task,
     offers::Offers,
     queries::{For, Heard},
+    routes::route,
 };
 use crate::{
+    address::{is_outside, is_supported},
     bitswap::Blocks,
     config::{Config, Ipfs},
     dht,
+    dialling::{self, is_relayed},
+    internet::{IpfsState, IpfsStatus},
 };
 
-/// While nobody of the DHT is known, it is looked so often.
-const LONELY: Millis = 2_000;
+/// While nothing can be announced, that is checked again after this.
+const RECHECK: Millis = 500;
+/// An unused connection to a DHT server is closed after this; during a query, after the second.
+/// Kubo would keep it open and broadcast its wants on it.
+const IDLE: Millis = 20_000;
+const IDLE_IN_QUERY: Millis = 150_000;
+/// Addresses of a DHT server that are kept in the routing table.
+const ADDRESSES: usize = 4;
 
 /// A root, and whether it is here.
 type Checked = ((Account, Cid), bool);
 
-/// What is remembered of it.
+/// The state of it.
 pub(super) struct Side {
     which: Ipfs,
     blocks: Blocks,
     pub(super) offers: Offers,
     pub(super) checks: JoinSet<Checked>,
-    /// Lookups of providers, and for which session.
-    lookups: HashMap<QueryId, u64>,
+    /// Lookups of a root's providers: for which session, and since when.
+    lookups: HashMap<QueryId, (u64, Millis)>,
     /// How many lookups go on for each session, here and in the DHT of rows.
     open: BTreeMap<u64, u32>,
+    pub(super) bootstrap: Bootstrap,
+    announcements: Announcements,
+    /// No announcement is started before this.
+    announce_at: Millis,
+    pub(super) searches: Searches,
 }
 
 impl Side {
-    pub(super) fn new(config: &Config, dice: Dice) -> Self {
+    pub(super) fn new(config: &Config, bootstrap: Bootstrap, dice: Dice) -> Self {
         Self {
             which: config.switches.ipfs,
             blocks: Arc::clone(&config.blocks),
@@ -52,14 +80,86 @@ impl Side {
             checks: JoinSet::new(),
             lookups: HashMap::new(),
             open: BTreeMap::new(),
+            bootstrap,
+            announcements: Announcements::default(),
+            announce_at: 0,
+            searches: Searches::default(),
         }
     }
 
     /// When something is to be done.
     pub(super) fn wake(&self) -> Option<Millis> {
+        let wakes = [
+            self.offers.wake(),
+            self.bootstrap.wake(),
+            self.announcements.wake().map(|at| at.max(self.announce_at)),
+            self.searches.wake(),
+        ];
+        let next = wakes.into_iter().flatten().min();
+        next.filter(|_| self.which != Ipfs::Off)
+    }
+
+    /// Whether accounts are announced and searched for. Among nodes on one machine that would only
+    /// repeat the OurSpace DHT, unless the user has named an IPFS peer.
+    fn finds_accounts(&self) -> bool {
         match self.which {
-            Ipfs::Off => None,
-            Ipfs::Public | Ipfs::Lan => self.offers.wake(),
+            Ipfs::Off => false,
+            Ipfs::Public => true,
+            Ipfs::Lan => self.bootstrap.has_named_peers(),
+        }
+    }
+
+    fn is_searchable(&self) -> bool {
+        self.finds_accounts() && self.bootstrap.joined
+    }
+
+    /// Whether an address from the DHT may be dialled.
+    fn may_dial(&self, address: &Multiaddr) -> bool {
+        let private = dialling::ip(address).is_some() && !is_outside(address);
+        is_supported(address) && !(private && self.which == Ipfs::Public)
+    }
+
+    pub(super) fn status(&self) -> IpfsStatus {
+        IpfsStatus {
+            state: match self.finds_accounts() {
+                true => self.bootstrap.state(),
+                false => IpfsState::Off,
+            },
+            errors: self.bootstrap.errors(),
+            announced: self.announcements.own_account_announced(),
+            peers: self.bootstrap.remembered(),
+        }
+    }
+
+    /// An account is followed in public from now on; `own` is this person's.
+    pub(super) fn join(&mut self, account: Account, own: bool) {
+        self.offers.join(account, own);
+        if own {
+            self.announce_account(account, true);
+        }
+    }
+
+    fn announce_account(&mut self, account: Account, own: bool) {
+        if self.finds_accounts() {
+            let key = dht::ipfs::account_key(account);
+            self.announcements.add(Subject::Account(account), key, own);
+        }
+    }
+
+    /// Only nodes that others can dial directly are entry points to the network.
+    pub(super) fn set_reachable(&mut self, reachable: bool) {
+        if reachable && self.finds_accounts() {
+            let key = dht::ipfs::network_key();
+            self.announcements.add(Subject::Network, key, true);
+        } else {
+            self.announcements.remove(Subject::Network);
+        }
+    }
+
+    /// The node has a new external address.
+    pub(super) fn address_added(&mut self, address: &Multiaddr, now: Millis) {
+        if self.which == Ipfs::Public && self.may_dial(address) {
+            self.announcements.address_added(now);
         }
     }
 
@@ -93,13 +193,16 @@ impl Task {
         }
     }
 
-    /// Looks whether the next root is here, to say so.
-    pub(super) fn offer(&mut self, now: Millis) {
+    /// Does what is due.
+    pub(super) fn tick_ipfs(&mut self, now: Millis) {
         if self.ipfs.wake().is_none_or(|at| at > now) {
             return;
         }
-        if !self.is_in_dht() {
-            self.ipfs.offers.wait(now + LONELY);
+        self.bootstrap_ipfs(now);
+        self.advance_searches(now);
+        if !self.can_announce() {
+            self.ipfs.offers.wait(now + RECHECK);
+            self.ipfs.announce_at = now + RECHECK;
             return;
         }
         if let Some((account, root)) = self.ipfs.offers.due(now) {
@@ -110,15 +213,18 @@ impl Task {
                 ((account, root), matches!(held, Ok(Some(_))))
             });
         }
+        if let Some(ipfs) = self.swarm.behaviour_mut().ipfs.as_mut() {
+            let provide = |key| ipfs.start_providing(key).ok();
+            self.ipfs.announcements.start(now, provide);
+        }
     }
 
-    /// Whether there is somebody to say it to, and an address to say. Who says none is not
-    /// found.
-    fn is_in_dht(&mut self) -> bool {
-        let reached =
-            self.ipfs.which == Ipfs::Lan || self.swarm.external_addresses().next().is_some();
-        let ipfs = self.swarm.behaviour_mut().ipfs.as_mut();
-        reached && ipfs.is_some_and(|ipfs| ipfs.kbuckets().any(|bucket| !bucket.is_empty()))
+    /// Whether there is a DHT to announce to, and an address to announce.
+    fn can_announce(&self) -> bool {
+        let mut addresses = self.swarm.external_addresses();
+        let reachable =
+            self.ipfs.which == Ipfs::Lan || addresses.any(|address| self.ipfs.may_dial(address));
+        reachable && self.ipfs.bootstrap.joined
     }
 
     /// It is known whether a root is here.
@@ -134,68 +240,194 @@ impl Task {
         let Some(said) = self.ipfs.offers.held(due, held, now) else {
             return;
         };
-        let Some(ipfs) = self.swarm.behaviour_mut().ipfs.as_mut() else {
-            return;
-        };
-        if let Some(before) = said.before {
+        let (account, own) = (due.0, self.ipfs.offers.is_own(due.0));
+        if let (Some(before), Some(ipfs)) = (said.before, self.swarm.behaviour_mut().ipfs.as_mut())
+        {
             ipfs.stop_providing(&dht::ipfs::key(&before));
         }
-        match ipfs.start_providing(dht::ipfs::key(&said.root)) {
-            Ok(_) => self.count("ipfs_provided", 1),
-            Err(error) => tracing::debug!(%error, "not announced in the DHT of IPFS"),
-        }
+        let key = dht::ipfs::key(&said.root);
+        self.ipfs
+            .announcements
+            .add(Subject::Root(account), key, own);
+        self.ipfs.announce_account(account, own);
     }
 
-    /// Of an account that is not followed any more, nothing is said again.
+    /// Of an account that is not followed any more, nothing is announced again.
     pub(super) fn offer_no_more(&mut self, account: Account) {
-        let said = self.ipfs.offers.leave(account);
-        let ipfs = self.swarm.behaviour_mut().ipfs.as_mut();
-        if let (Some(root), Some(ipfs)) = (said, ipfs) {
-            ipfs.stop_providing(&dht::ipfs::key(&root));
+        self.ipfs.offers.leave(account);
+        for subject in [Subject::Root(account), Subject::Account(account)] {
+            let key = self.ipfs.announcements.remove(subject);
+            if let (Some(key), Some(ipfs)) = (key, self.swarm.behaviour_mut().ipfs.as_mut()) {
+                ipfs.stop_providing(&key);
+            }
         }
     }
 
-    /// Looks for nodes of IPFS that have the newest root of an account, for a session.
+    /// Looks for providers of an account and of its newest root, for a session.
     pub(super) fn look_in_ipfs(&mut self, session: u64, account: Account) {
+        self.search_ipfs(Some(account), Waiter::Session(session));
+        let now = self.now();
         let newest = self.talk.heads(account).and_then(|heads| heads.newest());
         let root = newest.map(|head| head.record().root);
-        let ipfs = self.swarm.behaviour_mut().ipfs.as_mut();
-        if let (Some(root), Some(ipfs)) = (root, ipfs) {
+        let side = &mut self.ipfs;
+        if let (Some(root), Some(ipfs)) = (root, self.swarm.behaviour_mut().ipfs.as_mut())
+            && (side.which == Ipfs::Lan || side.bootstrap.joined && side.searches.may_walk(now))
+        {
             let query = ipfs.get_providers(dht::ipfs::key(&root));
-            self.ipfs.lookups.insert(query, session);
-            self.ipfs.begins(session);
+            side.lookups.insert(query, (session, now));
+            side.begins(session);
+        }
+    }
+
+    /// Walks the DHT to a random key, to meet peers that may be relays.
+    pub(super) fn explore_ipfs(&mut self) -> bool {
+        let joined = self.ipfs.which == Ipfs::Public && self.ipfs.bootstrap.joined;
+        let ipfs = self.swarm.behaviour_mut().ipfs.as_mut();
+        let idle = ipfs.filter(|ipfs| joined && ipfs.iter_queries().next().is_none());
+        idle.map(|ipfs| ipfs.get_closest_peers(PeerId::random()))
+            .is_some()
+    }
+
+    fn end_late_lookup(&mut self, query: QueryId, age: Millis) {
+        if Duration::from_millis(age) >= dht::ipfs::LOOKUP_TIMEOUT {
+            self.finish_ipfs_query(query);
+        }
+    }
+
+    fn finish_ipfs_query(&mut self, query: QueryId) {
+        let ipfs = self.swarm.behaviour_mut().ipfs.as_mut();
+        if let Some(mut query) = ipfs.and_then(|ipfs| ipfs.query_mut(&query)) {
+            query.finish();
         }
     }
 
     /// The DHT of IPFS has said something.
     pub(super) fn ipfs_event(&mut self, event: kad::Event) {
         let kad::Event::OutboundQueryProgressed {
-            id, result, step, ..
+            id,
+            result,
+            step,
+            stats,
         } = event
         else {
             return;
         };
-        let session = match step.last {
-            true => self.ipfs.lookups.remove(&id),
-            false => self.ipfs.lookups.get(&id).copied(),
+        let answered = stats.num_successes() > 0;
+        if step.last && !matches!(result, kad::QueryResult::Bootstrap(_)) {
+            self.ipfs.bootstrap.query_ended(answered);
+        }
+        match result {
+            // After the lookup of its own id Kademlia walks once for each bucket, which costs
+            // megabytes in the public DHT and gives a client nothing.
+            kad::QueryResult::Bootstrap(_) if self.ipfs.which == Ipfs::Public => {
+                self.finish_ipfs_query(id);
+            }
+            // Kademlia also reports success when it has reached nobody.
+            kad::QueryResult::StartProviding(result) => {
+                let (stored, now) = (result.is_ok() && answered, self.now());
+                self.ipfs.announcements.ended(id, stored, now);
+                let outcome = if stored {
+                    "ipfs_provided"
+                } else {
+                    "ipfs_provide_failed"
+                };
+                self.count(outcome, 1);
+            }
+            kad::QueryResult::GetProviders(result) => self.providers_event(id, result, step.last),
+            _ => {}
+        }
+    }
+
+    fn providers_event(&mut self, query: QueryId, result: kad::GetProvidersResult, last: bool) {
+        let peers: Vec<PeerId> = match result {
+            Ok(kad::GetProvidersOk::FoundProviders { providers, .. }) => {
+                providers.into_iter().collect()
+            }
+            _ => Vec::new(),
         };
-        let (Some(session), kad::QueryResult::GetProviders(result)) = (session, result) else {
+        if self.ipfs.searches.is_query(query) {
+            self.providers_named(query, peers.into_iter());
+            if last {
+                self.ipfs.searches.query_ended(query);
+            }
+            return;
+        }
+        let Some((session, _)) = self.ipfs.lookups.get(&query).copied() else {
             return;
         };
-        let mut heard = Vec::new();
-        if let Ok(kad::GetProvidersOk::FoundProviders { providers, .. }) = result {
-            self.count("ipfs_found", providers.len() as u64);
-            let peers = providers.into_iter().collect();
-            heard.push(Heard::Providers(peers, For::Session(session)));
-        }
-        if step.last {
+        self.count("ipfs_found", peers.len() as u64);
+        let mut heard = vec![Heard::Providers(peers, For::Session(session))];
+        if last {
+            self.ipfs.lookups.remove(&query);
             heard.push(Heard::SearchOver(session));
         }
         self.hear(heard);
     }
 
+    /// A peer has listed its protocols and addresses; `dialled` is where this node reached it.
+    pub(super) fn ipfs_identified(
+        &mut self,
+        (peer, connection): (PeerId, ConnectionId),
+        info: &identify::Info,
+        dialled: Option<&Multiaddr>,
+    ) {
+        let now = self.now();
+        let Some(ipfs) = self.swarm.behaviour_mut().ipfs.as_mut() else {
+            return;
+        };
+        let mut names = ipfs.protocol_names().iter();
+        if !names.any(|name| info.protocols.contains(name)) {
+            let why = "it answers, but is not a server of the IPFS DHT";
+            return self.ipfs.bootstrap.dial_failed(connection, why, now);
+        }
+        let listed = info.listen_addrs.iter();
+        let listed = listed.filter(|one| self.ipfs.may_dial(one) && !is_relayed(one));
+        let listed: Vec<Multiaddr> = listed.take(ADDRESSES).cloned().collect();
+        route(ipfs, peer, &listed, dialled);
+        let public = dialled
+            .into_iter()
+            .chain(&listed)
+            .find(|one| is_outside(one));
+        let public = public.and_then(|address| address.clone().with_p2p(peer).ok());
+        self.ipfs.bootstrap.answered(connection, peer, public);
+        if let Some(known) = self.peers.get_mut(&peer) {
+            known.way.ipfs_server = true;
+        }
+    }
+
+    /// Ends lookups that take too long, and connections to DHT servers that nothing needs.
+    pub(super) fn tidy_ipfs(&mut self, now: Millis) {
+        for (query, (_, since)) in self.ipfs.lookups.clone() {
+            self.end_late_lookup(query, now.saturating_sub(since));
+        }
+        let behaviour = self.swarm.behaviour();
+        let Some(ipfs) = behaviour
+            .ipfs
+            .as_ref()
+            .filter(|_| self.ipfs.which == Ipfs::Public)
+        else {
+            return;
+        };
+        let idle = match ipfs.iter_queries().next() {
+            Some(_) => IDLE_IN_QUERY,
+            None => IDLE,
+        };
+        let (relays, again) = (self.relays_in_use(), &self.desk.reach.again);
+        let unused = self.peers.iter().filter(|(id, peer)| {
+            let fetching = behaviour.bitswap.needs(id) || behaviour.bitswap.serves(id);
+            let needed = peer.speaks || fetching || peer.way.carried > 0 || relays.contains(id);
+            peer.way.ipfs_server && !needed && !again.is_named(id) && peer.since + idle <= now
+        });
+        for peer in unused.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.swarm.behaviour_mut().lines.hang_up(peer);
+        }
+    }
+
     /// This node listens at an address. In a private network that is where it is reached.
     pub(super) fn listens(&mut self, address: &Multiaddr) {
+        if !is_relayed(address) {
+            self.ipfs.bootstrap.network_changed();
+        }
         if self.ipfs.which == Ipfs::Lan {
             let confirmed = ExternalAddrConfirmed { addr: address };
             let event = FromSwarm::ExternalAddrConfirmed(confirmed);

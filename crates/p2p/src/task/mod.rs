@@ -4,13 +4,18 @@
 //! decided, the machines of the protocol decide; here it is only carried out.
 
 mod again;
+mod backoff;
 mod ipfs;
+mod links;
 mod offers;
 mod peers;
 mod post;
 mod queries;
+mod ranges;
 mod reach;
 mod regions;
+mod relays;
+mod report;
 mod routes;
 mod surplus;
 mod swarm;
@@ -23,21 +28,23 @@ use std::{
 };
 
 use libp2p::{
-    Multiaddr, PeerId, Swarm, core::upgrade::Version, identity::Keypair,
-    kad::store::RecordStore as _, multiaddr::Protocol,
+    Multiaddr, PeerId, Swarm, core::upgrade::Version, identity::Keypair, multiaddr::Protocol,
 };
 use ourspace_protocol::{
     account::Account,
     announcement::Announcement,
     machine::{rows, upkeep::Upkeep},
+    seams::Candidate,
     time::Millis,
 };
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use self::{
+    ipfs::{Bootstrap, Waiter},
     peers::Peers,
     queries::Queries,
+    ranges::Ranges,
     reach::Reach,
     regions::Unasked,
     talk::{Do, Talk},
@@ -48,9 +55,8 @@ use crate::{
     behaviour::{self, Behaviour},
     config::{Clock, Config},
     counted::Meter,
-    dialling::is_relayed,
     handle::{Command, Event, Join, Node, Way},
-    status::{self, Status},
+    internet::Internet,
     transport::{self, Kinds},
 };
 
@@ -81,7 +87,6 @@ pub struct Task {
 }
 
 /// Small things that the task remembers.
-#[derive(Debug, Default)]
 struct Desk {
     counts: BTreeMap<&'static str, u64>,
     /// Accounts whose news did not fit into the channel of events.
@@ -93,13 +98,29 @@ struct Desk {
     sessions: BTreeMap<u64, Option<Account>>,
     /// Sessions that wanted providers before it was known whose feed they fetch.
     early: BTreeSet<u64>,
+    ranges: Ranges,
     /// Nodes of crowded regions that are asked for rows as soon as they speak.
     unasked: Vec<Unasked>,
-    /// Nodes that a row should be at.
-    replicas: usize,
     leases: surplus::Leases,
     /// What connections over memory have carried.
     memory: Meter,
+}
+
+impl Desk {
+    fn new(config: &Config, reach: Reach, memory: Meter) -> Self {
+        Self {
+            counts: BTreeMap::new(),
+            behind: Vec::new(),
+            reach,
+            house_at: 0,
+            sessions: BTreeMap::new(),
+            early: BTreeSet::new(),
+            ranges: Ranges::new(config.blocks.clone()),
+            unasked: Vec::new(),
+            leases: surplus::Leases::beside(config.budget.connections as usize),
+            memory,
+        }
+    }
 }
 
 impl std::fmt::Debug for Task {
@@ -117,23 +138,35 @@ impl Task {
     /// # Errors
     /// [`NodeError`] when an address is malformed or cannot be listened on.
     pub fn new(config: &Config) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
+        Self::with_internet(config, &Internet::default())
+    }
+
+    /// The same, for a node that joins IPFS or has more addresses.
+    ///
+    /// # Errors
+    /// As [`Task::new`].
+    pub fn with_internet(
+        config: &Config,
+        internet: &Internet,
+    ) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
         let key = key(&config.seed)?;
         let own = key.public().to_peer_id();
         let listen = addresses(&config.listen)?;
         let kinds = Kinds::of(&listen);
         let built = transport::build(&key, kinds, config.memory_delay, config.clock.clone())?;
         let behaviour = Behaviour::new(&key, built.relay, config, kinds.is_real())?;
-        let settings = libp2p::swarm::Config::with_tokio_executor()
-            .with_idle_connection_timeout(IDLE)
-            // The name of a stream's protocol and the first message on it go out together
-            // (decision 0020): a question takes one round trip, not two.
-            .with_substream_upgrade_protocol_override(Version::V1Lazy)
-            .with_max_negotiating_inbound_streams(64);
-        let mut swarm = Swarm::new(built.transport, behaviour, own, settings);
+        let mut swarm = Swarm::new(built.transport, behaviour, own, swarm_config());
         for address in listen {
             let listened = swarm.listen_on(address.clone());
             listened.map_err(|error| NodeError::listen(address, &error))?;
         }
+        for address in addresses(&internet.optional_listen)? {
+            if let Err(error) = swarm.listen_on(address.clone()) {
+                tracing::debug!("{}", NodeError::listen(address, &error));
+            }
+        }
+        let external = addresses(&internet.external_addresses)?;
+        let reach = Reach::new(built.relayed, built.neighbours, external);
         let (commands, come) = mpsc::channel(COMMANDS);
         let (events, told) = mpsc::channel(EVENTS);
         let mut dice = behaviour::dice(&own);
@@ -153,16 +186,10 @@ impl Task {
             },
             ipfs: {
                 dice.roll();
-                ipfs::Side::new(config, dice.clone())
+                ipfs::Side::new(config, bootstrap(internet)?, dice.clone())
             },
             peers: Peers::default(),
-            desk: Desk {
-                replicas: config.budget.replicas.get(),
-                leases: surplus::Leases::beside(config.budget.connections as usize),
-                reach: Reach::new(built.relayed, built.neighbours),
-                memory: built.memory,
-                ..Desk::default()
-            },
+            desk: Desk::new(config, reach, built.memory),
         };
         for address in addresses(&config.peers)? {
             let now = task.now();
@@ -198,6 +225,7 @@ impl Task {
                 },
                 event = self.swarm.select_next_some() => self.swarm_event(event),
                 Some(checked) = self.ipfs.checks.join_next() => self.checked(checked),
+                Some(Ok(read)) = self.desk.ranges.reads.join_next() => self.send_range(read),
                 () = tokio::time::sleep(wait) => self.awake(),
             }
         }
@@ -261,18 +289,7 @@ impl Task {
                 let rows = &mut self.swarm.behaviour_mut().rows;
                 self.queries.look(rows, account, found);
             }
-            Command::Resolve(account, Way::Swarm, found) => {
-                let mut members = self.talk.members(account);
-                members.truncate(ASKED);
-                if members.is_empty() {
-                    let rows = &mut self.swarm.behaviour_mut().rows;
-                    let wanted = (account, swarm::row_key(account));
-                    self.queries.seek(rows, wanted, found);
-                    return;
-                }
-                let out = self.talk.ask(&members, account, &found);
-                self.carry_out(out);
-            }
+            Command::Resolve(account, Way::Swarm, found) => self.ask_mirrors(account, found),
             Command::Providers(session, account) => self.provide_for(session, account),
             Command::Meet(address) => self.meet_named(&address),
             // Whoever asked may have gone.
@@ -283,15 +300,36 @@ impl Task {
                 }
             }
             Command::Status(tell) => drop(tell.send(self.status())),
+            Command::Connectivity(tell) => drop(tell.send(self.connectivity())),
+            Command::Presence(tell) => drop(tell.send(self.presence())),
+            Command::SearchIpfs(account, tell) => self.search_ipfs(account, Waiter::Report(tell)),
+            Command::LimitedMirrors(account, tell) => {
+                drop(tell.send(self.limited_mirrors(account)))
+            }
+            Command::Range(peer, request, tell) => self.request_range(peer, request, tell),
             Command::Post(post) => self.post(post),
         }
+    }
+
+    /// Asks the connected mirrors of an account for its records, or else searches for mirrors.
+    fn ask_mirrors(&mut self, account: Account, found: mpsc::Sender<Candidate>) {
+        let mut members = self.talk.members(account);
+        members.truncate(ASKED);
+        if members.is_empty() {
+            let rows = &mut self.swarm.behaviour_mut().rows;
+            let wanted = (account, swarm::row_key(account));
+            self.queries.seek(rows, wanted, found.clone());
+            return self.search_ipfs(Some(account), Waiter::Records(found));
+        }
+        let out = self.talk.ask(&members, account, &found);
+        self.carry_out(out);
     }
 
     fn join(&mut self, account: Account, Join { heads, own }: Join, now: Millis) {
         let key = rows::key_of(account);
         self.rows().store_mut().set_followed(key, true);
         self.upkeep.join(account, own, now);
-        self.ipfs.offers.join(account, own);
+        self.ipfs.join(account, own);
         let out = self.talk.join(account, heads, now);
         self.carry_out(out);
         self.note_newest(now);
@@ -412,69 +450,33 @@ impl Task {
 
     /// Connects to a node that somebody named.
     fn begin_with(&mut self, address: Multiaddr) {
+        self.desk.reach.neighbours.trust(&address);
         if let Some(Protocol::P2p(peer)) = address.iter().last() {
-            self.desk.reach.neighbours.met(peer, &address);
             self.rows().add_address(&peer, address.clone());
         }
         if let Err(error) = self.swarm.dial(address) {
             tracing::debug!(%error, "not dialled");
         }
     }
+}
 
-    fn status(&mut self) -> Status {
-        let own = *self.swarm.local_peer_id();
-        let with_id = |address: &Multiaddr| match address.iter().last() {
-            Some(Protocol::P2p(_)) => address.to_string(),
-            _ => address.clone().with(Protocol::P2p(own)).to_string(),
-        };
-        let mut listening: Vec<&Multiaddr> = self.swarm.listeners().collect();
-        listening.sort_by_key(|address| is_relayed(address));
-        let listen = listening.into_iter().map(with_id).collect();
-        let confirmed = self.confirmed().map(with_id).collect();
-        let (bytes_in, bytes_out) = self.desk.reach.relayed.read();
-        let routing = self
-            .rows()
-            .kbuckets()
-            .map(|bucket| bucket.num_entries())
-            .sum();
-        let mut counts = self.desk.counts.clone();
-        counts.extend(self.queries.counts());
-        let (came, went) = self.desk.memory.read();
-        counts.extend([("memory_bytes_in", came), ("memory_bytes_out", went)]);
-        let named = self.desk.reach.again.named();
-        let away = named.filter(|peer| !self.swarm.is_connected(peer)).count();
-        counts.insert("named_away", away as u64);
-        let provided = self.rows().store_mut().provided().count();
-        counts.insert("keys_provided", provided as u64);
-        let lines = &self.swarm.behaviour().lines;
-        let peers = self.peers.iter().map(|(id, peer)| status::Peer {
-            peer: id.to_string(),
-            address: peer.address.to_string(),
-            lasting: peer.way.lasting,
-            agent: peer.agent.clone(),
-            relayed: peer.way.relayed && lines.is_relayed(id),
-            punched: peer.way.punched,
-            speaks: peer.speaks,
-            overlap: self.talk.overlap(*id),
-            round_trip: peer
-                .round_trip
-                .map(|time| u64::try_from(time.as_micros()).unwrap_or(u64::MAX)),
-        });
-        Status {
-            peer: own.to_string(),
-            listen,
-            confirmed,
-            peers: peers.collect(),
-            routing,
-            rows: self.rows().store_mut().len(),
-            clock: self.peers.clock(),
-            relayed: status::Relayed {
-                bytes_in,
-                bytes_out,
-            },
-            counts,
-        }
-    }
+fn swarm_config() -> libp2p::swarm::Config {
+    libp2p::swarm::Config::with_tokio_executor()
+        .with_idle_connection_timeout(IDLE)
+        // The name of a stream's protocol and the first message on it go out together
+        // (decision 0020): a question takes one round trip, not two.
+        .with_substream_upgrade_protocol_override(Version::V1Lazy)
+        .with_max_negotiating_inbound_streams(64)
+}
+
+fn bootstrap(internet: &Internet) -> Result<Bootstrap, NodeError> {
+    // What was remembered helps, and is not needed.
+    let remembered = internet.remembered_ipfs_peers.iter();
+    Ok(Bootstrap::new(
+        addresses(&internet.ipfs_peers)?,
+        remembered.filter_map(|text| parse(text).ok()).collect(),
+        addresses(&internet.fallback_ipfs_peers)?,
+    ))
 }
 
 fn key(seed: &[u8; 32]) -> Result<Keypair, NodeError> {

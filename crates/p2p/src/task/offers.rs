@@ -87,6 +87,11 @@ impl Offers {
         });
     }
 
+    /// Whether an account is this person's.
+    pub(super) fn is_own(&self, account: Account) -> bool {
+        self.accounts.get(&account).is_some_and(|offer| offer.own)
+    }
+
     /// It is no longer; gives what was said of it.
     pub(super) fn leave(&mut self, account: Account) -> Option<Cid> {
         let gone = self.accounts.remove(&account)?;

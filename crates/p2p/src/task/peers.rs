@@ -63,6 +63,8 @@ pub(super) struct Way {
     pub(super) relayed: bool,
     /// Directly, in place of a connection through a relay.
     pub(super) punched: bool,
+    /// It is a server of the IPFS DHT.
+    pub(super) ipfs_server: bool,
     /// It has stopped to answer.
     pub(super) silent: bool,
     /// Its reservations here, and its connections that this node passes on.
@@ -167,6 +169,16 @@ impl Peers {
 
     pub(super) fn len(&self) -> usize {
         self.connected.len()
+    }
+
+    /// Whether a peer is connected and speaks the OurSpace protocol.
+    pub(super) fn speaks(&self, peer: &PeerId) -> bool {
+        self.connected.get(peer).is_some_and(|peer| peer.speaks)
+    }
+
+    /// How many peers speak it; the others are IPFS nodes.
+    pub(super) fn speaking(&self) -> usize {
+        self.connected.values().filter(|peer| peer.speaks).count()
     }
 
     /// This node, as a relay, does so much more or less for a peer.

@@ -8,7 +8,7 @@ use ourspace_protocol::{
     seams::Member,
 };
 
-use super::{Task, queries::For, swarm::row_key};
+use super::{Task, ipfs::Waiter, queries::For, swarm::row_key};
 use crate::handle::{Event, Post};
 
 impl Task {
@@ -28,6 +28,9 @@ impl Task {
                 let rows = &mut self.swarm.behaviour_mut().rows;
                 self.queries
                     .find_providers(rows, row_key(account), For::Mail);
+                if self.talk.members(account).is_empty() {
+                    self.search_ipfs(Some(account), Waiter::Mail);
+                }
             }
             Post::SeekSenders(account) => {
                 let rows = &mut self.swarm.behaviour_mut().rows;

@@ -99,7 +99,7 @@ pub(super) struct Queries {
     density: Density,
     dice: Dice,
     /// Nodes that a row should be at.
-    replicas: usize,
+    pub(super) replicas: usize,
 }
 
 impl Queries {

@@ -1,63 +1,45 @@
-//! Being reached: what a node does when nobody gets through its router.
+//! Reachability: whether others can dial this node, and what follows from that.
 //!
-//! Until one of its addresses is known to work, it asks two of its peers to pass on
-//! connections (circuit relay v2). When others have tried an address in vain, it tells the DHT
-//! that it only asks and answers nothing there. Whoever connects through a relay punches a
-//! hole for a direct connection, where the routers let them, and gives up the one through the
-//! relay. When an address is found to work, all of that ends. A node that can be reached
-//! passes on connections itself.
+//! An address counts once AutoNAT has reached it, a stranger has connected to it, or the user has
+//! configured it. Until an IPv4 address does, the node holds reservations on relays; when probes
+//! fail, it also stops serving the OurSpace DHT. A node that can be dialled relays for others.
 
-use std::{
-    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
-    net::IpAddr,
-    time::Duration,
-};
+use std::collections::{BTreeSet, HashSet};
 
 use libp2p::{
-    Multiaddr, PeerId, StreamProtocol,
-    core::{ConnectedPoint, transport::ListenerId},
+    Multiaddr,
     kad::{self, RecordKey, store::RecordStore as _},
-    multiaddr::Protocol,
-    swarm::ConnectionId,
 };
 use ourspace_protocol::{seams::is_public, time::Millis};
 
-use super::{Task, again::Again};
+use super::{
+    Task,
+    again::Again,
+    links::Links,
+    relays::{Relays, Wanted},
+};
 use crate::{
+    address::{is_ipv6, is_outside, is_quic, is_supported, port, without_peer},
     autonat::Tried,
     counted::Meter,
     dialling::{self, Neighbours, is_relayed},
 };
 
-/// The protocol of those who pass on connections.
-pub(super) const HOP: StreamProtocol = StreamProtocol::new("/libp2p/circuit/relay/0.2.0/hop");
-
-/// Relays that are asked.
+/// Relays of a node that cannot be dialled.
 const RELAYS: usize = 2;
-/// A relay that does not want to is left alone for so long.
-const REFUSED: Millis = 10 * 60 * 1000;
-/// A relayed connection goes so long after there is a direct one: what was on its way on it
-/// has come by then.
-const GRACE: Millis = 5_000;
 /// Keys that this node provides and tells of again at once when its addresses change: so many
 /// in a turn.
 const TOLD: usize = 16;
-/// Connections that are remembered: more than there can be.
-const LINKS: usize = 4_096;
 
 /// What is known of it.
 #[derive(Debug, Default)]
 pub(super) struct Reach {
-    /// Whether an address was tried in vain twice, and none has worked since.
-    vain: bool,
-    /// Peers that pass on connections for this node, or were asked to.
-    relays: HashMap<ListenerId, Relay>,
-    /// Those that did not want to, and until when they are left alone.
-    refused: BTreeMap<PeerId, Millis>,
-    links: BTreeMap<ConnectionId, Link>,
-    hidden: bool,
-    /// Whether this node passes on connections.
-    passes_on: bool,
+    /// Whether an IPv4 address has failed two probes, and none has worked since.
+    pub(super) probes_failed: bool,
+    pub(super) relays: Relays,
+    pub(super) links: Links,
+    roles: Roles,
+    external: External,
     /// What others are still to be told of the addresses that this node has now.
     untold: Vec<RecordKey>,
     /// Nodes that were lost.
@@ -68,98 +50,115 @@ pub(super) struct Reach {
     pub(super) neighbours: Neighbours,
 }
 
-/// A peer that was asked to pass on connections.
-#[derive(Clone, Copy, Debug)]
-struct Relay {
-    peer: PeerId,
-    /// Whether it has said that it does.
-    granted: bool,
+#[derive(Debug, Default)]
+struct Roles {
+    /// Whether the node only asks in the OurSpace DHT.
+    dht_client: bool,
+    relay: bool,
 }
 
-/// A connection.
-#[derive(Clone, Copy, Debug)]
-struct Link {
-    peer: PeerId,
-    relayed: bool,
-    since: Millis,
-    /// Where the peer is, if the connection is a direct one.
-    ip: Option<IpAddr>,
+/// External addresses that did not come from AutoNAT.
+#[derive(Debug, Default)]
+struct External {
+    /// From the user.
+    configured: Vec<Multiaddr>,
+    /// From strangers who connected to them, one for each transport and IP version.
+    observed: Vec<Multiaddr>,
 }
 
 impl Reach {
-    /// Where the peer of a direct connection is.
-    pub(super) fn remote(&self, id: ConnectionId) -> Option<IpAddr> {
-        self.links.get(&id)?.ip
-    }
-
-    pub(super) fn new(relayed: Meter, neighbours: Neighbours) -> Self {
+    pub(super) fn new(relayed: Meter, neighbours: Neighbours, configured: Vec<Multiaddr>) -> Self {
         Self {
             relayed,
             neighbours,
+            external: External {
+                configured,
+                observed: Vec::new(),
+            },
             ..Self::default()
         }
     }
 }
 
+/// Whether two addresses have the same transport and IP version.
+fn is_same_kind(one: &Multiaddr, other: &Multiaddr) -> bool {
+    (is_quic(one), is_ipv6(one)) == (is_quic(other), is_ipv6(other))
+}
+
 impl Task {
     /// Somebody has tried one of this node's addresses.
     pub(super) fn tried(&mut self, tried: &Tried) {
-        if self.is_wide(&tried.address) {
-            self.desk.reach.vain = !tried.works && (self.desk.reach.vain || tried.failed > 1);
+        if self.is_wide(&tried.address) && !is_ipv6(&tried.address) {
+            let failed = &mut self.desk.reach.probes_failed;
+            *failed = !tried.works && (*failed || tried.failed > 1);
         }
         let now = self.now();
         self.keep_reach(now);
     }
 
-    /// A connection has begun. One from outside to an address that this machine has itself
-    /// shows that no router is in the way: nobody else needs to try it.
-    pub(super) fn linked(&mut self, peer: PeerId, id: ConnectionId, endpoint: &ConnectedPoint) {
-        let since = self.now();
-        let relayed = endpoint.is_relayed();
-        if !relayed {
-            let address = endpoint.get_remote_address();
-            self.desk.reach.neighbours.connected(peer, address);
-        }
-        let reach = &mut self.desk.reach;
-        let link = Link {
-            peer,
-            relayed,
-            since,
-            ip: match relayed {
-                true => None,
-                false => dialling::ip(endpoint.get_remote_address()),
-            },
-        };
-        if reach.links.len() < LINKS {
-            reach.links.insert(id, link);
-        }
-        let ConnectedPoint::Listener { send_back_addr, .. } = endpoint else {
-            return;
-        };
-        // With relays a hole may have been punched for it.
-        if relayed || !reach.relays.is_empty() || !is_outside(send_back_addr) {
-            return;
-        }
-        let quic = is_quic(send_back_addr);
-        let own: Vec<Multiaddr> = self
-            .swarm
-            .listeners()
-            .filter(|own| is_outside(own) && is_quic(own) == quic && !is_relayed(own))
-            .cloned()
-            .collect();
-        let known: BTreeSet<Multiaddr> = self.swarm.external_addresses().cloned().collect();
-        let new: Vec<Multiaddr> = own.into_iter().filter(|own| !known.contains(own)).collect();
-        for address in &new {
+    /// Advertises an address.
+    pub(super) fn add_external(&mut self, address: &Multiaddr) {
+        if self.swarm.external_addresses().all(|one| one != address) {
             self.swarm.add_external_address(address.clone());
-        }
-        if !new.is_empty() {
-            self.moved();
+            self.external_added(address);
         }
     }
 
-    /// A connection has ended.
-    pub(super) fn unlinked(&mut self, id: ConnectionId) {
-        self.desk.reach.links.remove(&id);
+    /// An address is advertised from now on.
+    pub(super) fn external_added(&mut self, address: &Multiaddr) {
+        let now = self.now();
+        self.ipfs.address_added(address, now);
+        self.moved();
+    }
+
+    /// Advertises the configured addresses, until probes show that they do not work.
+    pub(super) fn add_configured_addresses(&mut self) {
+        for address in self.desk.reach.external.configured.clone() {
+            self.add_external(&address);
+            self.swarm.behaviour_mut().reach.autonat.probe(&address);
+        }
+    }
+
+    /// The configured addresses that probes did not reach.
+    pub(super) fn failed_configured_addresses(&self) -> Vec<String> {
+        let configured = self.desk.reach.external.configured.iter();
+        let failed = configured.filter(|one| self.confirmed().all(|known| known != *one));
+        failed.map(Multiaddr::to_string).collect()
+    }
+
+    /// A stranger at `remote` has connected: public addresses that this machine has itself work.
+    pub(super) fn confirm_own_addresses(&mut self, remote: &Multiaddr) {
+        let own = self.swarm.listeners();
+        let own =
+            own.filter(|own| is_outside(own) && !is_relayed(own) && is_same_kind(own, remote));
+        for address in own.cloned().collect::<Vec<_>>() {
+            self.add_external(&address);
+        }
+    }
+
+    /// A stranger who connected says which address it dialled: a forwarded port or 1:1 NAT. It may
+    /// lie, so AutoNAT decides where it can, and only the IP address is taken on its word.
+    pub(super) fn confirm_observed(&mut self, observed: &Multiaddr) {
+        let address = without_peer(observed);
+        let mut own = self.swarm.listeners();
+        let listens = own.any(|own| {
+            !is_relayed(own) && is_same_kind(own, &address) && port(own) == port(&address)
+        });
+        drop(own);
+        let plausible = is_outside(&address) && is_supported(&address) && !is_relayed(&address);
+        if !listens || !plausible || self.confirmed().any(|known| *known == address) {
+            return;
+        }
+        if self.swarm.behaviour_mut().reach.autonat.probe(&address) {
+            return;
+        }
+        let observed = &mut self.desk.reach.external.observed;
+        for old in observed.extract_if(.., |old| is_same_kind(old, &address)) {
+            self.swarm.remove_external_address(&old);
+        }
+        observed.push(address.clone());
+        self.add_external(&address);
+        self.swarm.behaviour_mut().reach.autonat.probe(&address);
     }
 
     /// The addresses by which others reach this node are not what they were.
@@ -170,43 +169,44 @@ impl Task {
         self.keep_reach(now);
     }
 
-    /// A relay has ended what it did for this node, or never began.
-    pub(super) fn relay_gone(&mut self, listener: ListenerId) {
-        let until = self.now().saturating_add(REFUSED);
-        let reach = &mut self.desk.reach;
-        if let Some(Relay { peer, .. }) = reach.relays.remove(&listener) {
-            // If it is only the connection that has ended, nothing is held against it.
-            if reach.links.values().any(|link| link.peer == peer) {
-                reach.refused.insert(peer, until);
-            }
-        }
-    }
-
-    /// Asks for relays when they are needed, and shows or hides this node in the DHT.
+    /// Adjusts relays and roles to whether others can dial this node.
     pub(super) fn keep_reach(&mut self, now: Millis) {
-        let direct = self.confirmed().next().is_some();
-        let hidden = !direct && self.desk.reach.vain;
-        if hidden != self.desk.reach.hidden {
-            self.desk.reach.hidden = hidden;
-            let mode = if hidden {
-                kad::Mode::Client
-            } else {
-                kad::Mode::Server
+        // Many people have no IPv6, so that alone does not count.
+        let direct = self.confirmed().any(|address| !is_ipv6(address));
+        let dht_client = !direct && self.desk.reach.probes_failed;
+        if std::mem::replace(&mut self.desk.reach.roles.dht_client, dht_client) != dht_client {
+            let mode = match dht_client {
+                true => kad::Mode::Client,
+                false => kad::Mode::Server,
             };
             self.rows().set_mode(Some(mode));
-            tracing::info!(hidden, "whether others reach this node has changed");
+            tracing::info!(reachable = !dht_client, "reachability has changed");
         }
-        self.pass_on(direct);
-        if direct {
-            self.give_up_relays();
-        } else {
-            self.ask_relays(now);
+        if std::mem::replace(&mut self.desk.reach.roles.relay, direct) != direct
+            && let Some(relay) = self.swarm.behaviour_mut().reach.relay.as_mut()
+        {
+            relay.switch(direct);
         }
-        self.give_up_relayed(now);
+        self.ipfs.set_reachable(direct);
+        self.keep_relays(self.wanted_relays(direct), now);
+        self.close_replaced_links(now);
         self.tell_addresses();
     }
 
-    /// Addresses without a relay at which others were seen to reach this node.
+    fn wanted_relays(&self, direct: bool) -> Wanted {
+        let own: BTreeSet<&Multiaddr> = self.swarm.listeners().collect();
+        let mut confirmed = self.confirmed().filter(|address| !is_ipv6(address));
+        let (ourspace, total) = match direct {
+            false => (RELAYS, RELAYS),
+            true if confirmed.any(|address| own.contains(address)) => (0, 0),
+            // Some NATs let a probe in only because of a recent connection, and routers get new
+            // addresses. One stock relay covers both, and its connection shows the change.
+            true => (0, 1),
+        };
+        Wanted { ourspace, total }
+    }
+
+    /// Addresses without a relay at which others reach this node.
     pub(super) fn confirmed(&self) -> impl Iterator<Item = &Multiaddr> {
         let all = self.swarm.external_addresses();
         all.filter(|address| !is_relayed(address) && self.is_wide(address))
@@ -218,108 +218,12 @@ impl Task {
         let beyond = |own: &Multiaddr| {
             !is_relayed(own) && dialling::ip(own).is_some_and(|own| !own.is_loopback())
         };
-        dialling::ip(address).is_none_or(is_public) || !self.swarm.listeners().any(beyond)
+        dialling::ip(address).is_none_or(is_public)
+            || self.desk.reach.external.configured.contains(address)
+            || !self.swarm.listeners().any(beyond)
     }
 
-    /// The peers through which this node is reached, or reaches others.
-    pub(super) fn relays(&self) -> BTreeSet<PeerId> {
-        let relayed = self
-            .peers
-            .iter()
-            .filter(|(_, peer)| is_relayed(&peer.address));
-        let theirs = relayed.filter_map(|(_, peer)| dialling::peer(&peer.address));
-        let own = self.desk.reach.relays.values().map(|relay| relay.peer);
-        own.chain(theirs).collect()
-    }
-
-    /// Asks no relay any more. One that has not answered yet is given up when it has.
-    fn give_up_relays(&mut self) {
-        let relays = self.desk.reach.relays.iter();
-        let ended = relays.filter(|(_, relay)| relay.granted);
-        let ended: Vec<ListenerId> = ended.map(|(listener, _)| *listener).collect();
-        for listener in ended {
-            self.desk.reach.relays.remove(&listener);
-            self.swarm.remove_listener(listener);
-        }
-    }
-
-    /// A relay has said that it passes on connections for this node.
-    pub(super) fn granted(&mut self, relay: PeerId) {
-        for asked in self.desk.reach.relays.values_mut() {
-            asked.granted |= asked.peer == relay;
-        }
-        let now = self.now();
-        self.keep_reach(now);
-    }
-
-    /// A node that others reach through a relay only cannot pass on anything itself.
-    fn pass_on(&mut self, direct: bool) {
-        if std::mem::replace(&mut self.desk.reach.passes_on, direct) != direct
-            && let Some(relay) = self.swarm.behaviour_mut().reach.relay.as_mut()
-        {
-            relay.switch(direct);
-        }
-    }
-
-    fn ask_relays(&mut self, now: Millis) {
-        let reach = &mut self.desk.reach;
-        reach.refused.retain(|_, until| *until > now);
-        let asked: BTreeSet<PeerId> = reach.relays.values().map(|relay| relay.peer).collect();
-        let mut candidates: Vec<(Duration, PeerId, Multiaddr)> = self
-            .peers
-            .iter()
-            .filter(|(id, peer)| {
-                peer.relays
-                    && peer.way.lasting
-                    && !peer.way.relayed
-                    && !asked.contains(id)
-                    && !reach.refused.contains_key(id)
-            })
-            .map(|(id, peer)| {
-                let far = peer.round_trip.unwrap_or(Duration::MAX);
-                (far, *id, peer.address.clone())
-            })
-            .collect();
-        candidates.sort_unstable_by_key(|(far, id, _)| (*far, *id));
-        candidates.truncate(RELAYS.saturating_sub(asked.len()));
-        for (_, peer, address) in candidates {
-            let bare: Multiaddr = address
-                .iter()
-                .filter(|part| !matches!(part, Protocol::P2p(_)))
-                .collect();
-            let through = bare.with(Protocol::P2p(peer)).with(Protocol::P2pCircuit);
-            match self.swarm.listen_on(through) {
-                Ok(listener) => {
-                    let granted = false;
-                    let relay = Relay { peer, granted };
-                    self.desk.reach.relays.insert(listener, relay);
-                }
-                Err(error) => tracing::debug!(%peer, %error, "a relay is not asked"),
-            }
-        }
-    }
-
-    /// Ends relayed connections to peers that there is a direct one to.
-    fn give_up_relayed(&mut self, now: Millis) {
-        let reach = &self.desk.reach;
-        let old = now.saturating_sub(GRACE);
-        let direct: BTreeSet<PeerId> = reach
-            .links
-            .values()
-            .filter(|link| !link.relayed && link.since <= old)
-            .map(|link| link.peer)
-            .collect();
-        let relayed = reach.links.iter();
-        let ended: Vec<ConnectionId> = relayed
-            .filter(|(_, link)| link.relayed && direct.contains(&link.peer))
-            .map(|(id, _)| *id)
-            .collect();
-        for id in ended {
-            self.swarm.close_connection(id);
-        }
-    }
-
-    /// Whoever looks for what this node provides is told the addresses that it has now.
+    /// Publishes provider records again, so that they carry the current addresses.
     fn tell_addresses(&mut self) {
         if self.desk.reach.untold.is_empty() {
             return;
@@ -332,21 +236,8 @@ impl Task {
         let turn = untold.split_off(untold.len().saturating_sub(TOLD));
         for key in turn {
             if let Err(error) = self.rows().start_providing(key) {
-                tracing::debug!(%error, "not announced as a keeper");
+                tracing::debug!(%error, "provider record not published");
             }
         }
     }
-}
-
-fn is_quic(address: &Multiaddr) -> bool {
-    address.iter().any(|part| part == Protocol::QuicV1)
-}
-
-/// Whether an address is one of the public internet.
-pub(super) fn is_outside(address: &Multiaddr) -> bool {
-    address.iter().any(|part| match part {
-        Protocol::Ip4(ip) => is_public(IpAddr::V4(ip)),
-        Protocol::Ip6(ip) => is_public(IpAddr::V6(ip)),
-        _ => false,
-    })
 }

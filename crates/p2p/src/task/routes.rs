@@ -4,25 +4,39 @@
 //! Kademlia never forgets an address by itself, and an answer names each of twenty nodes with
 //! all of its addresses: so only those stay that the peer named last.
 
-use libp2p::{Multiaddr, PeerId, identify, kad::store::RecordStore};
+use libp2p::{Multiaddr, PeerId, identify, kad::store::RecordStore, swarm::ConnectionId};
 
-use super::{
-    Task,
-    reach::{HOP, is_outside},
+use super::{Task, relays::HOP};
+use crate::{
+    address::{is_ipv6, is_outside, is_supported},
+    dht,
+    dialling::{self, is_relayed},
+    lines,
 };
-use crate::{dht, dialling::is_relayed};
 
 /// Addresses of one node that are told to others.
 const TOLD: usize = 8;
 
 impl Task {
     /// A peer has said which addresses and protocols it has.
-    pub(super) fn identified(&mut self, peer: PeerId, info: &identify::Info) {
+    pub(super) fn identified(&mut self, peer: PeerId, link: ConnectionId, info: &identify::Info) {
         let now = self.now();
         let (mut new_relay, mut dialled) = (false, None);
         let mut away = false;
         if let Some(known) = self.peers.get_mut(&peer) {
+            if let Some(ip) = self.desk.reach.links.remote(link) {
+                known.listens(ip, &info.listen_addrs);
+            }
             let relays = info.protocols.contains(&HOP);
+            // Links carry IP addresses only, so a relay that was dialled by name needs one.
+            if relays && dialling::ip(&known.address).is_none() {
+                let mut listed = info.listen_addrs.iter();
+                let public =
+                    |one: &&Multiaddr| is_outside(one) && is_supported(one) && !is_relayed(one);
+                if let Some(address) = listed.find(public).filter(|_| !known.way.relayed) {
+                    known.address = address.clone();
+                }
+            }
             new_relay = relays && !known.relays;
             known.relays = relays;
             away = !dht::is_here(&known.address);
@@ -37,6 +51,19 @@ impl Task {
         if self.peers.is_silenced(&peer, now) {
             return;
         }
+        self.observed_at(peer, &info.observed_addr);
+        if self.desk.reach.links.is_unsolicited(link) {
+            self.confirm_observed(&info.observed_addr);
+        }
+        self.upgrade_link(link, &info.listen_addrs);
+        if info.protocols.contains(&lines::NAME) {
+            let public = info.listen_addrs.iter();
+            let public = public.filter(|one| is_outside(one) && is_supported(one));
+            let public: Vec<Multiaddr> = public.cloned().collect();
+            if !public.is_empty() {
+                self.swarm.behaviour_mut().addresses.set(peer, &public);
+            }
+        }
         if new_relay {
             self.keep_reach(now);
         }
@@ -50,15 +77,7 @@ impl Task {
             // It may have found out that nobody gets through to it.
             self.rows().remove_peer(&peer);
         }
-        if let Some(ipfs) = self.swarm.behaviour_mut().ipfs.as_mut() {
-            let speaks = ipfs
-                .protocol_names()
-                .iter()
-                .any(|name| info.protocols.contains(name));
-            if speaks {
-                route(ipfs, peer, &told, dialled.as_ref());
-            }
-        }
+        self.ipfs_identified((peer, link), info, dialled.as_ref());
     }
 
     /// Tells the store where the nodes stand that are known.
@@ -95,13 +114,20 @@ fn worth_telling(named: &[Multiaddr], away: bool) -> Vec<Multiaddr> {
     let (relayed, direct): (Vec<_>, Vec<_>) = useful.cloned().partition(is_relayed);
     // A node of the public internet asks for relays until somebody has got through to it; if
     // nobody does, it leaves the DHT.
-    let open = direct.iter().any(is_outside);
+    let open = direct.iter().any(|one| is_outside(one) && !is_ipv6(one));
     let relayed = relayed.into_iter().filter(|_| !open);
-    direct.into_iter().chain(relayed).take(TOLD).collect()
+    // IPv6 interfaces have many addresses, which must not crowd out the relays.
+    let (six, four): (Vec<_>, Vec<_>) = direct.into_iter().partition(is_ipv6);
+    let six = six.into_iter().filter(is_outside).take(2);
+    four.into_iter()
+        .chain(six)
+        .chain(relayed)
+        .take(TOLD)
+        .collect()
 }
 
 /// Makes these addresses, and that at which it was dialled, those that a DHT knows of a peer.
-fn route<S>(
+pub(super) fn route<S>(
     dht: &mut libp2p::kad::Behaviour<S>,
     peer: PeerId,
     told: &[Multiaddr],

@@ -8,11 +8,14 @@ use ourspace_protocol::machine::rows;
 
 use super::{
     Task,
+    ipfs::{cause, root_cause},
     queries::{For, Heard},
 };
 use crate::{
     behaviour::{BehaviourEvent, ReachEvent},
-    bitswap, lines,
+    bitswap,
+    dialling::is_relayed,
+    lines,
 };
 
 impl Task {
@@ -27,6 +30,7 @@ impl Task {
             } => {
                 let now = self.now();
                 self.linked(peer_id, connection_id, &endpoint);
+                self.ipfs.searches.dial_ended(connection_id, now);
                 if self.peers.is_silenced(&peer_id, now) {
                     self.swarm.behaviour_mut().lines.hang_up(peer_id);
                     return;
@@ -40,7 +44,9 @@ impl Task {
                 num_established,
                 cause,
             } => {
-                self.unlinked(connection_id);
+                let (why, now) = ("it closed the connection", self.now());
+                self.ipfs.bootstrap.dial_failed(connection_id, why, now);
+                self.desk.reach.links.remove(connection_id);
                 if num_established == 0 {
                     self.lost(peer_id, &endpoint, cause.as_ref());
                     self.peers.gone(&peer_id);
@@ -50,17 +56,45 @@ impl Task {
                 error: ListenError::Denied { .. },
                 ..
             } => self.count("connections_denied", 1),
-            SwarmEvent::ListenerClosed { listener_id, .. } => self.relay_gone(listener_id),
-            SwarmEvent::ExternalAddrConfirmed { .. } | SwarmEvent::ExternalAddrExpired { .. } => {
-                self.moved();
+            SwarmEvent::OutgoingConnectionError {
+                connection_id,
+                peer_id,
+                error,
+            } => {
+                let (why, now) = (cause(&error), self.now());
+                tracing::trace!(?peer_id, why, "a dial failed");
+                self.ipfs.bootstrap.dial_failed(connection_id, &why, now);
+                self.ipfs.searches.dial_ended(connection_id, now);
             }
-            SwarmEvent::NewListenAddr { address, .. } => {
+            event => self.address_event(event),
+        }
+    }
+
+    /// Events about this node's own addresses.
+    fn address_event(&mut self, event: SwarmEvent<BehaviourEvent>) {
+        match event {
+            SwarmEvent::ListenerClosed {
+                listener_id,
+                reason,
+                ..
+            } => self.relay_gone(listener_id, reason.err().map(|error| root_cause(&error))),
+            SwarmEvent::ExternalAddrConfirmed { address } => self.external_added(&address),
+            SwarmEvent::ExternalAddrExpired { .. } => self.moved(),
+            SwarmEvent::NewListenAddr {
+                listener_id,
+                address,
+            } => {
                 tracing::info!(%address, "listening");
                 self.listens(&address);
+                match is_relayed(&address) {
+                    true => self.relay_address(listener_id, &address),
+                    false => self.add_configured_addresses(),
+                }
             }
             SwarmEvent::ExpiredListenAddr { address, .. } => {
                 tracing::info!(%address, "not listening any more");
                 self.address_gone(&address);
+                self.add_configured_addresses();
             }
             SwarmEvent::ListenerError { error, .. } => {
                 tracing::debug!(%error, "nobody came in, and it is listened on");
@@ -78,14 +112,7 @@ impl Task {
                 peer_id,
                 info,
                 connection_id,
-            }) => {
-                if let Some(ip) = self.desk.reach.remote(connection_id)
-                    && let Some(known) = self.peers.get_mut(&peer_id)
-                {
-                    known.listens(ip, &info.listen_addrs);
-                }
-                self.identified(peer_id, &info);
-            }
+            }) => self.identified(peer_id, connection_id, &info),
             BehaviourEvent::Mdns(mdns::Event::Discovered(found)) => {
                 for (peer, address) in found {
                     self.found_near(peer, address);
@@ -105,7 +132,7 @@ impl Task {
                 connection,
                 result: Err(failure),
             }) => self.ping_failed(peer, connection, &failure),
-            BehaviourEvent::Reach(event) => self.reach_event(&event),
+            BehaviourEvent::Reach(event) => self.reach_event(event),
             BehaviourEvent::Bitswap(event) => self.bitswap_event(event),
             _ => {}
         }
@@ -213,7 +240,7 @@ impl Task {
                 }
                 Heard::Fault(peer, what) => self.fault(peer, what),
                 Heard::Looked(account, holders) => {
-                    let wanted = self.desk.replicas.min(self.peers.len());
+                    let wanted = self.queries.replicas.min(self.peers.speaking());
                     let members = self.talk.members(account).len();
                     self.upkeep.looked(account, (holders, wanted), members, now);
                 }
@@ -308,12 +335,12 @@ impl Task {
         }
     }
 
-    fn reach_event(&mut self, event: &ReachEvent) {
+    fn reach_event(&mut self, event: ReachEvent) {
         match event {
             ReachEvent::Autonat(tried) => {
                 let works = tried.works;
                 tracing::debug!(address = %tried.address, works, "an address was tried");
-                self.tried(tried);
+                self.tried(&tried);
                 self.count(if works { "reachable" } else { "unreachable" }, 1);
             }
             ReachEvent::Dcutr(punched) => {
@@ -330,8 +357,12 @@ impl Task {
             ReachEvent::RelayClient(relay::client::Event::ReservationReqAccepted {
                 relay_peer_id,
                 ..
-            }) => self.granted(*relay_peer_id),
-            ReachEvent::Relay(event) => self.relay_event(event),
+            }) => self.granted(relay_peer_id),
+            ReachEvent::RelayClient(event) => {
+                self.swarm.behaviour().bitswap.circuits().record(&event)
+            }
+            ReachEvent::Relay(event) => self.relay_event(&event),
+            ReachEvent::Ranges(event) => self.range_event(event),
             _ => {}
         }
     }

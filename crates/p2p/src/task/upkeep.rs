@@ -39,7 +39,7 @@ impl Task {
         for task in tasks {
             self.upkeep_task(task);
         }
-        self.offer(now);
+        self.tick_ipfs(now);
         if self.desk.reach.again.wake().is_some_and(|at| at <= now) {
             self.dial_again(now);
         }
@@ -116,6 +116,7 @@ impl Task {
         while self.desk.early.len() > SESSIONS {
             self.desk.early.pop_first();
         }
+        self.tidy_ipfs(now);
         self.keep_connections(now);
     }
 

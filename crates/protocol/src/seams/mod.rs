@@ -5,6 +5,7 @@
 
 mod mailer;
 mod net;
+mod presence;
 mod push;
 mod reach;
 mod resolver;
@@ -17,6 +18,7 @@ use std::{future::Future, pin::Pin};
 
 pub use mailer::{Mailer, Member};
 pub use net::{Dial, Net, Stream};
+pub use presence::{Mirrors, Presence};
 pub use push::Push;
 pub use reach::is_public;
 pub use resolver::{Candidate, Lookup, Resolver};

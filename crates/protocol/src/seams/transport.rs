@@ -16,6 +16,11 @@ pub trait Transport: Send + Sync {
     /// Begins to fetch the blocks of one tree. `account` is whose feed it is, where it is
     /// one; `locations` are those of its record.
     fn open(&self, account: Option<Account>, locations: &[String]) -> Box<dyn Session>;
+
+    /// The same for media files. A transport may keep these off links that only carry text.
+    fn open_media(&self, account: Option<Account>, locations: &[String]) -> Box<dyn Session> {
+        self.open(account, locations)
+    }
 }
 
 /// A block that is wanted.

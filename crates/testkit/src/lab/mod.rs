@@ -6,6 +6,7 @@
 //! where one is absent, and ends with the values, what runs in it too. What a process left
 //! that was killed is removed by the next one.
 
+mod dns;
 mod link;
 mod nat;
 mod probe;
@@ -20,12 +21,13 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 
-use self::{link::Link, space::Space};
 pub use self::{
+    dns::Dns,
     link::{Traffic, Weather},
     nat::Nat,
     probe::{Enters, Pinged, Probed},
 };
+use self::{link::Link, space::Space};
 
 /// Labs of this process so far: their names differ.
 static LABS: AtomicU32 = AtomicU32::new(0);
@@ -107,18 +109,17 @@ impl Lab {
         space.ip(&["route", "add", "default", "dev", "wan"])
     }
 
-    /// Gives a host in the open another address in place of its own, as a provider may at
-    /// night: what is sent to the old one comes nowhere.
+    /// Gives a host, or its router, another public address, as an ISP may at night. Packets to
+    /// the old one are lost, and the router forgets its mappings.
     ///
     /// # Errors
-    /// When the host is behind a router, or the machine refuses: it says what.
+    /// When the machine refuses: it says what.
     pub fn readdress(&self, host: &mut Host) -> Result<()> {
-        ensure!(host.router.is_none(), "only the router would get another");
         let [network, at, _, last] = host.address.octets();
         let new = Ipv4Addr::new(network, at, 0, last.checked_add(1).context("no more")?);
         let change = |what: &str, address: Ipv4Addr| {
             let address = format!("{address}/32");
-            host.own.ip(&["addr", what, &address, "dev", "wan"])
+            host.edge().ip(&["addr", what, &address, "dev", "wan"])
         };
         change("add", new)?;
         self.link.readdress(host.address, new);
@@ -155,6 +156,37 @@ impl Host {
     #[must_use]
     pub fn address(&self) -> Ipv4Addr {
         self.address
+    }
+
+    /// The namespace that has the public address.
+    fn edge(&self) -> &Space {
+        self.router.as_ref().unwrap_or(&self.own)
+    }
+
+    /// Forwards a TCP and UDP port from the router to this host.
+    ///
+    /// # Errors
+    /// When the host has no router, or nft fails.
+    pub fn forward(&self, port: u16) -> Result<()> {
+        let router = self.router.as_ref().context("the host has no router")?;
+        let rule = format!(
+            "add rule ip router pre iifname wan meta l4proto {{ tcp, udp }} \
+             th dport {port} dnat to 192.168.1.2"
+        );
+        space::output(router.command("nft".as_ref()).arg(rule)).map(drop)
+    }
+
+    /// Bytes of IP packets that its internet link has sent and received.
+    ///
+    /// # Errors
+    /// When `ip` fails.
+    pub fn bytes(&self) -> Result<u64> {
+        let mut ip = self.edge().command("ip".as_ref());
+        let said = space::output(ip.args(["-json", "-stats", "link", "show", "wan"]))?;
+        let said: serde_json::Value = serde_json::from_str(&said)?;
+        let count = |way: &str| said[0]["stats64"][way]["bytes"].as_u64();
+        let both = count("rx").zip(count("tx")).map(|(rx, tx)| rx + tx);
+        both.context("ip printed no byte counts")
     }
 
     /// A program that will run on this host.

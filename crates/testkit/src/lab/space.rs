@@ -19,6 +19,8 @@ use rustix::{
 const PREFIX: &str = "ourspace-lab";
 /// Where `ip` keeps them.
 const FOLDER: &str = "/run/netns";
+/// Where `ip netns exec` looks for files that replace those in `/etc`.
+const ETC: &str = "/etc/netns";
 
 /// A network namespace. What runs in it ends with the value.
 #[derive(Debug)]
@@ -40,6 +42,13 @@ impl Space {
 
     pub(super) fn name(&self) -> &str {
         &self.name
+    }
+
+    /// Gives programs that start in it from now on their own `/etc/resolv.conf`.
+    pub(super) fn set_resolv_conf(&self, text: &str) -> Result<()> {
+        let folder = Path::new(ETC).join(&self.name);
+        fs::create_dir_all(&folder)?;
+        Ok(fs::write(folder.join("resolv.conf"), text)?)
     }
 
     /// Runs `ip` in it.
@@ -122,6 +131,10 @@ fn remove(name: &str) -> Result<()> {
     for pid in pids.lines().filter_map(|line| line.trim().parse().ok()) {
         // It may have ended by itself.
         let _gone = Pid::from_raw(pid).map(|pid| kill_process(pid, Signal::KILL));
+    }
+    let etc = Path::new(ETC).join(name);
+    if etc.exists() {
+        fs::remove_dir_all(etc)?;
     }
     ip(&["netns", "delete", name])
 }

@@ -4,7 +4,9 @@
 //! listen on this machine's loopback, or on a host of a [`Lab`](crate::lab::Lab), and know
 //! nobody but whom a test tells them of.
 
+mod libtorrent;
 mod lines;
+mod public_kubo;
 
 use std::{
     collections::BTreeMap,
@@ -19,7 +21,7 @@ use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-pub use self::lines::Lines;
+pub use self::{libtorrent::MainlineNodes, lines::Lines, public_kubo::PublicKubo};
 use crate::lab::Host;
 
 /// How long an order may take: far longer than any does.

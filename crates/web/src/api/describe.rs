@@ -11,7 +11,7 @@ use super::{FILE, ROOT, ROUTES, Route, uploads};
 use crate::assets;
 
 /// Schemas of answers, as commands give them.
-const SCHEMAS: [(&str, &str); 9] = [
+const SCHEMAS: [(&str, &str); 12] = [
     (
         "attachment",
         include_str!("../../../../spec/schemas/attachment.json"),
@@ -24,6 +24,18 @@ const SCHEMAS: [(&str, &str); 9] = [
     (
         "follows",
         include_str!("../../../../spec/schemas/follows.json"),
+    ),
+    (
+        "connectivity",
+        include_str!("../../../../spec/schemas/connectivity.json"),
+    ),
+    (
+        "follow-search",
+        include_str!("../../../../spec/schemas/follow-search.json"),
+    ),
+    (
+        "invite",
+        include_str!("../../../../spec/schemas/invite.json"),
     ),
     ("item", include_str!("../../../../spec/schemas/item.json")),
     (

@@ -217,6 +217,12 @@ const ROUTES: &[Route] = &[
         None,
         write::unfollow,
     ),
+    route(
+        ("POST", "/follows/{account}/retry"),
+        "Searches for a followed account again now; `GET /follows` shows what was tried.",
+        None,
+        write::retry_follow,
+    ),
     heeding(
         taking(
             route(
@@ -371,6 +377,12 @@ const ROUTES: &[Route] = &[
         "How the node is doing: where it is reached, whom it is connected with, what came from where.",
         Some("network"),
         personal::network,
+    ),
+    route(
+        ("GET", "/invite"),
+        "The link that a friend follows this account with, and whether it works outside the local network.",
+        Some("invite"),
+        personal::invite,
     ),
 ];
 

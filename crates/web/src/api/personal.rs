@@ -307,5 +307,10 @@ pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
         "link": network.link,
         "peers": peers.collect::<Vec<_>>(),
         "brought": brought.collect::<Vec<_>>(),
+        "connectivity": Handle::current().block_on(asked.place.around.connectivity()),
     }))
+}
+
+pub(super) fn invite(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&Handle::current().block_on(asked.place.invite()))
 }

@@ -110,8 +110,10 @@ pub(super) fn notifications(asked: &Asked) -> Result<Answer, Problem> {
 
 pub(super) fn follows(asked: &Asked) -> Result<Answer, Problem> {
     let home = asked.place.home();
+    let connectivity =
+        tokio::runtime::Handle::current().block_on(asked.place.around.connectivity());
     Answer::of(&json!({
-        "accounts": following::list_all(home)?,
+        "accounts": connectivity.annotate(following::list_all(home)?),
         "feeds": webfeeds::list_all(home)?,
     }))
 }

@@ -265,6 +265,11 @@ pub(super) fn unfollow(asked: &Asked) -> Result<Answer, Problem> {
     Ok(Answer::done())
 }
 
+pub(super) fn retry_follow(asked: &Asked) -> Result<Answer, Problem> {
+    following::retry(&asked.place, asked.account()?)?;
+    Ok(Answer::done())
+}
+
 pub(super) fn read_notifications(asked: &Asked) -> Result<Answer, Problem> {
     notices::mark_read(asked.place.home(), None)?;
     Ok(Answer::done())

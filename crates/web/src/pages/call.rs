@@ -14,13 +14,14 @@ use axum::{
     },
     response::{IntoResponse as _, Response},
 };
-use ourspace_node::{Home, notices};
+use ourspace_node::{Home, discovery::Discovery, notices};
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_store::Reader;
 
 use super::{reasons, trouble::Trouble};
 use crate::{
     assets,
+    explain::Explain,
     place::Place,
     show::{Person, Show},
     words::Words,
@@ -213,7 +214,20 @@ impl Call {
     pub(super) fn show<'r>(&self, reader: &'r Reader<'r>) -> Result<Show<'r>, Trouble> {
         let now = self.place.around.now();
         let advice = self.place.lists.of(reader)?;
-        Ok(Show::new(reader, self.own(), (self.words, now), advice)?)
+        let mut show = Show::new(reader, self.own(), (self.words, now), advice)?;
+        let discovery = self.place.around.discovery();
+        show.relayed = discovery.map(Discovery::limited).unwrap_or_default();
+        Ok(show)
+    }
+
+    /// The follows whose feed has never arrived, each with what was tried.
+    pub(super) fn pending(&self) -> Vec<(Account, Vec<String>)> {
+        let (discovery, now) = (self.place.around.discovery(), self.place.around.now());
+        let searches = discovery.into_iter().flat_map(Discovery::searches);
+        let pending = searches.filter(|search| search.pending);
+        pending
+            .map(|search| (search.account, Explain(self.words).search(&search, now)))
+            .collect()
     }
 
     /// Notifications that are not read, of those that are shown; a hundred where there are more.

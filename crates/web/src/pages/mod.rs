@@ -12,6 +12,7 @@ mod compose;
 mod devices;
 mod edit;
 mod face;
+mod invite;
 mod lists;
 mod look;
 mod moving;
@@ -81,15 +82,13 @@ pub(crate) fn router(place: Arc<Place>) -> Router {
         .route("/at/{account}/{id}/history", get(edit::history))
         .route("/edit/{id}", get(edit::edit).post(edit::save))
         .route("/bookmarks", get(bookmarks::bookmarks))
-        .route("/link.svg", get(people::qr))
         .route("/look", post(look::look))
         .route("/people", get(people::people).post(people::follow))
         .route("/alerts", get(alerts::alerts).post(alerts::read))
         .route("/alerts/count", get(alerts::count))
         .route("/search", get(search::search))
         .route("/names", get(search::names))
-        .route("/network", get(network::network))
-        .route("/network/public", post(network::share))
+        .merge(connecting())
         .route(
             "/settings",
             get(settings::settings).post(settings::save).layer(files()),
@@ -117,6 +116,16 @@ pub(crate) fn router(place: Arc<Place>) -> Router {
         .layer(DefaultBodyLimit::max(BODY))
         .layer(middleware::from_fn_with_state(Arc::clone(&place), door))
         .with_state(place)
+}
+
+/// The pages about finding people and being found.
+fn connecting() -> Router<Arc<Place>> {
+    Router::new()
+        .route("/invite", get(invite::invite))
+        .route("/link.svg", get(people::qr))
+        .route("/follows/retry", post(people::retry))
+        .route("/network", get(network::network))
+        .route("/network/public", post(network::share))
 }
 
 /// The pages on which the account was made: whoever goes back to them has it.

@@ -21,6 +21,7 @@ use super::{
 };
 use crate::{
     around::NetworkView,
+    explain::{Explain, Finding},
     place::Place,
     show::{Person, Show},
     words::Words,
@@ -32,6 +33,11 @@ struct Page {
     shell: Shell,
     /// None where no node runs.
     network: Option<NetworkView>,
+    /// Connected OurSpace nodes; the other peers are IPFS nodes.
+    peers: usize,
+    /// Reachability and the DHTs, as `doctor` reports them.
+    status: Vec<Finding>,
+    third_parties: Vec<String>,
     /// Connected nodes that follow somebody whom this home follows, or the person of it.
     friends: usize,
     /// People who are known to keep the own posts.
@@ -107,6 +113,7 @@ impl Kept {
         call: &Call,
         show: &Show<'_>,
         transfers: Option<&BTreeMap<Account, Transfer>>,
+        media_waiting: &[Account],
     ) -> Result<Self, Trouble> {
         let kept = mirror::mirrors(call.home())?;
         let mut mirrors = Vec::new();
@@ -120,7 +127,10 @@ impl Kept {
                 is_whole: one.is_whole(),
                 comes: transfer.is_some_and(|transfer| transfer.open > 0),
                 brought: brought(call.words, transfer.into_iter()),
-                trouble: one.state.trouble,
+                trouble: match media_waiting.contains(&one.account) {
+                    true => Some(Explain(call.words).media_waiting()),
+                    false => one.state.trouble,
+                },
             });
         }
         let all = transfers.into_iter().flat_map(BTreeMap::values);
@@ -171,11 +181,12 @@ fn brought<'t>(words: Words, transfers: impl Iterator<Item = &'t Transfer>) -> V
 
 pub(super) async fn network(call: Call) -> Response {
     let network = call.place.around.network().await;
+    let connectivity = call.place.around.connectivity().await;
     call.answer(move |call| {
         let reader = call.home().store().read()?;
         let show = call.show(&reader)?;
         let transfers = network.as_ref().map(|network| &network.transfers);
-        let kept = Kept::new(call, &show, transfers)?;
+        let kept = Kept::new(call, &show, transfers, &connectivity.media_waiting)?;
         let port = call.place.around.shared();
         let followers = reader.followers(call.own(), FOLLOWERS)?;
         let told = notices::notifications(call.home(), None, FOLLOWERS)?.into_iter();
@@ -185,6 +196,9 @@ pub(super) async fn network(call: Call) -> Response {
         let peers = network.iter().flat_map(|network| &network.peers);
         html(&Page {
             shell: call.shell(&show, "network", call.words.t("network"))?,
+            peers: peers.clone().filter(|peer| peer.ourspace).count(),
+            status: Explain(call.words).status(&connectivity),
+            third_parties: Explain(call.words).third_parties(&connectivity),
             friends: peers.filter(|peer| peer.overlap > 0).count(),
             network,
             kept_by: keep.len(),

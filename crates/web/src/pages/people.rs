@@ -7,9 +7,12 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_media::Qr;
-use ourspace_protocol::feed::{
-    model::{Followee, Target},
-    state::FeedState as _,
+use ourspace_protocol::{
+    account::Account,
+    feed::{
+        model::{Followee, Target},
+        state::FeedState as _,
+    },
 };
 use serde::Deserialize;
 
@@ -25,6 +28,8 @@ use crate::{
 
 /// People who are suggested.
 const SUGGESTED: usize = 8;
+/// Pending follows that are shown with their searches.
+const PENDING: usize = 20;
 
 #[derive(Template)]
 #[template(path = "people.html")]
@@ -34,8 +39,8 @@ struct Page {
     suggested: Vec<Suggested>,
     /// Of whose posts people here speak.
     spoken_of: Vec<Suggested>,
-    /// The own link, to give away.
-    link: String,
+    /// Follows whose feed has never arrived, with what was tried.
+    pending: Vec<(Person, Vec<String>)>,
 }
 
 struct Followed {
@@ -59,7 +64,6 @@ pub(super) struct Whom {
 }
 
 pub(super) async fn people(call: Call) -> Response {
-    let network = call.place.around.network().await;
     call.answer(move |call| {
         let reader = call.home().store().read()?;
         let show = call.show(&reader)?;
@@ -73,14 +77,17 @@ pub(super) async fn people(call: Call) -> Response {
             });
         }
         people.sort_by_key(|one| one.person.name.to_lowercase());
-        let link = network.map(|network| network.link);
+        let mut pending = Vec::new();
+        for (account, tried) in call.pending().into_iter().take(PENDING) {
+            pending.push((show.person(account)?, tried));
+        }
         let suggested = suggested(&show)?;
         html(&Page {
             shell: call.shell(&show, "people", call.words.t("people"))?,
             people,
             spoken_of: spoken_of(&show, &suggested)?,
             suggested,
-            link: link.unwrap_or_else(|| format!("ourspace:{}", call.own())),
+            pending,
         })
     })
     .await
@@ -138,6 +145,21 @@ fn picture(text: &str) -> Response {
         Ok(code) => ([(CONTENT_TYPE, "image/svg+xml")], code.svg()).into_response(),
         Err(_) => StatusCode::NOT_FOUND.into_response(),
     }
+}
+
+/// A followed account.
+#[derive(Debug, Deserialize)]
+pub(super) struct Retry {
+    account: Account,
+}
+
+/// Searches for a followed account again.
+pub(super) async fn retry(call: Call, Form(sent): Form<Retry>) -> Response {
+    call.answer(move |call| {
+        following::retry(&call.place, sent.account)?;
+        Ok(call.back(&format!("/at/{}", sent.account)))
+    })
+    .await
 }
 
 /// Follows whoever was named.

@@ -54,6 +54,8 @@ struct Page {
     newest: bool,
     /// Whom they follow, or who follows them.
     people: Vec<Person>,
+    /// What was tried to find them, while their feed has never arrived.
+    tried: Option<Vec<String>>,
 }
 
 /// What is known of somebody.
@@ -182,7 +184,9 @@ pub(super) async fn profile(
         }
         let profile = reader.feed(account)?.profile()?;
         let person = show.with_profile(account, &profile)?;
+        let tried = call.pending().into_iter().find(|(who, _)| *who == account);
         html(&Page {
+            tried: tried.map(|(_, tried)| tried),
             shell: call.shell(
                 &show,
                 if account == call.own() { "own" } else { "" },

@@ -46,6 +46,8 @@ pub(crate) struct Show<'r> {
     pub(crate) advice: Advice,
     /// Up to when somebody else has the own posts. That one is told of one post, the first that waits.
     reached: Cell<Millis>,
+    /// Accounts that are reached only through relays that carry no media.
+    pub(crate) relayed: Vec<Account>,
 }
 
 impl<'r> Show<'r> {
@@ -64,6 +66,7 @@ impl<'r> Show<'r> {
             people: RefCell::default(),
             muted: muted.map(|(muted, _)| muted).collect(),
             advice,
+            relayed: Vec::new(),
             reached: Cell::new(reached::reached(reader)?.unwrap_or(Millis::MAX)),
         })
     }

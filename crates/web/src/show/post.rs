@@ -77,10 +77,10 @@ pub(crate) struct Body {
     pub(crate) media: Vec<Media>,
     /// When the parts of its sound or film begin, and what they are called.
     pub(crate) chapters: Vec<(String, String)>,
-    /// What a linked page is.
-    pub(crate) card: Option<Card>,
-    /// Its picture.
-    pub(crate) card_picture: Option<Media>,
+    /// What a linked page is, and its picture.
+    pub(crate) card: Option<(Card, Option<Media>)>,
+    /// Whether missing media waits because the author is reached only through a limited relay.
+    pub(crate) relayed: bool,
     /// Where it stood before it came here.
     pub(crate) origin: Option<String>,
 }
@@ -120,7 +120,7 @@ impl Post {
             (&body.html, &body.title, &body.warning).hash(&mut hasher);
             body.media
                 .iter()
-                .for_each(|one| one.here().hash(&mut hasher));
+                .for_each(|one| (one.here(), !one.here() && body.relayed).hash(&mut hasher));
         }
         (&self.author.name, &self.author.face).hash(&mut hasher);
         self.mine.waits.hash(&mut hasher);
@@ -250,8 +250,8 @@ impl Show<'_> {
             warning: item.labels.warning.clone(),
             media,
             chapters: chapters(item),
-            card,
-            card_picture,
+            card: card.map(|card| (card, card_picture)),
+            relayed: self.relayed.contains(&account),
             origin: origin.filter(|url| url.starts_with("https://") || url.starts_with("http://")),
         })
     }

@@ -71,6 +71,7 @@ fn wishes(peers: Vec<String>) -> Wishes {
         port: Some(0),
         peers,
         switches: wire::loopback(),
+        internet: ourspace_p2p::Internet::default(),
         meeting: MeetingWishes {
             on: false,
             dht_nodes: Vec::new(),

@@ -33,20 +33,24 @@ impl Behaviour {
     fn established(&mut self, event: &ConnectionEstablished<'_>) {
         let peer = event.peer_id;
         let relayed = event.endpoint.is_relayed();
+        let limited = self.bounds.circuits.is_limited(peer, event.endpoint);
+        let was_limited = self.is_limited(&peer);
         let links = self.links.entry(peer).or_default();
         let link = Link {
             connection: event.connection_id,
             relayed,
+            limited,
             came: Arc::default(),
             waiting: 0,
             used: None,
         };
         // The newest is best, for older ones may be dead without a sign; but not one through a relay.
         let all = &mut links.connections;
-        let direct = all.iter().filter(|one| !one.relayed).count();
-        all.insert(if relayed { direct } else { 0 }, link);
-        let needed = links.needed;
-        if links.connections.len() == 1 {
+        let better = |one: &&Link| (one.relayed, one.limited) < (relayed, limited);
+        all.insert(all.iter().filter(better).count(), link);
+        let (needed, first) = (links.needed, links.connections.len() == 1);
+        self.review_limit(peer, was_limited);
+        if first {
             self.tell_client(client::Input::Up(peer));
         } else if needed {
             // The one that is used stays, whichever the other side keeps.
@@ -54,8 +58,18 @@ impl Behaviour {
         }
     }
 
+    /// Tells the client and the server when a peer has become limited, or stopped being so.
+    fn review_limit(&mut self, peer: PeerId, was_limited: bool) {
+        let limited = self.is_limited(&peer);
+        if limited != was_limited {
+            self.tell_server(server::Input::Limited(peer, limited));
+            self.tell_client(client::Input::Limited(peer, limited));
+        }
+    }
+
     fn closed(&mut self, event: &ConnectionClosed<'_>) {
         let peer = event.peer_id;
+        let was_limited = self.is_limited(&peer);
         let Some(links) = self.links.get_mut(&peer) else {
             return;
         };
@@ -75,6 +89,7 @@ impl Behaviour {
         if links.needed {
             self.notify(peer, ToHandler::Need(true));
         }
+        self.review_limit(peer, was_limited);
         // What was under way on it is lost, though there is another one.
         self.tell_server(server::Input::Sent(peer, lost.waiting));
         let now = self.clock.start.elapsed();
@@ -101,7 +116,8 @@ impl Behaviour {
             let drop = |(_, link): (usize, &Link)| to_link(peer, link.connection, ToHandler::Drop);
             self.out.extend(others.map(drop));
         }
-        if at == 0 {
+        let limited = |at: usize| links.connections.get(at).is_some_and(|link| link.limited);
+        if at == 0 || limited(at) && !limited(0) {
             return;
         }
         links.connections[..=at].rotate_right(1);

@@ -81,6 +81,15 @@ impl<P: Copy + Ord> Session<P> {
         }
     }
 
+    /// Forgets what a provider has refused.
+    pub(super) fn ask_again(&mut self, peer: P) {
+        for want in self.wants.values_mut() {
+            want.refused.retain(|refused| *refused != peer);
+        }
+        let lost: Vec<Cid> = self.lost.values().copied().collect();
+        lost.into_iter().for_each(|cid| self.put_in_line(cid));
+    }
+
     pub(super) fn down(&mut self, peer: P, now: Time, effects: &mut Vec<Effect<P>>) {
         let Some((provider, chances)) = self.providers.get_mut(&peer) else {
             return;

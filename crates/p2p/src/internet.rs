@@ -1,0 +1,81 @@
+//! How a node joins the public internet, and what it reports about that.
+
+use ourspace_protocol::time::Millis;
+
+/// The standard bootstrap peers of the public IPFS DHT, as Kubo 0.40 lists them.
+pub const IPFS_BOOTSTRAP: [&str; 7] = [
+    "/dnsaddr/bootstrap.libp2p.io/p2p/QmNnooDu7bfjPFoTZYxMNLWUQJyrVwtbZg5gBMjTezGAJN",
+    "/dnsaddr/bootstrap.libp2p.io/p2p/QmQCU2EcMqAqQPR2i9bChDtGNJchTbq5TbXJJ16u19uLTa",
+    "/dnsaddr/bootstrap.libp2p.io/p2p/QmbLHAnMoJPWSCR5Zhtx6BHJX9KiKNN6tpvbUcqanj75Nb",
+    "/dnsaddr/bootstrap.libp2p.io/p2p/QmcZf59bWwK5XFi76CZX8cbJ4BhTzzA3gU1ZjYZcYW3dwt",
+    "/dnsaddr/va1.bootstrap.libp2p.io/p2p/12D3KooWKnDdG3iXw9eTFijk3EWSunZcFi54Zka4wmtqtt6rPxc8",
+    "/ip4/104.131.131.82/tcp/4001/p2p/QmaCpDMGvV2BGHeYERUEnRQAwe3N8SzbUtfsmvsqQLuvuJ",
+    "/ip4/104.131.131.82/udp/4001/quic-v1/p2p/QmaCpDMGvV2BGHeYERUEnRQAwe3N8SzbUtfsmvsqQLuvuJ",
+];
+
+/// Options for [`Task::with_internet`](crate::Task::with_internet), all of them multiaddrs. The
+/// default contacts nobody.
+#[derive(Clone, Debug, Default)]
+pub struct Internet {
+    /// IPFS peers that the user named. They may be in a private network.
+    pub ipfs_peers: Vec<String>,
+    /// IPFS peers that answered in the last run ([`IpfsStatus::peers`]).
+    pub remembered_ipfs_peers: Vec<String>,
+    /// IPFS peers that are dialled only when none of the others answers.
+    pub fallback_ipfs_peers: Vec<String>,
+    /// Addresses at which the user says that this node is reachable.
+    pub external_addresses: Vec<String>,
+    /// Listen addresses that are skipped if they cannot be opened: not every system has IPv6.
+    pub optional_listen: Vec<String>,
+}
+
+/// How the node can be reached, beside the addresses in [`Status`](crate::Status).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Connectivity {
+    /// Whether AutoNAT probes of the IPv4 address have failed repeatedly.
+    pub probes_failed: bool,
+    /// Why the last relay refused or dropped this node.
+    pub relay_error: Option<String>,
+    /// Configured external addresses at which probes do not reach the node.
+    pub failed_external: Vec<String>,
+    /// Membership in the IPFS DHT.
+    pub ipfs: IpfsStatus,
+}
+
+/// Membership in the IPFS DHT.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct IpfsStatus {
+    /// Whether the node has joined.
+    pub state: IpfsState,
+    /// Why bootstrap peers failed, as `ADDRESS: CAUSE`.
+    pub errors: Vec<String>,
+    /// When the own account was last announced; none if not with the current addresses.
+    pub announced: Option<Millis>,
+    /// DHT servers that answered recently, to bootstrap from in the next run.
+    pub peers: Vec<String>,
+}
+
+/// Whether a node has joined the IPFS DHT.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum IpfsState {
+    /// Switched off, or limited to this machine.
+    #[default]
+    Off,
+    /// There is no peer to bootstrap from.
+    NoPeers,
+    /// The first attempt is running.
+    Joining,
+    /// DHT servers answer.
+    Joined,
+    /// No bootstrap peer answered; the node retries with backoff.
+    Failed,
+}
+
+/// The result of a provider search in the IPFS DHT.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Searched {
+    /// Providers that the DHT named.
+    pub found: usize,
+    /// Those that are now connected and speak the OurSpace protocol.
+    pub connected: usize,
+}

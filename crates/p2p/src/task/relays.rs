@@ -1,0 +1,204 @@
+//! Reservations on relays (circuit relay v2), through which a node behind NAT is reached.
+//!
+//! OurSpace relays are preferred, since they carry media. Stock IPFS relays are enough to punch a
+//! hole or to pass text, and unlike OurSpace relays they always exist.
+
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    time::Duration,
+};
+
+use libp2p::{Multiaddr, PeerId, StreamProtocol, core::transport::ListenerId, multiaddr::Protocol};
+use ourspace_protocol::time::Millis;
+
+use super::{Task, backoff::Backoff, peers::Peer};
+use crate::{
+    address::without_peer,
+    dialling::{self, is_relayed},
+};
+
+/// The protocol that relays speak.
+pub(super) const HOP: StreamProtocol = StreamProtocol::new("/libp2p/circuit/relay/0.2.0/hop");
+
+const MINUTE: Millis = 60_000;
+/// How long a relay that refused is left alone.
+const REFUSED: (Millis, Millis) = (10 * MINUTE, 10 * MINUTE);
+/// First and longest pause before a relay that dropped the connection is asked again.
+const DROPPED: (Millis, Millis) = (2_000, 10 * MINUTE);
+/// A relay's failures are forgotten so long after its last pause.
+const FORGIVEN: Millis = 30 * MINUTE;
+/// First and longest pause between walks of the IPFS DHT in search of relays.
+const EXPLORE: (Millis, Millis) = (5_000, 15 * MINUTE);
+
+/// The reservations that a node should hold.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Wanted {
+    /// On OurSpace relays.
+    pub(super) ourspace: usize,
+    /// In all; stock relays make up the difference.
+    pub(super) total: usize,
+}
+
+/// The reservations that it holds.
+#[derive(Debug, Default)]
+pub(super) struct Relays {
+    reservations: HashMap<ListenerId, Reservation>,
+    /// Relays that refused or dropped this node.
+    paused: BTreeMap<PeerId, Backoff>,
+    explore: Backoff,
+    /// Why the last reservation ended.
+    pub(super) error: Option<String>,
+}
+
+#[derive(Debug)]
+struct Reservation {
+    relay: PeerId,
+    ourspace: bool,
+    /// When the relay accepted it.
+    granted: Option<Millis>,
+    /// The external addresses that were added for it.
+    addresses: Vec<Multiaddr>,
+}
+
+fn is_ourspace(peer: &Peer) -> bool {
+    // The peer protocol may be opened a moment after identify.
+    peer.speaks || peer.agent.starts_with("ourspace/")
+}
+
+impl Task {
+    /// The peers through which this node is reached, or reaches others.
+    pub(super) fn relays_in_use(&self) -> BTreeSet<PeerId> {
+        let own = self.desk.reach.relays.reservations.values();
+        let own = own.map(|reservation| reservation.relay);
+        own.chain(self.desk.reach.links.relays()).collect()
+    }
+
+    /// Makes and gives up reservations until they are as wanted.
+    pub(super) fn keep_relays(&mut self, wanted: Wanted, now: Millis) {
+        let relays = &mut self.desk.reach.relays;
+        relays.paused.retain(|_, pause| now < pause.at + FORGIVEN);
+        let ourspace = self.keep_kind(true, wanted.ourspace, now);
+        // A stock relay stays beside OurSpace ones: its address is in provider records and links.
+        let held = self.reservations(false).len().min(wanted.total);
+        let missing = wanted.total.saturating_sub(ourspace);
+        let stock = self.keep_kind(false, missing.max(held), now);
+        if ourspace + stock < wanted.total
+            && self.desk.reach.relays.explore.is_due(now)
+            && self.explore_ipfs()
+        {
+            self.desk.reach.relays.explore.delay(now, EXPLORE);
+        }
+    }
+
+    fn reservations(&self, ourspace: bool) -> Vec<ListenerId> {
+        let all = self.desk.reach.relays.reservations.iter();
+        let of_kind = all.filter(|(_, reservation)| reservation.ourspace == ourspace);
+        of_kind.map(|(listener, _)| *listener).collect()
+    }
+
+    /// Keeps so many reservations of one kind, as far as there are relays; returns how many there are.
+    fn keep_kind(&mut self, ourspace: bool, wanted: usize, now: Millis) -> usize {
+        let held = self.reservations(ourspace);
+        for listener in held.iter().skip(wanted) {
+            // One that has not been answered yet is given up when it has.
+            let reservation = self.desk.reach.relays.reservations.get(listener);
+            if reservation.is_some_and(|reservation| reservation.granted.is_some()) {
+                self.forget_reservation(*listener);
+                self.swarm.remove_listener(*listener);
+            }
+        }
+        let missing = wanted.saturating_sub(held.len());
+        for (relay, address) in self.relay_candidates(ourspace, now).take(missing) {
+            let circuit = without_peer(&address).with(Protocol::P2p(relay));
+            match self.swarm.listen_on(circuit.with(Protocol::P2pCircuit)) {
+                Ok(listener) => {
+                    let reservation = Reservation {
+                        relay,
+                        ourspace,
+                        granted: None,
+                        addresses: Vec::new(),
+                    };
+                    let reservations = &mut self.desk.reach.relays.reservations;
+                    reservations.insert(listener, reservation);
+                }
+                Err(error) => tracing::debug!(%relay, %error, "no reservation was requested"),
+            }
+        }
+        self.reservations(ourspace).len()
+    }
+
+    /// Connected relays that may be asked, the nearest first.
+    fn relay_candidates(
+        &self,
+        ourspace: bool,
+        now: Millis,
+    ) -> impl Iterator<Item = (PeerId, Multiaddr)> + use<> {
+        let relays = &self.desk.reach.relays;
+        let is_free = |id: &PeerId| {
+            relays.reservations.values().all(|held| held.relay != *id)
+                && relays.paused.get(id).is_none_or(|pause| pause.is_due(now))
+        };
+        let usable = self.peers.iter().filter(|(id, peer)| {
+            let direct = peer.way.lasting && !peer.way.relayed && !is_relayed(&peer.address);
+            peer.relays && direct && is_ourspace(peer) == ourspace && is_free(id)
+        });
+        let mut usable: Vec<_> = usable.collect();
+        usable.sort_by_key(|(_, peer)| peer.round_trip.unwrap_or(Duration::MAX));
+        let usable = usable.into_iter();
+        let usable: Vec<_> = usable
+            .map(|(id, peer)| (*id, peer.address.clone()))
+            .collect();
+        usable.into_iter()
+    }
+
+    fn forget_reservation(&mut self, listener: ListenerId) -> Option<Reservation> {
+        let reservation = self.desk.reach.relays.reservations.remove(&listener)?;
+        for address in &reservation.addresses {
+            self.swarm.remove_external_address(address);
+        }
+        Some(reservation)
+    }
+
+    /// A relay has accepted or renewed a reservation.
+    pub(super) fn granted(&mut self, relay: PeerId) {
+        let now = self.now();
+        let relays = &mut self.desk.reach.relays;
+        relays.error = None;
+        let all = relays.reservations.values_mut();
+        for reservation in all.filter(|reservation| reservation.relay == relay) {
+            reservation.granted.get_or_insert(now);
+        }
+        self.keep_reach(now);
+    }
+
+    /// A relay has named one of its addresses. libp2p advertises only the one that this node
+    /// dialled, whose transport the next person's network may block.
+    pub(super) fn relay_address(&mut self, listener: ListenerId, address: &Multiaddr) {
+        let Some(reservation) = self.desk.reach.relays.reservations.get_mut(&listener) else {
+            return;
+        };
+        if dialling::peer(address) == Some(reservation.relay) {
+            reservation.addresses.push(address.clone());
+            self.add_external(&address);
+        }
+    }
+
+    /// A reservation was refused, or has ended with the connection to its relay.
+    pub(super) fn relay_gone(&mut self, listener: ListenerId, error: Option<String>) {
+        let Some(Reservation { relay, granted, .. }) = self.forget_reservation(listener) else {
+            return;
+        };
+        let now = self.now();
+        let refused = granted.is_none() && self.swarm.is_connected(&relay);
+        let relays = &mut self.desk.reach.relays;
+        let pause = if refused { REFUSED } else { DROPPED };
+        relays.paused.entry(relay).or_default().delay(now, pause);
+        relays.error =
+            Some(error.unwrap_or_else(|| "the connection to the relay ended".to_owned()));
+        if granted.is_some_and(|at| at + MINUTE < now) {
+            relays.explore = Backoff::default();
+        }
+        self.count("relays_lost", 1);
+        self.keep_reach(now);
+    }
+}

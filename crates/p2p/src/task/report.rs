@@ -1,0 +1,105 @@
+//! What the task reports about itself.
+
+use libp2p::{Multiaddr, kad::store::RecordStore as _, multiaddr::Protocol};
+use ourspace_protocol::seams::{Mirrors, Presence};
+
+use super::Task;
+use crate::{
+    address::{is_ipv6, is_outside},
+    dialling::{self, is_relayed},
+    internet::Connectivity,
+    status::{self, Status},
+};
+
+impl Task {
+    pub(super) fn status(&mut self) -> Status {
+        let own = *self.swarm.local_peer_id();
+        let with_id = |address: &Multiaddr| match address.iter().last() {
+            Some(Protocol::P2p(_)) => address.to_string(),
+            _ => address.clone().with(Protocol::P2p(own)).to_string(),
+        };
+        let mut listening: Vec<&Multiaddr> = self.swarm.listeners().collect();
+        let external = self.swarm.external_addresses();
+        let relayed = external.filter(|one| is_relayed(one) && !listening.contains(one));
+        listening.extend(relayed.collect::<Vec<_>>());
+        listening.sort_by_key(|address| (is_relayed(address), is_ipv6(address)));
+        let listen = listening.into_iter().map(with_id).collect();
+        let confirmed = self.confirmed().map(with_id).collect();
+        let (bytes_in, bytes_out) = self.desk.reach.relayed.read();
+        let routing = self
+            .rows()
+            .kbuckets()
+            .map(|bucket| bucket.num_entries())
+            .sum();
+        let mut counts = self.desk.counts.clone();
+        counts.extend(self.queries.counts());
+        let (came, went) = self.desk.memory.read();
+        counts.extend([("memory_bytes_in", came), ("memory_bytes_out", went)]);
+        let named = self.desk.reach.again.named();
+        let away = named.filter(|peer| !self.swarm.is_connected(peer)).count();
+        counts.insert("named_away", away as u64);
+        let provided = self.rows().store_mut().provided().count();
+        counts.insert("keys_provided", provided as u64);
+        let lines = &self.swarm.behaviour().lines;
+        let peers = self.peers.iter().map(|(id, peer)| status::Peer {
+            peer: id.to_string(),
+            address: peer.address.to_string(),
+            lasting: peer.way.lasting,
+            agent: peer.agent.clone(),
+            relayed: peer.way.relayed && lines.is_relayed(id),
+            punched: peer.way.punched,
+            speaks: peer.speaks,
+            overlap: self.talk.overlap(*id),
+            round_trip: peer
+                .round_trip
+                .map(|time| u64::try_from(time.as_micros()).unwrap_or(u64::MAX)),
+        });
+        Status {
+            peer: own.to_string(),
+            listen,
+            confirmed,
+            peers: peers.collect(),
+            routing,
+            rows: self.rows().store_mut().len(),
+            clock: self.peers.clock(),
+            relayed: status::Relayed {
+                bytes_in,
+                bytes_out,
+            },
+            counts,
+        }
+    }
+
+    pub(super) fn connectivity(&self) -> Connectivity {
+        Connectivity {
+            probes_failed: self.desk.reach.probes_failed,
+            relay_error: self.desk.reach.relays.error.clone(),
+            failed_external: self.failed_configured_addresses(),
+            ipfs: self.ipfs.status(),
+        }
+    }
+
+    pub(super) fn presence(&self) -> Presence {
+        let bitswap = &self.swarm.behaviour().bitswap;
+        let accounts = self.talk.heads.iter().map(|(account, heads)| {
+            let members = self.talk.members(*account);
+            let mirrors = Mirrors {
+                connected: members.len(),
+                limited: members.iter().filter(|id| bitswap.is_limited(id)).count(),
+                has_record: !heads.is_empty(),
+            };
+            (*account, mirrors)
+        });
+        // On one machine there is no other network to be in.
+        let local = self.desk.reach.neighbours.is_local();
+        let is_remote = |at: &Multiaddr| local || dialling::ip(at).is_none() || is_outside(at);
+        let speaking = self.peers.iter().filter(|(_, peer)| peer.speaks);
+        Presence {
+            peers: self.peers.speaking(),
+            remote_peers: speaking
+                .filter(|(_, peer)| is_remote(&peer.address))
+                .count(),
+            accounts: accounts.collect(),
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! Who is connected: what the network reports and peer discovery decides by.
+
+use std::collections::BTreeMap;
+
+use crate::account::Account;
+
+/// The OurSpace peers that are connected.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Presence {
+    /// All of them.
+    pub peers: usize,
+    /// Those outside the local network.
+    pub remote_peers: usize,
+    /// The own account and each public follow.
+    pub accounts: BTreeMap<Account, Mirrors>,
+}
+
+/// The connected peers that mirror one account.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Mirrors {
+    /// How many there are.
+    pub connected: usize,
+    /// How many of them are reached only through a relay whose data limit rules out media.
+    pub limited: usize,
+    /// Whether any record of the account is known.
+    pub has_record: bool,
+}

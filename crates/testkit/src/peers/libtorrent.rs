@@ -1,0 +1,61 @@
+//! A small Mainline DHT of libtorrent nodes on one host of a lab.
+
+use std::{
+    io::{BufRead as _, BufReader},
+    process::{Child, Stdio},
+};
+
+use anyhow::{Context as _, Result, ensure};
+
+use super::peers;
+use crate::lab::Host;
+
+/// It starts nodes on ports from 7000, and gives up after 20 s.
+const SCRIPT: &str = include_str!("../../../torrent/tests/peers/dht.py");
+
+/// The nodes. They end with the value.
+#[derive(Debug)]
+pub struct MainlineNodes {
+    child: Child,
+    host: Host,
+}
+
+impl MainlineNodes {
+    /// Starts eight nodes that know each other.
+    ///
+    /// # Errors
+    /// When libtorrent is missing or the nodes do not find each other.
+    pub fn start(host: Host) -> Result<Self> {
+        let mut python = host.command(peers()?.join("venv/bin/python"));
+        python.args([
+            "-W",
+            "ignore",
+            "-c",
+            SCRIPT,
+            &host.address().to_string(),
+            "8",
+        ]);
+        let child = python.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let child = child.context("cannot start libtorrent")?;
+        let mut nodes = Self { child, host };
+        let out = nodes.child.stdout.take().context("no output")?;
+        let mut line = String::new();
+        BufReader::new(out).read_line(&mut line)?;
+        ensure!(line.trim() == "ready", "libtorrent did not start");
+        Ok(nodes)
+    }
+
+    /// `IP:PORT` of the first node.
+    #[must_use]
+    pub fn bootstrap(&self) -> String {
+        format!("{}:7000", self.host.address())
+    }
+}
+
+impl Drop for MainlineNodes {
+    fn drop(&mut self) {
+        // It may have ended by itself.
+        drop(self.child.kill());
+        drop(self.child.wait());
+    }
+}

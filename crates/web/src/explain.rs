@@ -1,0 +1,215 @@
+//! The connectivity report in words. The Network page and `doctor` both show these sentences, so
+//! they cannot disagree.
+
+use ourspace_node::{
+    connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
+    discovery::{Method, Outcome, Search},
+};
+use ourspace_protocol::time::Millis;
+use serde::Serialize;
+
+use crate::words::Words;
+
+/// Pending follows that are listed among the findings.
+const PENDING: usize = 10;
+
+/// One check and its result.
+#[derive(Clone, Debug, Serialize)]
+pub struct Finding {
+    /// What was checked.
+    pub what: &'static str,
+    /// Whether it is as it should be.
+    pub ok: bool,
+    /// What is the case, and what to do.
+    pub text: String,
+}
+
+/// Puts connectivity into the words of one language.
+#[derive(Clone, Copy, Debug)]
+pub struct Explain(pub(crate) Words);
+
+impl Explain {
+    /// In English, for the command line.
+    #[must_use]
+    pub fn english() -> Self {
+        Self(Words::english())
+    }
+
+    /// Everything: status, follows that need attention, and third parties.
+    #[must_use]
+    pub fn findings(self, report: &Connectivity, now: Millis) -> Vec<Finding> {
+        let mut all = self.status(report);
+        let pending = report.searches.iter().filter(|search| search.pending);
+        all.extend(pending.take(PENDING).map(|search| {
+            let mut attempts = search.attempts.iter();
+            Finding {
+                what: "follow",
+                ok: !attempts.any(|attempt| attempt.outcome == Outcome::Unreachable),
+                text: format!("{}: {}", search.account, self.search(search, now).join(" ")),
+            }
+        }));
+        all.extend(
+            report
+                .media_waiting
+                .iter()
+                .take(PENDING)
+                .map(|account| Finding {
+                    what: "media",
+                    ok: true,
+                    text: format!("{account}: {}", self.media_waiting()),
+                }),
+        );
+        all.extend(self.third_parties(report).into_iter().map(|text| Finding {
+            what: "privacy",
+            ok: true,
+            text,
+        }));
+        all
+    }
+
+    /// Reachability and the two DHTs.
+    pub(crate) fn status(self, report: &Connectivity) -> Vec<Finding> {
+        if report.reach == Reach::Offline {
+            return Vec::new();
+        }
+        let mut all = vec![self.reach(report)];
+        if !report.failed_external_addresses.is_empty() {
+            let addresses = report.failed_external_addresses.join(", ");
+            all.push(Finding {
+                what: "external",
+                ok: false,
+                text: self.0.x("reach-external-failed", &addresses),
+            });
+        }
+        let ipfs = match (report.ipfs.state, report.ipfs.announced) {
+            (DhtState::Off, _) => "ipfs-off",
+            (DhtState::NoPeers, _) => "ipfs-no-peers",
+            (DhtState::Joining, _) => "ipfs-joining",
+            (DhtState::Joined, Some(_)) => "ipfs-announced",
+            (DhtState::Joined, None) => "ipfs-joined",
+            (DhtState::Failed, _) => "ipfs-failed",
+        };
+        let mainline = match (report.mainline.state, report.mainline.announced) {
+            (DhtState::Off, _) => "mainline-off",
+            (DhtState::NoPeers, _) => "mainline-no-peers",
+            (DhtState::Joining, _) => "mainline-joining",
+            (DhtState::Joined, Some(_)) => "mainline-announced",
+            (DhtState::Joined, None) => "mainline-joined",
+            (DhtState::Failed, _) => "mainline-failed",
+        };
+        all.push(self.dht("ipfs", ipfs, &report.ipfs));
+        all.push(self.dht("mainline", mainline, &report.mainline));
+        all
+    }
+
+    fn reach(self, report: &Connectivity) -> Finding {
+        let mut text = self.0.t(match report.reach {
+            Reach::Offline => "network-off",
+            Reach::Local => "reach-local",
+            Reach::Direct => "reach-direct",
+            Reach::Relayed => "reach-relayed",
+            Reach::Ipv6Only => "reach-ipv6",
+            Reach::Unknown => "reach-unknown",
+            Reach::Unreachable => "reach-unreachable",
+        });
+        let lacks_relay = matches!(
+            report.reach,
+            Reach::Ipv6Only | Reach::Unknown | Reach::Unreachable
+        );
+        if let Some(error) = report.relay_error.as_ref().filter(|_| lacks_relay) {
+            text = format!("{text} {}", self.0.x("reach-relay-error", error));
+        }
+        Finding {
+            what: "reach",
+            ok: report.reach != Reach::Unreachable,
+            text,
+        }
+    }
+
+    fn dht(self, what: &'static str, key: &str, dht: &Dht) -> Finding {
+        let mut text = self.0.t(key);
+        if dht.state == DhtState::Failed && !dht.errors.is_empty() {
+            text = format!("{text} {}", self.0.x("dht-causes", &dht.errors.join("; ")));
+        }
+        let ok = dht.state != DhtState::Failed;
+        Finding { what, ok, text }
+    }
+
+    /// Who is contacted and what they learn, a sentence for each kind.
+    pub(crate) fn third_parties(self, report: &Connectivity) -> Vec<String> {
+        let sentence = |party: &ThirdParty| {
+            let key = match party.kind {
+                Party::IpfsBootstrap => "party-ipfs-bootstrap",
+                Party::IpfsDht => "party-ipfs-dht",
+                Party::Relays => "party-relays",
+                Party::MainlineBootstrap => "party-mainline-bootstrap",
+                Party::MainlineDht => "party-mainline-dht",
+                Party::Peers => "party-peers",
+                Party::LocalNetwork => "party-local-network",
+                Party::Router => "party-router",
+                Party::WebHosts => "party-web-hosts",
+            };
+            self.0.x(key, &party.hosts.join(", "))
+        };
+        report.third_parties.iter().map(sentence).collect()
+    }
+
+    /// What was tried to find an account and when, then what happens next.
+    #[must_use]
+    pub fn search(self, search: &Search, now: Millis) -> Vec<String> {
+        let words = self.0;
+        let attempts = search.attempts.iter().map(|attempt| {
+            let method = words.t(match attempt.method {
+                Method::Peers => "search-peers",
+                Method::Ipfs => "search-ipfs",
+                Method::Mainline => "search-mainline",
+            });
+            let outcome = words.t(match attempt.outcome {
+                Outcome::Searching => "search-running",
+                Outcome::Offline => "search-offline",
+                Outcome::NotFound => "search-not-found",
+                Outcome::Unreachable => "search-unreachable",
+                Outcome::Connected => "search-connected",
+            });
+            let ago = words.x(
+                "search-ago",
+                &self.span(now.saturating_sub(attempt.timestamp)),
+            );
+            format!("{method}: {outcome} ({ago}).")
+        });
+        let next = search.next_timestamp.filter(|next| *next > now);
+        let next = next.map(|next| words.x("search-next", &self.span(next - now + 999)));
+        let mut lines: Vec<String> = attempts.chain(next).collect();
+        if lines.is_empty() {
+            lines.push(words.t("search-waiting"));
+        }
+        lines
+    }
+
+    fn span(self, millis: Millis) -> String {
+        match millis / 1_000 {
+            seconds @ 0..90 => self.0.n("time-seconds", seconds),
+            seconds @ 90..5_400 => self.0.n("time-minutes", seconds / 60),
+            seconds => self.0.n("time-hours", seconds / 3_600),
+        }
+    }
+
+    /// Why media does not arrive.
+    #[must_use]
+    pub fn media_waiting(self) -> String {
+        self.0.t("media-relayed")
+    }
+
+    /// Whether an invite works outside the local network.
+    #[must_use]
+    pub fn invite(self, reach: Reach) -> String {
+        self.0.t(match reach {
+            Reach::Direct => "invite-direct",
+            Reach::Relayed => "invite-relayed",
+            Reach::Ipv6Only => "invite-ipv6",
+            Reach::Unknown | Reach::Unreachable => "invite-lan",
+            Reach::Local => "invite-local",
+            Reach::Offline => "invite-offline",
+        })
+    }
+}
