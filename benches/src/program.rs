@@ -37,6 +37,14 @@ pub fn build() -> Result<PathBuf> {
 /// What makes `run` stay on this machine, at any free ports.
 pub const ALONE: [&str; 5] = ["--local", "--feed-port", "0", "--node-port", "0"];
 
+/// What makes `run` contact only the peers that it is given.
+pub const NAMED_PEERS_ONLY: [&str; 4] = [
+    "--no-mdns",
+    "--no-upnp",
+    "--no-rendezvous",
+    "--no-well-known-hosts",
+];
+
 /// Runs a command on a home.
 ///
 /// # Errors

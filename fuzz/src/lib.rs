@@ -111,6 +111,14 @@ pub const TARGETS: &[Target] = &[
         run: network::link,
     },
     Target {
+        name: "dnsaddr",
+        run: network::dnsaddr,
+    },
+    Target {
+        name: "range",
+        run: network::range,
+    },
+    Target {
         name: "import",
         run: import::import,
     },

@@ -72,6 +72,25 @@ pub fn frames(bytes: &[u8]) {
     assert_eq!(again, bytes, "some frames, two spellings");
 }
 
+/// A `_dnsaddr` TXT record, and the same text as an address that a user types.
+pub fn dnsaddr(bytes: &[u8]) {
+    if let Some(address) = ourspace_p2p::dnsaddr_record(bytes) {
+        let again = ourspace_p2p::dnsaddr_record(format!("dnsaddr={address}").as_bytes());
+        assert_eq!(again, Some(address), "written and not read");
+    }
+    let text = String::from_utf8_lossy(bytes.strip_prefix(b"dnsaddr=").unwrap_or(bytes));
+    for address in ourspace_p2p::external_addresses(&text, 4011).unwrap_or_default() {
+        assert!(ourspace_p2p::check_address(&address).is_ok(), "{address}");
+    }
+}
+
+/// A request for a range of a block, or the response.
+pub fn range(bytes: &[u8]) {
+    if let Some(length) = ourspace_p2p::first_range(bytes) {
+        assert!(length <= 32 << 10 && length + 8 <= bytes.len());
+    }
+}
+
 /// A message between nodes.
 pub fn message(bytes: &[u8]) {
     if let Ok(message) = message::Message::from_bytes(bytes) {

@@ -189,6 +189,7 @@ fn nobody_else_is_let_in() {
             "/do/follow",
             "/settings",
             "/people",
+            "/follows/retry",
             "/alerts",
         ] {
             let reply = guest.ask(&format!("POST {path}"), headers, b"");

@@ -93,8 +93,11 @@ fn text_passes_a_symmetric_nat_and_the_app_says_why_media_waits() {
 #[test]
 fn a_kubo_that_shares_only_the_dht_fetches_the_feed() {
     let mut net = internet(3, &[]);
-    let ann = home(&mut net, Nat::PortRestricted);
+    let mut ann = home(&mut net, Nat::PortRestricted);
     ann.post_photo("for any gateway");
+    // A new root would otherwise wait for a minute after the first one.
+    ann.stop();
+    ann.restart(&IPFS);
     ann.is_announced();
     let mut gateway = PublicKubo::start(net.host(Nat::Open).unwrap()).unwrap();
     gateway.connect(&net.kubos[1].addresses[0]).unwrap();
@@ -127,11 +130,15 @@ fn mainline_alone_leads_to_a_forwarded_port_also_after_a_new_ip_address() {
         ann.doctor("mainline").1.contains("announced your account")
     });
     let bob = Home::start(net.host(Nat::PortRestricted).unwrap(), &options);
+    assert_eq!(bob.invite()["works_outside_lan"], false);
     bob.follow(&ann);
     bob.receives(&ann, "through Mainline");
     until("the forwarded port", || ann.invite()["reach"] == "direct");
-    assert_eq!(bob.invite()["works_outside_lan"], false);
+    until("Ann as a relay", || bob.invite()["reach"] == "relayed");
+    // A QUIC connection would survive the change, and nobody would have to search.
+    ann.stop();
     net.lab.readdress(&mut ann.host).unwrap();
+    ann.restart(&options);
     ann.post("from a new address");
     bob.receives(&ann, "from a new address");
 }
@@ -180,6 +187,30 @@ fn a_forwarded_port_is_detected() {
     bob.follow(&ann);
     bob.receives(&ann, "with a photo");
     until("the photo", || bob.has_photo(&ann));
+}
+
+#[test]
+fn an_external_address_is_in_the_invite_link() {
+    let mut net = Internet::start(0, &[]).unwrap();
+    let host = net.host(Nat::PortRestricted).unwrap();
+    host.forward(5000).unwrap();
+    let (alone, ip) = (["--no-ipfs", "--no-rendezvous"], host.address().to_string());
+    let external = ["--external-address", &ip, "--node-port", "5000"];
+    let ann = Home::start(host, &[&alone[..], &external].concat());
+    ann.post_photo("forwarded");
+    let invite = ann.invite();
+    assert_eq!(invite["reach"], "direct");
+    let bob = Home::start(net.host(Nat::Symmetric).unwrap(), &alone);
+    let link = invite["link"].as_str().unwrap();
+    bob.place.run(&["follow", link]).ok();
+    bob.receives(&ann, "forwarded");
+    until("the photo", || bob.has_photo(&ann));
+
+    let has_ipv6 = ann.host.within(|| TcpListener::bind("[::1]:0").is_ok());
+    let listen = ann.place.json(&["status"])["listen"].to_string();
+    for transport in ["/ip6/::1/tcp/5000", "/ip6/::1/udp/5000/quic-v1"] {
+        assert_eq!(listen.contains(transport), *has_ipv6.as_ref().unwrap());
+    }
 }
 
 #[test]
@@ -270,6 +301,7 @@ fn built_in_hosts_are_the_last_resort_and_can_be_turned_off() {
     let default = start(&[]);
     let mut returning = start(&IPFS);
     returning.is_announced();
+    returning.stop();
     returning.restart(&["--no-rendezvous"]);
     returning.is_announced();
     let asked = |home: &Home, name: &str| {

@@ -71,7 +71,7 @@ fn main() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let path = folder.path().join("home");
     let account = make_home(&path, "bench")?;
-    let alone = ["--no-mdns", "--no-upnp", "--no-rendezvous"];
+    let alone = program::NAMED_PEERS_ONLY;
     let running = Running::start(Command::new(&program), &path, &alone)?;
     let followed = follow_hostile(&program, &path)?;
     let id = running

@@ -113,7 +113,7 @@ fn make_home(folder: &Path) -> Result<()> {
 }
 
 fn start(program: &Path, home: &Path, host: &Host, known: &str) -> Result<Running> {
-    let alone = ["--no-mdns", "--no-upnp", "--no-rendezvous"];
+    let alone = program::NAMED_PEERS_ONLY;
     let more = [&["--node-port", "4011", "--peer", known], &alone[..]].concat();
     Running::start(host.command(program), home, &more)
 }

@@ -50,12 +50,16 @@ impl Home {
         }
     }
 
-    /// Stops it as Ctrl-C does, and starts it with other options.
-    pub(crate) fn restart(&mut self, options: &[&str]) {
+    /// Stops it as Ctrl-C does.
+    pub(crate) fn stop(&mut self) {
         let pid = self.child.id().to_string();
         let mut kill = std::process::Command::new("kill");
         assert!(kill.args(["-INT", &pid]).status().unwrap().success());
         self.child.wait().unwrap();
+    }
+
+    /// Starts it again after [`stop`](Self::stop).
+    pub(crate) fn restart(&mut self, options: &[&str]) {
         let (child, said) = spawn(&self.place, &self.host, options);
         self.child = child;
         said["app"].as_str().unwrap().clone_into(&mut self.app);

@@ -130,7 +130,7 @@ await page.keyboard.press('j')
 if (!(await page.evaluate(() => document.activeElement.classList.contains('post')))) complaints.push('j leads to no post')
 
 const own = await page.getAttribute('.rail .me', 'href')
-await inAllLooks({ timeline: '/', thread, people: '/people', profile: own, follows: `${own}?tab=follows`,
+await inAllLooks({ timeline: '/', thread, people: '/people', invite: '/invite', profile: own, follows: `${own}?tab=follows`,
   alerts: '/alerts', bookmarks: '/bookmarks', 'catch-up': '/catch-up', search: '/search?q=rain', network: '/network',
   settings: '/settings', devices: '/devices', moving: '/moving', api: '/api/v1', write: '/write' })
 

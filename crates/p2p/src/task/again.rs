@@ -93,7 +93,7 @@ impl Again {
         self.named.keys().chain(later)
     }
 
-    fn note(&mut self, peer: PeerId, address: Option<Multiaddr>, now: Millis) {
+    pub(super) fn note(&mut self, peer: PeerId, address: Option<Multiaddr>, now: Millis) {
         let lost = Lost {
             address,
             tries: 0,
@@ -173,6 +173,7 @@ impl Task {
             // It has no room. Each meeting tells what is new of all that both follow.
             self.desk.reach.again.note(peer, address, now + LATEST);
         }
+        self.check_public_address(now, true);
     }
 
     /// Where a connected peer is to be found again.

@@ -188,7 +188,10 @@ impl Task {
         for (account, heads) in &self.talk.heads {
             if let Some(newest) = heads.newest() {
                 let root = newest.record().root;
-                self.ipfs.offers.newest(*account, root, now);
+                if self.ipfs.offers.newest(*account, root, now) {
+                    let own = self.ipfs.offers.is_own(*account);
+                    self.ipfs.announce_account(*account, own);
+                }
             }
         }
     }
@@ -249,7 +252,6 @@ impl Task {
         self.ipfs
             .announcements
             .add(Subject::Root(account), key, own);
-        self.ipfs.announce_account(account, own);
     }
 
     /// Of an account that is not followed any more, nothing is announced again.

@@ -1,7 +1,7 @@
 //! The connections of a node, and replacing relayed ones with better ones.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
+    collections::{BTreeMap, BTreeSet},
     net::IpAddr,
 };
 
@@ -9,22 +9,20 @@ use libp2p::{
     Multiaddr, PeerId,
     core::ConnectedPoint,
     swarm::{
-        ConnectionId, FromSwarm, NetworkBehaviour as _, NewExternalAddrCandidate,
+        ConnectionId,
         dial_opts::{DialOpts, PeerCondition},
     },
 };
 use ourspace_protocol::time::Millis;
 
-use super::Task;
+use super::{Task, observed::Observed};
 use crate::{
-    address::{is_outside, is_quic, is_supported},
+    address::{is_outside, is_supported},
     dialling::{self, is_relayed},
 };
 
 /// A connection is closed so long after there is a better one: what was in flight has arrived by then.
 const GRACE: Millis = 5_000;
-/// Observed addresses that are remembered.
-const OBSERVED: usize = 16;
 
 /// What a connection can carry, the best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,8 +51,7 @@ struct Link {
 #[derive(Debug, Default)]
 pub(super) struct Links {
     all: BTreeMap<ConnectionId, Link>,
-    /// Addresses at which peers saw this node, and who saw each first.
-    observed: VecDeque<(Multiaddr, PeerId)>,
+    pub(super) observed: Observed,
 }
 
 impl Links {
@@ -108,6 +105,9 @@ impl Task {
         if unsolicited {
             self.confirm_own_addresses(remote);
         }
+        if quality != Quality::Direct {
+            self.check_public_address(since, true);
+        }
     }
 
     /// A relayed peer has listed its addresses. Dials its public ones, as a gateway has them, and
@@ -146,25 +146,19 @@ impl Task {
         }
     }
 
-    /// A peer says where it sees this node. libp2p's identify replaces the port with the listen
-    /// port, which defeats hole punching behind a NAT that maps ports: a mapping that two peers
-    /// agree on is offered as it is.
-    pub(super) fn observed_at(&mut self, peer: PeerId, address: &Multiaddr) {
-        if !is_outside(address) || !is_quic(address) || is_relayed(address) {
-            return;
-        }
-        let observed = &mut self.desk.reach.links.observed;
-        match observed.iter().find(|(known, _)| known == address) {
-            Some((_, first)) if *first == peer => {}
-            Some(_) => {
-                let candidate = NewExternalAddrCandidate { addr: address };
-                let dcutr = &mut self.swarm.behaviour_mut().reach.dcutr;
-                dcutr.on_swarm_event(FromSwarm::NewExternalAddrCandidate(candidate));
-            }
-            None => {
-                observed.push_front((address.clone(), peer));
-                observed.truncate(OBSERVED);
-            }
+    /// Reconnects to peers that are reached only through relays. Hole punching is tried once per
+    /// circuit, with the addresses that were known when it opened.
+    pub(super) fn reopen_circuits(&mut self, now: Millis) {
+        let links = self.desk.reach.links.all.values();
+        let (direct, relayed): (Vec<&Link>, Vec<&Link>) =
+            links.partition(|link| link.quality == Quality::Direct);
+        let peers = relayed.iter().map(|link| link.peer);
+        let peers: BTreeSet<PeerId> = peers
+            .filter(|peer| self.peers.speaks(peer) && direct.iter().all(|one| one.peer != *peer))
+            .collect();
+        for peer in peers {
+            self.swarm.behaviour_mut().lines.hang_up(peer);
+            self.desk.reach.again.note(peer, None, now);
         }
     }
 

@@ -7,6 +7,7 @@ mod again;
 mod backoff;
 mod ipfs;
 mod links;
+mod observed;
 mod offers;
 mod peers;
 mod post;

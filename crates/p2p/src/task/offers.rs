@@ -20,7 +20,7 @@ const HOUR: Millis = 60 * MINUTE;
 /// The same root is said again after this, or up to an hour sooner.
 const AGAIN: Millis = 22 * HOUR;
 /// Between two roots of one account: of the own one, and of any other.
-const REST: Millis = 10 * MINUTE;
+const REST: Millis = MINUTE;
 const REST_OF_OTHERS: Millis = 12 * HOUR;
 /// A root is said within this time: of the own account, and of any other.
 const SOON: Millis = SECOND;
@@ -98,14 +98,12 @@ impl Offers {
         gone.said.map(|(root, _)| root)
     }
 
-    /// What the newest root of an account is.
-    pub(super) fn newest(&mut self, account: Account, root: Cid, now: Millis) {
-        let Some(offer) = self.accounts.get_mut(&account) else {
-            return;
+    /// Sets the newest root of an account; says whether that is news about a public follow.
+    pub(super) fn newest(&mut self, account: Account, root: Cid, now: Millis) -> bool {
+        let offer = self.accounts.get_mut(&account);
+        let Some(offer) = offer.filter(|offer| offer.newest != Some(root)) else {
+            return false;
         };
-        if offer.newest == Some(root) {
-            return;
-        }
         let (soon, rest) = match offer.own {
             true => (SOON, REST),
             false => (SOON_OF_OTHERS, REST_OF_OTHERS),
@@ -117,6 +115,7 @@ impl Offers {
             offer.at = rested + self.dice.below(soon);
         }
         (offer.newest, offer.absent) = (Some(root), 0);
+        true
     }
 
     /// When something is due next.
@@ -238,9 +237,9 @@ mod tests {
         offers.join(account(1), true);
         let mut said = Vec::new();
         for number in 0..60 {
-            let now = START + Millis::from(number) * MINUTE;
+            let now = START + Millis::from(number) * REST / 10;
             offers.newest(account(1), root(number), now);
-            said.extend(run(&mut offers, now + MINUTE));
+            said.extend(run(&mut offers, now + REST / 10));
         }
         assert!((5..=7).contains(&said.len()), "{said:?}");
         for pair in said.windows(2) {

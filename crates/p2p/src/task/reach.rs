@@ -200,7 +200,7 @@ impl Task {
             false => (RELAYS, RELAYS),
             true if confirmed.any(|address| own.contains(address)) => (0, 0),
             // Some NATs let a probe in only because of a recent connection, and routers get new
-            // addresses. One stock relay covers both, and its connection shows the change.
+            // addresses. One stock relay covers both.
             true => (0, 1),
         };
         Wanted { ourspace, total }

@@ -51,10 +51,7 @@ impl Task {
         if self.peers.is_silenced(&peer, now) {
             return;
         }
-        self.observed_at(peer, &info.observed_addr);
-        if self.desk.reach.links.is_unsolicited(link) {
-            self.confirm_observed(&info.observed_addr);
-        }
+        self.observed_at(peer, link, &info.observed_addr);
         self.upgrade_link(link, &info.listen_addrs);
         if info.protocols.contains(&lines::NAME) {
             let public = info.listen_addrs.iter();

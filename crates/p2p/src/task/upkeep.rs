@@ -106,6 +106,7 @@ impl Task {
         let before = now.saturating_sub(ROW_LIVES);
         self.rows().store_mut().expire(before);
         self.keep_reach(now);
+        self.check_public_address(now, false);
         let talk = &self.talk;
         self.upkeep.mind(now, |account| talk.members(account).len());
         self.catch_up();

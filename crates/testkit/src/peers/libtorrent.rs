@@ -1,6 +1,7 @@
 //! A small Mainline DHT of libtorrent nodes on one host of a lab.
 
 use std::{
+    fs,
     io::{BufRead as _, BufReader},
     process::{Child, Stdio},
 };
@@ -26,6 +27,8 @@ impl MainlineNodes {
     /// # Errors
     /// When libtorrent is missing or the nodes do not find each other.
     pub fn start(host: Host) -> Result<Self> {
+        // libtorrent binds to the device, so packets between its nodes go out and come back.
+        host.within(|| fs::write("/proc/sys/net/ipv4/conf/all/accept_local", "1"))??;
         let mut python = host.command(peers()?.join("venv/bin/python"));
         python.args([
             "-W",

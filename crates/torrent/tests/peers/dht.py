@@ -25,6 +25,7 @@ def node(address, port):
         "dht_restrict_search_ips": False,
         "dht_prefer_verified_node_ids": False,
         "dht_enforce_node_id": False,
+        "dht_ignore_dark_internet": False,
         "dht_block_ratelimit": 1_000_000,
         "dht_upload_rate_limit": 100_000_000,
         "alert_mask": 0,
