@@ -180,7 +180,7 @@ fn a_forwarded_port_is_detected() {
     ann.post("direct");
     // Kubo 0.22 cannot probe, so there the first follower shows that the port is open.
     let bob = home(&mut net, Nat::Symmetric);
-    if PublicKubo::version().unwrap() != "0.22.0" {
+    if PublicKubo::is_current() {
         until("a probe", || ann.invite()["reach"] == "direct");
     }
     ann.post_photo("with a photo");
@@ -319,7 +319,7 @@ fn built_in_hosts_are_the_last_resort_and_can_be_turned_off() {
 
 #[test]
 fn a_provider_record_does_not_lead_into_the_local_network() {
-    // Kubo drops private IP addresses from records, but not names that resolve to them.
+    // A current Kubo drops private IP addresses from records, but not names that resolve to them.
     let mut net = internet(2, &["host-record=trap.lab,192.168.1.2"]);
     let options = [&IPFS[..], &["--external-address", "trap.lab:9100"]].concat();
     let mut stranger = Home::start(net.host(Nat::Symmetric).unwrap(), &options);
@@ -334,7 +334,8 @@ fn a_provider_record_does_not_lead_into_the_local_network() {
         ann.search_outcome(&stranger, "ipfs") == "unreachable"
     });
     let queries = net.dns.queries(&ann.host).unwrap();
-    assert!(queries.contains(&"trap.lab".to_owned()), "{queries:?}");
+    let resolved = queries.contains(&"trap.lab".to_owned());
+    assert_eq!(resolved, PublicKubo::is_current(), "{queries:?}");
     thread::sleep(Duration::from_millis(500));
     assert_eq!(printer.accept().unwrap_err().kind(), ErrorKind::WouldBlock);
     let page = ann.page("/people");

@@ -55,6 +55,12 @@ impl PublicKubo {
         )
     }
 
+    /// Whether it is newer than 0.22, and so probes with AutoNAT v2 and passes on DNS addresses.
+    #[must_use]
+    pub fn is_current() -> bool {
+        current().is_some()
+    }
+
     /// Starts one that knows no peers.
     ///
     /// # Errors

@@ -35,15 +35,16 @@ def node(address, port):
 def main():
     address, count = sys.argv[1], int(sys.argv[2])
     nodes = [node(address, PORT + n) for n in range(count)]
-    for n, session in enumerate(nodes):
-        for other in range(count):
-            if other != n:
-                session.add_dht_node((address, PORT + other))
     deadline = time.monotonic() + 20
     while min(session.status().dht_nodes for session in nodes) < count // 2:
         if time.monotonic() > deadline:
             sys.exit("the nodes do not find each other")
-        time.sleep(0.05)
+        # At a public address a node changes its id after the first replies, and the others evict it.
+        for n, session in enumerate(nodes):
+            for other in range(count):
+                if other != n:
+                    session.add_dht_node((address, PORT + other))
+        time.sleep(0.5)
     print("ready", flush=True)
     sys.stdin.read()
 
