@@ -57,6 +57,7 @@ fn wordpress_exports_of_every_version() {
         ("secret", "post", "a-plugin-status", ""),
         ("secret", "post", "", ""),
         ("secret", "post", "publish", "larch"),
+        ("secret", "post", "publish", " "),
         ("secret", "nav_menu_item", "publish", ""),
         ("secret", "attachment", "inherit", ""),
         ("secret", "feedback", "publish", ""),
@@ -78,7 +79,7 @@ fn wordpress_exports_of_every_version() {
         };
         let items: String = entries.into_iter().enumerate().map(item).collect();
         let export = format!("<rss {declaration}><channel>{items}</channel></rss>");
-        check(&export, (2, 8, 3));
+        check(&export, (2, 9, 3));
     }
 }
 
@@ -137,4 +138,28 @@ fn blogger_exports_from_google_takeout() {
         ("secret", markers("COMMENT", "SPAM_COMMENT", "")),
     ];
     check(&atom(&entries), (2, 4, 2));
+}
+
+#[test]
+fn private_posts_that_an_earlier_import_published_are_named() {
+    let place = Place::new();
+    let run = |status: &str| {
+        let export = format!(
+            "<rss xmlns:wp='http://wordpress.org/export/1.2/'><channel><title>Blog</title>
+             <item><guid>1</guid><description>public</description></item>
+             <item><guid>2</guid><description>secret</description>{status}</item></channel></rss>"
+        );
+        let source = Source::Pipe(&mut export.as_bytes());
+        let report = import(&place.home, NOW, source, Options::default(), &mut |_| {});
+        report.unwrap().warnings.join("\n")
+    };
+    let draft = "<wp:status>draft</wp:status>";
+    assert!(!run(draft).contains("earlier import"));
+    run("");
+    let account = place.home.account().unwrap();
+    let reader = place.home.store().read().unwrap();
+    let items = reader.timeline(account, None, 100).unwrap();
+    let secret = items.iter().find(|item| item.text == "secret").unwrap();
+    let command = format!("run: ourspace delete {}\n", secret.id);
+    assert!(run(draft).contains(&command));
 }

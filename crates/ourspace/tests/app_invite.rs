@@ -1,8 +1,6 @@
 //! Invites and pending follows in the CLI, the API and the web app, and the options for joining
 //! the internet.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 mod nodes;
 mod schema;
 mod served;
@@ -96,7 +94,7 @@ fn wrong_network_options_are_refused_before_anything_starts() {
             "cannot",
         ),
         (&["--external-address", "my house"], "expected IP, HOST"),
-        (&["--external-address", "0.0.0.0"], "cannot dial it"),
+        (&["--external-address", "192.168.1.2"], "not a public"),
         (&["--external-address", "11.0.0.1:0"], "port"),
     ] {
         let done = place.run(&[&["run", "--local"], options].concat());

@@ -190,16 +190,17 @@ fn a_forwarded_port_is_detected() {
 }
 
 #[test]
-fn an_external_address_is_in_the_invite_link() {
-    let mut net = Internet::start(0, &[]).unwrap();
+fn an_external_host_name_leads_to_a_working_invite_link() {
+    // The DNS server is the first host of the lab, and Ann the second.
+    let mut net = Internet::start(0, &["host-record=ann.lab,11.2.0.1"]).unwrap();
     let host = net.host(Nat::PortRestricted).unwrap();
     host.forward(5000).unwrap();
-    let (alone, ip) = (["--no-ipfs", "--no-rendezvous"], host.address().to_string());
-    let external = ["--external-address", &ip, "--node-port", "5000"];
+    let alone = ["--no-ipfs", "--no-rendezvous"];
+    let external = ["--external-address", "ann.lab", "--node-port", "5000"];
     let ann = Home::start(host, &[&alone[..], &external].concat());
     ann.post_photo("forwarded");
+    until("the lookup", || ann.invite()["reach"] == "direct");
     let invite = ann.invite();
-    assert_eq!(invite["reach"], "direct");
     let bob = Home::start(net.host(Nat::Symmetric).unwrap(), &alone);
     let link = invite["link"].as_str().unwrap();
     bob.place.run(&["follow", link]).ok();
@@ -211,6 +212,24 @@ fn an_external_address_is_in_the_invite_link() {
     for transport in ["/ip6/::1/tcp/5000", "/ip6/::1/udp/5000/quic-v1"] {
         assert_eq!(listen.contains(transport), *has_ipv6.as_ref().unwrap());
     }
+}
+
+#[test]
+fn wrong_external_addresses_are_reported_and_withdrawn() {
+    let mut net = internet(2, &[]);
+    let mut wrong = vec!["typo.lab"];
+    // Kubo 0.22 cannot probe.
+    wrong.extend(PublicKubo::is_current().then_some("11.250.0.1"));
+    let options = wrong.iter().flat_map(|one| ["--external-address", one]);
+    let options: Vec<&str> = IPFS.into_iter().chain(options).collect();
+    let ann = Home::start(net.host(Nat::PortRestricted).unwrap(), &options);
+    until("the verdict", || {
+        let said = ann.place.run(&["doctor"]).out;
+        let line = said.lines().find(|line| line.starts_with("external"));
+        let named = line.is_some_and(|line| wrong.iter().all(|one| line.contains(one)));
+        named && ann.invite()["reach"] == "relayed"
+    });
+    assert!(!ann.invite()["link"].to_string().contains("11.250.0.1"));
 }
 
 #[test]
@@ -277,6 +296,7 @@ fn broken_bootstrap_peers_are_retried_with_backoff_and_named() {
     }
     until("Mainline's failure", || !ann.doctor("mainline").0);
     assert!(ann.doctor("mainline").1.contains("11.250.0.1:6881"));
+    assert!(ann.doctor("reach").1.contains("no internet connection"));
     let retries = || {
         let queries = net.dns.queries(&ann.host).unwrap();
         queries

@@ -81,8 +81,10 @@ pub fn external_addresses(text: &str, port: u16) -> Result<Vec<String>, NodeErro
     let check = |text: &String| {
         check_address(text)?;
         let address = without_peer(&parse(text)?);
-        let usable = ip(&address).is_none_or(|ip| !ip.is_unspecified() && !ip.is_multicast());
-        match usable && is_supported(&address) && !is_relayed(&address) {
+        if ip(&address).is_some_and(|ip| !is_public(ip)) {
+            return Err(wrong("it is not a public IP address"));
+        }
+        match is_supported(&address) && !is_relayed(&address) {
             true => Ok(address.to_string()),
             false => Err(wrong("others cannot dial it over TCP or QUIC")),
         }
@@ -225,6 +227,7 @@ mod tests {
             "",
             "home",
             "0.0.0.0",
+            "192.168.1.2",
             "11.0.0.300",
             "11.0.0.1:0",
             "a.example/tcp/1",

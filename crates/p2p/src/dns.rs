@@ -94,8 +94,7 @@ impl Transport for Dns {
         }
         let (inner, neighbours) = (Arc::clone(&self.inner), self.neighbours.clone());
         Ok(async move {
-            let resolved = tokio::time::timeout(TIMEOUT, resolve(address)).await;
-            let resolved = resolved.map_err(|_| failed(&name, "it timed out"))??;
+            let resolved = resolve(address).await?;
             let trusted = neighbours.is_named_host(&name);
             let dial = |address: Multiaddr| {
                 if trusted {
@@ -143,7 +142,13 @@ fn failed(name: &str, why: &str) -> io::Error {
 }
 
 /// The IP addresses that an address stands for.
-async fn resolve(address: Multiaddr) -> io::Result<Vec<Multiaddr>> {
+pub(crate) async fn resolve(address: Multiaddr) -> io::Result<Vec<Multiaddr>> {
+    let name = host_name(&address).unwrap_or_default();
+    let resolved = tokio::time::timeout(TIMEOUT, resolve_nested(address)).await;
+    resolved.map_err(|_| failed(&name, "it timed out"))?
+}
+
+async fn resolve_nested(address: Multiaddr) -> io::Result<Vec<Multiaddr>> {
     let name = host_name(&address).unwrap_or_default();
     if name == "localhost" {
         return Ok(with_ip(&address, Ipv4Addr::LOCALHOST.into())

@@ -103,7 +103,10 @@ impl Explain {
     }
 
     fn reach(self, report: &Connectivity) -> Finding {
+        let no_internet =
+            report.ipfs.state == DhtState::Failed && report.mainline.state != DhtState::Joined;
         let mut text = self.0.t(match report.reach {
+            Reach::Unknown | Reach::Unreachable if no_internet => "reach-no-internet",
             Reach::Offline => "network-off",
             Reach::Local => "reach-local",
             Reach::Direct => "reach-direct",

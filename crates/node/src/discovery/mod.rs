@@ -85,7 +85,7 @@ pub struct Search {
     pub pending: bool,
     /// What was tried.
     pub attempts: Vec<Attempt>,
-    /// When the next search starts; none while all are running, or no directory is on.
+    /// When the next search starts; none while all are running, or no directory is online.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_timestamp: Option<Millis>,
 }
@@ -207,13 +207,19 @@ impl Discovery {
         accounts.extend(&state.pending);
         accounts.remove(&self.0.own);
         let search = |account| {
-            let attempts = state.attempts.get(&account).into_iter();
-            let schedules = state.schedules.values();
+            let attempts = state.attempts.get(&account);
+            // A directory that is offline is only checked, every few seconds.
+            let online = |method: &Method| {
+                let last = attempts.and_then(|all| all.get(method));
+                last.is_none_or(|last| last.outcome != Outcome::Offline)
+            };
+            let schedules = state.schedules.iter().filter(|(method, _)| online(method));
+            let attempts = attempts.into_iter();
             Search {
                 account,
                 pending: state.pending.contains(&account),
                 attempts: attempts.flat_map(BTreeMap::values).copied().collect(),
-                next_timestamp: schedules.filter_map(|one| one.next(account)).min(),
+                next_timestamp: schedules.filter_map(|(_, one)| one.next(account)).min(),
             }
         };
         accounts.into_iter().map(search).collect()

@@ -5,7 +5,7 @@ use std::path::Path;
 use ourspace_protocol::{
     account::Account,
     feed::{
-        model::{Profile, Target},
+        model::{ItemId, Profile, Target},
         set::Changes,
     },
     time::Millis,
@@ -34,6 +34,8 @@ const STEP: u64 = 256;
 #[derive(Debug, Default)]
 pub(super) struct Gathered {
     pub(super) ready: Vec<Ready>,
+    /// The ids, or names within the source, of entries that must not be imported.
+    pub(super) excluded: Vec<(ItemId, Option<Box<str>>)>,
     /// What the feed says of itself.
     pub(super) feed: Scope,
     pub(super) tally: Tally,
@@ -101,6 +103,11 @@ impl<'b> Basket<'b> {
     pub(super) fn take(&mut self, draft: Draft) -> Result<(), ImportError> {
         if let Some(why) = draft.excluded {
             self.exclude(why);
+            if (self.gathered.excluded.len() as u64) < POSTS {
+                let post = self.workshop.item(draft, &mut Tally::default());
+                let name = post.map(|post| (post.item.id, post.bare));
+                self.gathered.excluded.extend(name);
+            }
             return Ok(());
         }
         if self.is_own(&draft) {

@@ -108,6 +108,23 @@ impl Planner<'_> {
         Ok(planned)
     }
 
+    /// Notes which of the entries that are not public an earlier import has published.
+    ///
+    /// # Errors
+    /// What the feed says.
+    pub(super) fn find_exposed(
+        &mut self,
+        excluded: &[(ItemId, Option<Box<str>>)],
+    ) -> Result<(), StateError> {
+        for (id, bare) in excluded {
+            let id = bare.as_ref().map_or(*id, |bare| self.scope.id_of(bare));
+            if !self.versions(id)?.is_empty() && self.feed.tombstone(id)?.is_none() {
+                self.tally.exposed.insert(id);
+            }
+        }
+        Ok(())
+    }
+
     fn versions(&self, id: ItemId) -> Result<Vec<Item>, StateError> {
         match self.fresh {
             true => Ok(Vec::new()),

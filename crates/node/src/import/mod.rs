@@ -205,6 +205,7 @@ fn compare(
         fresh: merge::is_fresh(&feed).map_err(of_state)?,
         web: false,
     };
+    planner.find_exposed(&gathered.excluded).map_err(of_state)?;
     let posts = planner.plan(ready).map_err(of_state)?;
     let own = (own, gathered.signed.is_some());
     let own = merge::unknown(&feed, own, &mut gathered.tally).map_err(of_state)?;

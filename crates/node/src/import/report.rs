@@ -1,5 +1,8 @@
 //! What an import did, in numbers and in sentences.
 
+use std::collections::BTreeSet;
+
+use ourspace_protocol::feed::model::ItemId;
 use serde::Serialize;
 
 /// Warnings that name a single post or file, at most.
@@ -44,6 +47,8 @@ pub(super) struct Tally {
     pub(super) twice: u64,
     pub(super) private: u64,
     pub(super) not_posts: u64,
+    /// Posts of the feed that are not public in the source.
+    pub(super) exposed: BTreeSet<ItemId>,
     pub(super) invalid: u64,
     pub(super) unknown_reply: u64,
     pub(super) lost_media: u64,
@@ -63,6 +68,7 @@ impl Tally {
     /// The report.
     pub(super) fn report(self) -> Report {
         let mut warnings: Vec<String> = self.unsigned.into_iter().map(str::to_owned).collect();
+        warnings.extend(exposed(&self.exposed));
         for (count, what) in [
             (
                 self.private,
@@ -120,6 +126,19 @@ impl Tally {
             warnings,
         }
     }
+}
+
+/// Names the posts that an earlier import published although they are not public.
+fn exposed(ids: &BTreeSet<ItemId>) -> Option<String> {
+    let ids: Vec<String> = ids.iter().map(ItemId::to_string).collect();
+    (!ids.is_empty()).then(|| {
+        format!(
+            "an earlier import published {} of the entries that are not public in this file, and \
+             everyone can still read them; to remove them, run: ourspace delete {}",
+            ids.len(),
+            ids.join(" ")
+        )
+    })
 }
 
 /// Says to how many posts something applies.

@@ -165,6 +165,9 @@ fn peers(network: &NetworkView) -> Finding {
             0 if findable => "no OurSpace node is connected yet: follow someone, or send a friend \
                               your link (`ourspace invite`)"
                 .to_owned(),
+            0 if network.connectivity.ipfs.state == DhtState::Failed => {
+                "no OurSpace node is connected".to_owned()
+            }
             0 if away > 0 => format!(
                 "none of the {} that were named or met before answers: see whether they run, \
                  and whether this machine is in the same network; they are dialled again now \

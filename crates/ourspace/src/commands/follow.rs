@@ -30,8 +30,8 @@ use crate::{
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A follow is public: your feed says so, and your node tells others that it keeps theirs. A \
-quiet one is known to nobody but this home; as nobody is told, new posts come up to 25 minutes later,
-when the node looks for them. Where you follow somebody already, what you do not \
+quiet one is not published or announced, so new posts come up to 25 minutes later, when the node \
+looks for them; the nodes and DHT servers that it asks see which account it looks for. Where you follow somebody already, what you do not \
 name stays as it is.
 
 Examples:
@@ -42,7 +42,7 @@ Examples:
   ourspace follow 'ourspace:0x52908400098527886E0F7030069857D2E4169EE7?peer=/ip4/…'
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --peer /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
 pub(crate) struct Arguments {
-    /// Whom: an address, a link from `ourspace whoami`, or the URL of a feed or page of the
+    /// Whom: an address, a link from `ourspace invite`, or the URL of a feed or page of the
     /// ordinary web; where somebody of this network has their feed there, they are followed
     #[arg(value_name = "ADDRESS|LINK|URL")]
     whom: String,
@@ -158,7 +158,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     )?;
     if quiet && !web {
         text.push_str(
-            "\nnobody is told of it, so new posts come up to 25 minutes after they were published",
+            "\nthis follow is not announced, so new posts come up to 25 minutes after they were published",
         );
     }
     context.output.done(&answer, &text)?;

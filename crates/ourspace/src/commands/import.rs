@@ -13,7 +13,8 @@ use crate::{context::Context, failure::Failure, people};
 #[command(
     after_help = "Dates, links and threads are kept. Importing the same again adds nothing twice; what was \
 edited at its source becomes a new version, what you deleted here stays deleted. Nothing is \
-fetched from the network: files that the source only links to stay links.
+fetched from the network: files that the source only links to stay links. Of WordPress and \
+Blogger exports only public posts and pages are imported.
 
 Examples:
   ourspace import blog.xml
@@ -22,8 +23,8 @@ Examples:
   curl https://blog.example/feed | ourspace import -"
 )]
 pub(crate) struct Arguments {
-    /// A feed (RSS, Atom, JSON), a Mastodon archive (as it came, or unpacked), an exported
-    /// OurSpace feed; - for standard input
+    /// A feed (RSS, Atom, JSON), a WordPress or Blogger export, a Mastodon archive (as it came,
+    /// or unpacked), an exported OurSpace feed; - for standard input
     path: PathBuf,
     /// Only say what would be done
     #[arg(long)]

@@ -9,7 +9,7 @@ use ourspace_node::{
     account::{self, Place, Unfinished},
     running::Running as Claim,
 };
-use ourspace_p2p::{IPFS_BOOTSTRAP, Internet, Ipfs, Switches, external_addresses};
+use ourspace_p2p::{IPFS_BOOTSTRAP, Internet, Ipfs, NodeError, Switches, external_addresses};
 use ourspace_protocol::account::Account;
 use ourspace_store::StoreError;
 use serde::Serialize;
@@ -150,9 +150,12 @@ impl Network {
         let mut external = Vec::new();
         for text in &self.external_addresses {
             let expanded = external_addresses(text, self.node_port.unwrap_or(wire::PORT));
-            external.extend(
-                expanded.map_err(|error| Failure::usage(format!("--external-address: {error}")))?,
-            );
+            external.extend(expanded.map_err(|error| {
+                Failure::usage(match error {
+                    NodeError::Address(_, why) => format!("--external-address {text:?}: {why}"),
+                    error => error.to_string(),
+                })
+            })?);
         }
         Ok(Internet {
             ipfs_peers: ipfs_peers.clone(),

@@ -5,6 +5,7 @@
 
 mod again;
 mod backoff;
+mod external;
 mod ipfs;
 mod links;
 mod observed;
@@ -227,6 +228,9 @@ impl Task {
                 event = self.swarm.select_next_some() => self.swarm_event(event),
                 Some(checked) = self.ipfs.checks.join_next() => self.checked(checked),
                 Some(Ok(read)) = self.desk.ranges.reads.join_next() => self.send_range(read),
+                Some(Ok(found)) = self.desk.reach.external.lookups.join_next() => {
+                    self.names_resolved(&found);
+                }
                 () = tokio::time::sleep(wait) => self.awake(),
             }
         }

@@ -15,6 +15,7 @@ use ourspace_protocol::{seams::is_public, time::Millis};
 use super::{
     Task,
     again::Again,
+    external::External,
     links::Links,
     relays::{Relays, Wanted},
 };
@@ -23,6 +24,7 @@ use crate::{
     autonat::Tried,
     counted::Meter,
     dialling::{self, Neighbours, is_relayed},
+    dns::host_name,
 };
 
 /// Relays of a node that cannot be dialled.
@@ -39,7 +41,7 @@ pub(super) struct Reach {
     pub(super) relays: Relays,
     pub(super) links: Links,
     roles: Roles,
-    external: External,
+    pub(super) external: External,
     /// What others are still to be told of the addresses that this node has now.
     untold: Vec<RecordKey>,
     /// Nodes that were lost.
@@ -57,24 +59,12 @@ struct Roles {
     relay: bool,
 }
 
-/// External addresses that did not come from AutoNAT.
-#[derive(Debug, Default)]
-struct External {
-    /// From the user.
-    configured: Vec<Multiaddr>,
-    /// From strangers who connected to them, one for each transport and IP version.
-    observed: Vec<Multiaddr>,
-}
-
 impl Reach {
     pub(super) fn new(relayed: Meter, neighbours: Neighbours, configured: Vec<Multiaddr>) -> Self {
         Self {
             relayed,
             neighbours,
-            external: External {
-                configured,
-                observed: Vec::new(),
-            },
+            external: External::new(configured),
             ..Self::default()
         }
     }
@@ -92,6 +82,7 @@ impl Task {
             let failed = &mut self.desk.reach.probes_failed;
             *failed = !tried.works && (*failed || tried.failed > 1);
         }
+        self.configured_address_tried(tried);
         let now = self.now();
         self.keep_reach(now);
     }
@@ -109,21 +100,6 @@ impl Task {
         let now = self.now();
         self.ipfs.address_added(address, now);
         self.moved();
-    }
-
-    /// Advertises the configured addresses, until probes show that they do not work.
-    pub(super) fn add_configured_addresses(&mut self) {
-        for address in self.desk.reach.external.configured.clone() {
-            self.add_external(&address);
-            self.swarm.behaviour_mut().reach.autonat.probe(&address);
-        }
-    }
-
-    /// The configured addresses that probes did not reach.
-    pub(super) fn failed_configured_addresses(&self) -> Vec<String> {
-        let configured = self.desk.reach.external.configured.iter();
-        let failed = configured.filter(|one| self.confirmed().all(|known| known != *one));
-        failed.map(Multiaddr::to_string).collect()
     }
 
     /// A stranger at `remote` has connected: public addresses that this machine has itself work.
@@ -190,6 +166,7 @@ impl Task {
         self.ipfs.set_reachable(direct);
         self.keep_relays(self.wanted_relays(direct), now);
         self.close_replaced_links(now);
+        self.resolve_configured_names(now);
         self.tell_addresses();
     }
 
@@ -218,9 +195,9 @@ impl Task {
         let beyond = |own: &Multiaddr| {
             !is_relayed(own) && dialling::ip(own).is_some_and(|own| !own.is_loopback())
         };
-        dialling::ip(address).is_none_or(is_public)
-            || self.desk.reach.external.configured.contains(address)
-            || !self.swarm.listeners().any(beyond)
+        // A name counts by the addresses that it resolves to.
+        host_name(address).is_none()
+            && (dialling::ip(address).is_none_or(is_public) || !self.swarm.listeners().any(beyond))
     }
 
     /// Publishes provider records again, so that they carry the current addresses.

@@ -179,7 +179,7 @@ impl Task {
         };
         if dialling::peer(address) == Some(reservation.relay) {
             reservation.addresses.push(address.clone());
-            self.add_external(&address);
+            self.add_external(address);
         }
     }
 

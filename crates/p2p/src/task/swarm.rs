@@ -94,7 +94,9 @@ impl Task {
             SwarmEvent::ExpiredListenAddr { address, .. } => {
                 tracing::info!(%address, "not listening any more");
                 self.address_gone(&address);
-                self.add_configured_addresses();
+                if !is_relayed(&address) {
+                    self.add_configured_addresses();
+                }
             }
             SwarmEvent::ListenerError { error, .. } => {
                 tracing::debug!(%error, "nobody came in, and it is listened on");

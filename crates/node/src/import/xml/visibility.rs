@@ -36,6 +36,8 @@ pub(super) struct Visibility {
 impl Visibility {
     /// Records a marker and its text.
     pub(super) fn mark(&mut self, marker: Marker, text: &str) {
+        // A password may be a space; a line break is only the layout of an empty element.
+        let blank = text.is_empty() || text.trim().is_empty() && text.contains('\n');
         let text = text.trim().to_ascii_lowercase();
         match marker {
             Marker::Type => {
@@ -44,7 +46,7 @@ impl Visibility {
             }
             Marker::Status if matches!(text.as_str(), "publish" | "live") => self.published = true,
             Marker::Status => self.private = true,
-            Marker::Restriction => self.private |= !text.is_empty(),
+            Marker::Restriction => self.private |= !blank,
             Marker::Draft => self.private |= text != "no",
         }
     }
