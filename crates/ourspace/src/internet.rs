@@ -6,7 +6,7 @@ use ourspace_node::{
     connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
     discovery::{Directory, Discovery, Method, Outcome},
 };
-use ourspace_p2p::{Ipfs, IpfsState, Node, NodeError, Searched, Status};
+use ourspace_p2p::{Internet, Ipfs, IpfsState, Node, NodeError, Searched, Status, Switches};
 use ourspace_protocol::{
     account::Account,
     link::Address,
@@ -14,7 +14,28 @@ use ourspace_protocol::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{link::relayed, meet::Meeting, view::NetworkView, wire::Wishes};
+use crate::{
+    link::relayed,
+    meet::{Meeting, MeetingWishes},
+    view::NetworkView,
+};
+
+/// The network options of `run`.
+#[derive(Clone, Debug)]
+pub(crate) struct NetworkOptions {
+    /// Only on this machine.
+    pub(crate) local: bool,
+    /// At this port.
+    pub(crate) port: Option<u16>,
+    /// Nodes to begin with.
+    pub(crate) peers: Vec<String>,
+    /// What is on.
+    pub(crate) switches: Switches,
+    /// How a first node is met.
+    pub(crate) meeting: MeetingWishes,
+    /// IPFS bootstrap peers and external addresses.
+    pub(crate) internet: Internet,
+}
 
 /// Provider records in the IPFS DHT as a directory.
 struct IpfsDirectory(Node);
@@ -42,7 +63,7 @@ pub(crate) struct Uplink {
     pub(crate) node: Node,
     pub(crate) meeting: Meeting,
     pub(crate) discovery: Discovery,
-    pub(crate) wishes: Arc<Wishes>,
+    pub(crate) options: Arc<NetworkOptions>,
 }
 
 impl Uplink {
@@ -84,7 +105,7 @@ impl Uplink {
             announced: network.ipfs.announced,
         };
         let connectivity = Connectivity {
-            reach: match self.wishes.local {
+            reach: match self.options.local {
                 true => Reach::Local,
                 false => reach(&status, network.probes_failed),
             },
@@ -100,18 +121,18 @@ impl Uplink {
     }
 
     fn third_parties(&self, status: &Status, ipfs: DhtState) -> Vec<ThirdParty> {
-        let wishes = &self.wishes;
-        if wishes.local {
+        let options = &self.options;
+        if options.local {
             return Vec::new();
         }
         let (named, fallback) = (
-            &wishes.internet.ipfs_peers,
-            &wishes.internet.fallback_ipfs_peers,
+            &options.internet.ipfs_peers,
+            &options.internet.fallback_ipfs_peers,
         );
         let bootstrap = hosts(named.iter().chain(fallback));
         let relays = hosts(status.listen.iter().filter(|address| relayed(address)));
-        let on_ipfs = wishes.switches.ipfs != Ipfs::Off && ipfs != DhtState::NoPeers;
-        let (on_mainline, mainline) = (self.meeting.is_on(), wishes.meeting.hosts());
+        let on_ipfs = options.switches.ipfs != Ipfs::Off && ipfs != DhtState::NoPeers;
+        let (on_mainline, mainline) = (self.meeting.is_on(), options.meeting.hosts());
         let all = [
             (Party::IpfsBootstrap, !bootstrap.is_empty(), bootstrap),
             (Party::IpfsDht, on_ipfs, Vec::new()),
@@ -123,8 +144,8 @@ impl Uplink {
             ),
             (Party::MainlineDht, on_mainline, Vec::new()),
             (Party::Peers, true, Vec::new()),
-            (Party::LocalNetwork, wishes.switches.mdns, Vec::new()),
-            (Party::Router, wishes.switches.upnp, Vec::new()),
+            (Party::LocalNetwork, options.switches.mdns, Vec::new()),
+            (Party::Router, options.switches.upnp, Vec::new()),
             (Party::WebHosts, true, Vec::new()),
         ];
         let contacted = all.into_iter().filter(|(_, contacted, _)| *contacted);

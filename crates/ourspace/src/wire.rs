@@ -14,7 +14,7 @@ use ourspace_node::{
     network::{Happenings, Input, NEWS, Parts, Runtime, Transfers},
     notices::{Letter, Mailroom},
 };
-use ourspace_p2p::{Budget, Config, Event, Internet, Ipfs, Node, Switches, Task};
+use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Switches, Task};
 use ourspace_protocol::{
     link::Address,
     seams::{self, Mailer as _},
@@ -27,9 +27,9 @@ use crate::{
     clock::now,
     failure::Failure,
     farewell,
-    internet::Uplink,
+    internet::{NetworkOptions, Uplink},
     link::worth_dialling,
-    meet::{Meeting, MeetingWishes},
+    meet::Meeting,
     net::{Net, ThisMachine},
 };
 
@@ -40,23 +40,6 @@ pub(crate) const REMEMBERED: usize = 32;
 
 /// The longest that is waited for the own sockets.
 const LISTENING: Duration = Duration::from_secs(5);
-
-/// What a person says of the network.
-#[derive(Clone, Debug)]
-pub(crate) struct Wishes {
-    /// Only on this machine.
-    pub(crate) local: bool,
-    /// At this port.
-    pub(crate) port: Option<u16>,
-    /// Nodes to begin with.
-    pub(crate) peers: Vec<String>,
-    /// What is on.
-    pub(crate) switches: Switches,
-    /// How a first node is met.
-    pub(crate) meeting: MeetingWishes,
-    /// IPFS bootstrap peers and external addresses.
-    pub(crate) internet: Internet,
-}
 
 /// A node that runs until it is told to stop.
 pub(crate) struct Running {
@@ -83,13 +66,13 @@ pub(crate) struct Running {
 ///
 /// # Errors
 /// [`Failure`].
-pub(crate) fn start(home: &Arc<Home>, wishes: &Wishes) -> Result<Running, Failure> {
+pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Running, Failure> {
     let memory = Arc::new(NetworkStore::open(home.path())?);
     let served = Arc::new(Served::new(Arc::clone(home))?);
-    let config = config(wishes, &memory, &served)?;
-    let (node, events, task) = listen(wishes, &memory, config)?;
+    let config = config(options, &memory, &served)?;
+    let (node, events, task) = listen(options, &memory, config)?;
     let transfers = Arc::new(Transfers::default());
-    let parts = parts(home, &node, wishes.local, &transfers)?;
+    let parts = parts(home, &node, options.local, &transfers)?;
     let (runtime, inputs, happened) = Runtime::new(parts.clone())?;
     let mailer = Arc::new(node.clone());
     let (mailroom, letters) = Mailroom::new(
@@ -99,7 +82,7 @@ pub(crate) fn start(home: &Arc<Home>, wishes: &Wishes) -> Result<Running, Failur
         Arc::new(now),
         happened.clone(),
     );
-    let uplink = uplink(home, &node, wishes, (&memory, &inputs))?;
+    let uplink = uplink(home, &node, options, (&memory, &inputs))?;
     let stop = CancellationToken::new();
     let tasks = vec![
         tokio::spawn(task.run(stop.clone())),
@@ -137,28 +120,28 @@ pub(crate) fn start(home: &Arc<Home>, wishes: &Wishes) -> Result<Running, Failur
 fn uplink(
     home: &Arc<Home>,
     node: &Node,
-    wishes: &Wishes,
+    options: &NetworkOptions,
     (memory, inputs): (&Arc<NetworkStore>, &mpsc::Sender<Input>),
 ) -> Result<Uplink, Failure> {
     let (own, memory) = (home.account()?, Arc::clone(memory));
     Ok(Uplink {
         node: node.clone(),
-        meeting: Meeting::new(node.clone(), own, &wishes.meeting, memory)?,
+        meeting: Meeting::new(node.clone(), own, &options.meeting, memory)?,
         discovery: Discovery::new(Arc::clone(home), inputs.clone(), Arc::new(now))?,
-        wishes: Arc::new(wishes.clone()),
+        options: Arc::new(options.clone()),
     })
 }
 
 /// How a node is set up that listens at the addresses that are given then.
 fn config(
-    wishes: &Wishes,
+    options: &NetworkOptions,
     memory: &Arc<NetworkStore>,
     served: &Arc<Served>,
 ) -> Result<impl Fn(Vec<String>) -> Config, Failure> {
     let mut random = [0; 32];
     getrandom::fill(&mut random).map_err(|error| Failure::refused(error.to_string()))?;
     let seed = memory.seed(|| random)?;
-    let mut peers = wishes.peers.clone();
+    let mut peers = options.peers.clone();
     peers.extend(memory.nodes(REMEMBERED)?);
     Ok(move |listen| Config {
         seed,
@@ -167,7 +150,7 @@ fn config(
         clock: Arc::new(now),
         blocks: served.clone(),
         shelf: Some(memory.clone()),
-        switches: wishes.switches,
+        switches: options.switches,
         budget: Budget::default(),
         memory_delay: Duration::ZERO,
     })
@@ -278,12 +261,12 @@ async fn pass_on(
 
 /// At the usual port, or at any that is free.
 fn listen(
-    wishes: &Wishes,
+    options: &NetworkOptions,
     memory: &NetworkStore,
     config: impl Fn(Vec<String>) -> Config,
 ) -> Result<(Node, mpsc::Receiver<Event>, Task), Failure> {
-    let mut internet = wishes.internet.clone();
-    if wishes.switches.ipfs == Ipfs::Public {
+    let mut internet = options.internet.clone();
+    if options.switches.ipfs == Ipfs::Public {
         internet.remembered_ipfs_peers = memory.ipfs_peers()?;
     }
     let mut at = |port: u16| {
@@ -291,14 +274,14 @@ fn listen(
             let tcp = format!("{host}/tcp/{port}");
             vec![tcp, format!("{host}/udp/{port}/quic-v1")]
         };
-        if wishes.local {
+        if options.local {
             return Task::with_internet(&config(both("/ip4/127.0.0.1")), &internet);
         }
         internet.optional_listen = both("/ip6/::");
         Task::with_internet(&config(both("/ip4/0.0.0.0")), &internet)
     };
-    match at(wishes.port.unwrap_or(PORT)) {
-        Err(ourspace_p2p::NodeError::Listen(..)) if wishes.port.is_none() => Ok(at(0)?),
+    match at(options.port.unwrap_or(PORT)) {
+        Err(ourspace_p2p::NodeError::Listen(..)) if options.port.is_none() => Ok(at(0)?),
         made => Ok(made?),
     }
 }

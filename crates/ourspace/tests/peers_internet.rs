@@ -99,7 +99,7 @@ fn a_kubo_that_shares_only_the_dht_fetches_the_feed() {
     ann.stop();
     ann.restart(&IPFS);
     ann.is_announced();
-    let mut gateway = PublicKubo::start(net.host(Nat::Open).unwrap()).unwrap();
+    let mut gateway = PublicKubo::client(net.host(Nat::Open).unwrap()).unwrap();
     gateway.connect(&net.kubos[1].addresses[0]).unwrap();
     let root = ann.place.json(&["whoami"])["root"].clone();
     let folder = ann.place.folder().join("fetched");

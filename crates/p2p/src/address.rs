@@ -2,13 +2,10 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use libp2p::{Multiaddr, multiaddr::Protocol};
+use libp2p::{Multiaddr, PeerId, multiaddr::Protocol};
 use ourspace_protocol::seams::is_public;
 
-use crate::{
-    dialling::{ip, is_relayed},
-    error::NodeError,
-};
+use crate::error::NodeError;
 
 /// Reads an address.
 pub(crate) fn parse(address: &str) -> Result<Multiaddr, NodeError> {
@@ -137,6 +134,39 @@ pub(crate) fn is_supported(address: &Multiaddr) -> bool {
         rest,
         [] | [P::P2p(_)] | [P::P2p(_), P::P2pCircuit] | [P::P2p(_), P::P2pCircuit, P::P2p(_)]
     )
+}
+
+/// The first IP address: of a relayed address, the relay's.
+pub(crate) fn ip(address: &Multiaddr) -> Option<IpAddr> {
+    address.iter().find_map(|part| match part {
+        Protocol::Ip4(ip) => Some(IpAddr::V4(ip)),
+        Protocol::Ip6(ip) => Some(IpAddr::V6(ip)),
+        _ => None,
+    })
+}
+
+/// The first peer id: of a relayed address, the relay's.
+pub(crate) fn peer(address: &Multiaddr) -> Option<PeerId> {
+    address.iter().find_map(|part| match part {
+        Protocol::P2p(peer) => Some(peer),
+        _ => None,
+    })
+}
+
+/// Whether an address leads through a relay.
+pub(crate) fn is_relayed(address: &Multiaddr) -> bool {
+    address.iter().any(|part| part == Protocol::P2pCircuit)
+}
+
+/// The name that an address starts with.
+pub(crate) fn host_name(address: &Multiaddr) -> Option<String> {
+    match address.iter().next()? {
+        Protocol::Dns(name)
+        | Protocol::Dns4(name)
+        | Protocol::Dns6(name)
+        | Protocol::Dnsaddr(name) => Some(name.to_ascii_lowercase()),
+        _ => None,
+    }
 }
 
 /// Whether it starts with an IP address of the public internet.

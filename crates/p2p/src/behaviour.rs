@@ -55,7 +55,6 @@ pub(crate) const OF_A_PEER: u32 = 8;
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
     limits: Limits,
-    pub(crate) addresses: AddressBook,
     pub(crate) ping: ping::Behaviour,
     pub(crate) identify: identify::Behaviour,
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
@@ -77,6 +76,7 @@ pub(crate) struct Limits {
 /// What makes a node behind a router reachable.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Reach {
+    pub(crate) addresses: AddressBook,
     pub(crate) autonat: autonat::Client,
     pub(crate) autonat_server: autonat_server::Behaviour,
     pub(crate) relay_client: Asking,
@@ -112,7 +112,6 @@ impl Behaviour {
                 connections: connection_limits::Behaviour::new(limits(config.budget.connections)),
                 memory: real.then(memory).into(),
             },
-            addresses: AddressBook::default(),
             ping: ping::Behaviour::new(ping::Config::new().with_interval(PING)),
             identify: identify::Behaviour::new(identify),
             mdns: mdns.into(),
@@ -149,6 +148,7 @@ impl Reach {
             autonat_server: autonat_server::Behaviour::default(),
             relay_client: Asking::new(relay_client),
             relay: relay.into(),
+            addresses: AddressBook::default(),
             dcutr: dcutr::Behaviour::new(own),
             ranges: ranges::behaviour(),
         }

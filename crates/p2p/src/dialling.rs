@@ -23,11 +23,11 @@ use std::{
 use libp2p::{
     Multiaddr, PeerId, Transport,
     core::transport::{DialOpts, ListenerId, TransportError, TransportEvent},
-    multiaddr::Protocol,
 };
 use ourspace_protocol::seams::is_public;
 
-use crate::{address::is_supported, dns::host_name};
+use crate::address::{host_name, is_supported};
+pub(crate) use crate::address::{ip, is_relayed, peer};
 
 /// Peers in private networks that are remembered; of more, none.
 const MOST: usize = 1_024;
@@ -140,28 +140,6 @@ impl Neighbours {
         let foreign = self.shared.outside.load(Ordering::Relaxed) || ip.is_loopback() && open;
         is_public(ip) || !foreign || peer.is_none_or(|peer| self.near().contains(&(peer, ip)))
     }
-}
-
-/// The first IP address: of a relayed address, the relay's.
-pub(crate) fn ip(address: &Multiaddr) -> Option<IpAddr> {
-    address.iter().find_map(|part| match part {
-        Protocol::Ip4(ip) => Some(IpAddr::V4(ip)),
-        Protocol::Ip6(ip) => Some(IpAddr::V6(ip)),
-        _ => None,
-    })
-}
-
-/// The first peer id: of a relayed address, the relay's.
-pub(crate) fn peer(address: &Multiaddr) -> Option<PeerId> {
-    address.iter().find_map(|part| match part {
-        Protocol::P2p(peer) => Some(peer),
-        _ => None,
-    })
-}
-
-/// Whether an address leads through a relay.
-pub(crate) fn is_relayed(address: &Multiaddr) -> bool {
-    address.iter().any(|part| part == Protocol::P2pCircuit)
 }
 
 /// A transport that dials only what is admitted, and reports only listen addresses that others can

@@ -29,7 +29,7 @@ use libp2p::{
 };
 
 use crate::{
-    address::{is_outside, is_supported, relay_part},
+    address::{host_name, is_outside, is_supported, relay_part},
     dialling::{Neighbours, is_relayed},
 };
 
@@ -123,17 +123,6 @@ impl Transport for Dns {
         cx: &mut Context<'_>,
     ) -> Poll<TransportEvent<Self::ListenerUpgrade, io::Error>> {
         Pin::new(&mut *lock(&self.inner)).poll(cx)
-    }
-}
-
-/// The name that an address starts with.
-pub(crate) fn host_name(address: &Multiaddr) -> Option<String> {
-    match address.iter().next()? {
-        Protocol::Dns(name)
-        | Protocol::Dns4(name)
-        | Protocol::Dns6(name)
-        | Protocol::Dnsaddr(name) => Some(name.to_ascii_lowercase()),
-        _ => None,
     }
 }
 

@@ -26,7 +26,7 @@ use tokio::{
 use crate::{
     NodeError, bitswap,
     internet::{Connectivity, Searched},
-    ranges::{self, Ranges},
+    ranges,
     status::Status,
 };
 
@@ -228,12 +228,6 @@ impl Node {
         account: Option<Account>,
     ) -> Result<Option<Searched>, NodeError> {
         self.call(|tell| Command::SearchIpfs(account, tell)).await
-    }
-
-    /// The transport for text blocks that are too large for a stock relay's circuit.
-    #[must_use]
-    pub fn ranges(&self) -> impl Transport + use<> {
-        Ranges(self.clone())
     }
 
     /// The mirrors of an account that are connected through limited circuits only.

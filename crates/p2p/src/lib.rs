@@ -27,6 +27,7 @@ mod lingering;
 mod pace;
 mod paced;
 mod passing;
+mod range_session;
 mod ranges;
 mod rates;
 mod slow;

@@ -3,30 +3,22 @@
 //! A page of a feed can have 512 KiB, a stock relay closes a circuit after 128 KiB, and bitswap
 //! cannot resume a block. So such a block is fetched 32 KiB at a time, across circuits.
 
-use std::{collections::VecDeque, io, time::Duration};
+use std::{io, time::Duration};
 
 use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use libp2p::{
-    PeerId, StreamProtocol,
+    StreamProtocol,
     request_response::{self, ProtocolSupport},
 };
-use ourspace_protocol::{
-    account::Account,
-    dag::{Block, Cid},
-    limits,
-    seams::{Arrival, BoxFuture, Session, Transport, Want},
-};
+use ourspace_protocol::{dag::Cid, limits};
 
-use crate::{Node, circuits::LARGEST_BLOCK};
+use crate::circuits::LARGEST_BLOCK;
 
 const NAME: StreamProtocol = StreamProtocol::new("/ourspace/range/1");
 /// Bytes of one range.
 const RANGE_BYTES: usize = 32 * 1024;
 /// Timeout of one request.
 const TIMEOUT: Duration = Duration::from_secs(20);
-/// Pause after a failed request, while the peer is redialled, and failures in a row that end a block.
-const RETRY: Duration = Duration::from_secs(1);
-const RETRIES: u32 = 15;
 
 /// The protocol in a swarm.
 pub(crate) type Behaviour = request_response::Behaviour<Codec>;
@@ -66,7 +58,7 @@ impl Response {
     }
 
     /// Appends the range to a block; says whether that is complete. None if the answer is no part of it.
-    fn append_to(&self, block: &mut Vec<u8>) -> Option<bool> {
+    pub(crate) fn append_to(&self, block: &mut Vec<u8>) -> Option<bool> {
         let total = Some(self.total as usize).filter(|total| *total <= limits::CHUNK_BYTES)?;
         let expected = total.checked_sub(block.len())?.min(RANGE_BYTES);
         (expected > 0 && self.bytes.len() == expected).then(|| {
@@ -155,97 +147,6 @@ pub fn first_range(bytes: &[u8]) -> Option<usize> {
     let mut block = Vec::new();
     response.ok()?.append_to(&mut block)?;
     Some(block.len())
-}
-
-/// The transport that fetches ranges from mirrors behind limited circuits.
-pub(crate) struct Ranges(pub(crate) Node);
-
-impl Transport for Ranges {
-    fn name(&self) -> &'static str {
-        "ipfs"
-    }
-
-    fn open(&self, account: Option<Account>, _: &[String]) -> Box<dyn Session> {
-        Box::new(RangeSession {
-            node: self.0.clone(),
-            account,
-            queue: VecDeque::new(),
-            current: None,
-        })
-    }
-
-    /// Media never goes through a limited circuit.
-    fn open_media(&self, _: Option<Account>, locations: &[String]) -> Box<dyn Session> {
-        self.open(None, locations)
-    }
-}
-
-/// Fetches one block at a time.
-struct RangeSession {
-    node: Node,
-    account: Option<Account>,
-    queue: VecDeque<Cid>,
-    current: Option<(Cid, BoxFuture<'static, Option<Block>>)>,
-}
-
-impl Session for RangeSession {
-    fn want(&mut self, wants: Vec<Want>) {
-        self.queue.extend(wants.into_iter().map(|want| want.cid));
-    }
-
-    fn hurry(&mut self, wants: Vec<Want>) {
-        for want in wants.into_iter().rev() {
-            self.queue.push_front(want.cid);
-        }
-    }
-
-    fn cancel(&mut self, cids: &[Cid]) {
-        self.queue.retain(|cid| !cids.contains(cid));
-        self.current.take_if(|(cid, _)| cids.contains(cid));
-    }
-
-    fn next(&mut self) -> BoxFuture<'_, Arrival> {
-        Box::pin(async {
-            if self.current.is_none()
-                && let Some(cid) = self.queue.pop_front()
-            {
-                let block = fetch(self.node.clone(), self.account, cid);
-                self.current = Some((cid, Box::pin(block)));
-            }
-            let Some((cid, block)) = &mut self.current else {
-                return std::future::pending().await;
-            };
-            let arrival = block.await.map_or(Arrival::Missing(*cid), Arrival::Block);
-            self.current = None;
-            arrival
-        })
-    }
-}
-
-async fn fetch(node: Node, account: Option<Account>, cid: Cid) -> Option<Block> {
-    for peer in node.limited_mirrors(account?).await {
-        if let Some(block) = fetch_from(&node, peer, cid).await {
-            return Some(block);
-        }
-    }
-    None
-}
-
-async fn fetch_from(node: &Node, peer: PeerId, cid: Cid) -> Option<Block> {
-    let (mut bytes, mut failures) = (Vec::new(), 0);
-    while failures < RETRIES {
-        let offset = u32::try_from(bytes.len()).ok()?;
-        let Some(response) = node.range(peer, Request { cid, offset }).await else {
-            failures += 1;
-            tokio::time::sleep(RETRY).await;
-            continue;
-        };
-        failures = 0;
-        if response.append_to(&mut bytes)? {
-            return Block::check(cid, bytes).ok();
-        }
-    }
-    None
 }
 
 #[cfg(test)]

@@ -20,12 +20,13 @@ use super::Outcome;
 use crate::{
     context::Context,
     failure::Failure,
+    internet::NetworkOptions,
     meet::MeetingWishes,
     pages::{Pages, new_key},
     parse,
     people::push,
     port::Port,
-    wire::{self, Wishes},
+    wire,
 };
 
 /// The ports that are tried first, of the app and of the feed: bookmarks go on working.
@@ -127,7 +128,7 @@ struct Meet {
 }
 
 impl Meet {
-    fn wishes(&self, local: bool) -> MeetingWishes {
+    fn options(&self, local: bool) -> MeetingWishes {
         MeetingWishes {
             on: !self.no_rendezvous,
             dht_nodes: self.dht_nodes.clone(),
@@ -165,7 +166,7 @@ impl Network {
         })
     }
 
-    fn wishes(&self) -> Result<Wishes, Failure> {
+    fn options(&self) -> Result<NetworkOptions, Failure> {
         let mut switches = match self.local {
             true => wire::loopback(),
             false => Switches {
@@ -180,13 +181,13 @@ impl Network {
         }
         // A forwarded port leads to this one, so any other free port would be of no use.
         let forwarded = (!self.external_addresses.is_empty()).then_some(wire::PORT);
-        Ok(Wishes {
+        Ok(NetworkOptions {
             local: self.local,
             port: self.node_port.or(forwarded),
             internet: self.internet()?,
             peers: self.peers.clone(),
             switches,
-            meeting: self.meeting.wishes(self.local),
+            meeting: self.meeting.options(self.local),
         })
     }
 }
@@ -206,13 +207,13 @@ struct Answer<'a> {
 
 /// Runs until it is told to stop.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let wishes = arguments.network.wishes()?;
+    let options = arguments.network.options()?;
     let opened = open(context)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
         .build()?;
-    runtime.block_on(serve(arguments, &wishes, context, opened))
+    runtime.block_on(serve(arguments, &options, context, opened))
 }
 
 /// A home, and the right to be its node; none where it can only be read.
@@ -252,7 +253,7 @@ fn begins_in_browser(home: &Path) -> Result<bool, Failure> {
 
 async fn serve(
     arguments: &Arguments,
-    wishes: &Wishes,
+    options: &NetworkOptions,
     context: &Context,
     opened: Option<Opened>,
 ) -> Outcome {
@@ -272,7 +273,7 @@ async fn serve(
         return Ok(ExitCode::SUCCESS);
     };
     let node = match running {
-        Some(_) => Some(wire::start(&home, wishes)?),
+        Some(_) => Some(wire::start(&home, options)?),
         None => None,
     };
     let url = pages

@@ -12,10 +12,9 @@ use tokio::task::JoinSet;
 
 use super::Task;
 use crate::{
-    address::{is_outside, is_quic},
+    address::{host_name, is_outside, is_quic},
     autonat::Tried,
-    dialling,
-    dns::{self, host_name},
+    dialling, dns,
 };
 
 /// Between lookups of the names: after an answer, and after a failure.

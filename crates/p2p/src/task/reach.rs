@@ -20,11 +20,10 @@ use super::{
     relays::{Relays, Wanted},
 };
 use crate::{
-    address::{is_ipv6, is_outside, is_quic, is_supported, port, without_peer},
+    address::{host_name, is_ipv6, is_outside, is_quic, is_supported, port, without_peer},
     autonat::Tried,
     counted::Meter,
     dialling::{self, Neighbours, is_relayed},
-    dns::host_name,
 };
 
 /// Relays of a node that cannot be dialled.

@@ -58,7 +58,11 @@ impl Task {
             let public = public.filter(|one| is_outside(one) && is_supported(one));
             let public: Vec<Multiaddr> = public.cloned().collect();
             if !public.is_empty() {
-                self.swarm.behaviour_mut().addresses.set(peer, &public);
+                self.swarm
+                    .behaviour_mut()
+                    .reach
+                    .addresses
+                    .set(peer, &public);
             }
         }
         if new_relay {

@@ -7,11 +7,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::samples::Person;
 use crate::{
-    failure::Failure,
-    meet::MeetingWishes,
-    pages::Pages,
-    port::Port,
-    wire::{self, Wishes},
+    failure::Failure, internet::NetworkOptions, meet::MeetingWishes, pages::Pages, port::Port, wire,
 };
 
 /// A neighbour who is there.
@@ -39,7 +35,7 @@ impl Neighbour {
     pub(super) async fn start(person: Person, peers: Vec<String>) -> Result<Self, Failure> {
         let claim = Claim::claim(&Home::open_reader(&person.home)?)?;
         let home = Arc::new(Home::open_resident(&person.home)?);
-        let node = wire::start(&home, &wishes(peers))?;
+        let node = wire::start(&home, &options(peers))?;
         let stop = CancellationToken::new();
         let mut pages = Pages::listen(ANY, Some(&home), stop.clone()).await?;
         let url = pages.open(home, Some(&node), (ANY, true)).await?;
@@ -65,8 +61,8 @@ impl Neighbour {
 }
 
 /// On this machine only, and announced nowhere.
-fn wishes(peers: Vec<String>) -> Wishes {
-    Wishes {
+fn options(peers: Vec<String>) -> NetworkOptions {
+    NetworkOptions {
         local: true,
         port: Some(0),
         peers,

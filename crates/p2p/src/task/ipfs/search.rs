@@ -273,7 +273,7 @@ impl Task {
     }
 
     fn dial_provider(&mut self, peer: PeerId, provider: &mut Provider, now: Millis) {
-        let book = &mut self.swarm.behaviour_mut().addresses;
+        let book = &mut self.swarm.behaviour_mut().reach.addresses;
         let addresses = book.set(peer, &provider.addresses);
         // DHT servers keep a provider's old relays too: the next dial takes other addresses.
         let is_dialled = |address: &Multiaddr| {
