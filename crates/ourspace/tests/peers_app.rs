@@ -79,7 +79,7 @@ fn a_newcomer_finds_their_way_in_a_browser() {
     });
     let report = browse(include_str!("peers/app.mjs"), &job);
     assert_eq!(report["complaints"], json!([]), "{report:#}");
-    assert_eq!(report["pages"], 95);
+    assert_eq!(report["pages"], 100);
 }
 
 #[test]

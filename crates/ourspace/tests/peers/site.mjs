@@ -1,7 +1,7 @@
 // What other programs say of an exported site. The first argument is a folder whose
 // node_modules has viem, ethers and Helia's importer, the second what is asked:
 //   signers FILE...   who signed the record and the grant in each record.json
-//   root FOLDER       the root of a folder, without .well-known
+//   root FOLDER       the root of a folder, without .well-known and .nojekyll
 import { createRequire } from 'node:module'
 import { promises as fs } from 'node:fs'
 import path from 'node:path'
@@ -35,7 +35,7 @@ async function * files (folder, below = '') {
     const name = below === '' ? entry.name : `${below}/${entry.name}`
     if (entry.isDirectory()) {
       if (name !== '.well-known') yield * files(folder, name)
-    } else {
+    } else if (name !== '.nojekyll') {
       yield { path: name, content: await fs.readFile(path.join(folder, name)) }
     }
   }
