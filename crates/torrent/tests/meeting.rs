@@ -89,7 +89,9 @@ async fn nodes_of_the_network_are_found_by_the_hour() {
     }
     let found: Vec<_> = net.rendezvous().join(NOW).collect().await;
     let known = found.iter().filter(|peer| ports.contains(&peer.port()));
-    assert_eq!(known.count(), 2, "{found:?}");
+    // Two shards by chance, and shard 0 unless it is one of them.
+    assert!((2..=3).contains(&known.count()), "{found:?}");
+    assert!(found.iter().any(|peer| peer.port() == ports[0]));
     // Of a huge network hardly anybody announces.
     let node = net.rendezvous();
     for _ in 0..5 {
@@ -97,6 +99,19 @@ async fn nodes_of_the_network_are_found_by_the_hour() {
         assert!(!told.made);
     }
     assert_eq!((node.counts().held_back, node.counts().announced), (5, 0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_only_node_of_a_network_is_found_by_every_search() {
+    let (_testnet, net) = net(20);
+    let port = net.answering(None).await;
+    let announced = net.rendezvous().announce_node(port, NOW).await.unwrap();
+    assert!(announced.made);
+    let searcher = net.rendezvous();
+    for _ in 0..4 {
+        let found: Vec<_> = searcher.join(NOW).collect().await;
+        assert!(found.iter().any(|peer| peer.port() == port), "{found:?}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
