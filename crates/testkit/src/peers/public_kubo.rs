@@ -174,7 +174,7 @@ fn start_old(host: &Host, repo: TempDir, server: bool) -> Result<IpfsNode> {
     let create = "import sys; from libkubo import *; libkubo.CreateRepo(c_str(sys.argv[1]))";
     let mut python = host.command(peers()?.join("venv-kubo/bin/python"));
     python.args(["-c", create]).arg(repo.path());
-    output(python.env("HOME", repo.path()))?;
+    output(python.env("HOME", repo.path()).current_dir(repo.path()))?;
     configure(repo.path(), &[], server)?;
     IpfsNode::start(host.moved(&kubo(repo.path(), false, host.address())?), repo)
 }
