@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     link::relayed,
-    meet::{Meeting, MeetingWishes},
+    meet::{MainlineOptions, Meeting},
     view::NetworkView,
 };
 
@@ -32,7 +32,7 @@ pub(crate) struct NetworkOptions {
     /// What is on.
     pub(crate) switches: Switches,
     /// How a first node is met.
-    pub(crate) meeting: MeetingWishes,
+    pub(crate) meeting: MainlineOptions,
     /// IPFS bootstrap peers and external addresses.
     pub(crate) internet: Internet,
 }

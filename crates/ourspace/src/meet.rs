@@ -44,9 +44,9 @@ const MIRRORS_AT_ONCE: usize = 3;
 const DIALS: usize = 24;
 const DIAL_TIMEOUT: Duration = Duration::from_secs(6);
 
-/// What a person says of it.
+/// Options for the Mainline DHT.
 #[derive(Clone, Debug)]
-pub(crate) struct MeetingWishes {
+pub(crate) struct MainlineOptions {
     /// Whether it is done at all.
     pub(crate) on: bool,
     /// Nodes of the Mainline DHT to begin with, `host:port`.
@@ -57,7 +57,7 @@ pub(crate) struct MeetingWishes {
     pub(crate) private: bool,
 }
 
-impl MeetingWishes {
+impl MainlineOptions {
     fn fallback(&self) -> Vec<String> {
         let hosts = WELL_KNOWN.iter().filter(|_| self.well_known);
         hosts.map(|host| (*host).to_owned()).collect()
@@ -76,7 +76,7 @@ pub(crate) struct Meeting {
     rendezvous: Rendezvous,
     own: Account,
     memory: Arc<NetworkStore>,
-    wishes: Arc<MeetingWishes>,
+    options: Arc<MainlineOptions>,
     /// When the own account was last announced.
     announced: Arc<Mutex<Option<Millis>>>,
 }
@@ -97,25 +97,25 @@ impl Meeting {
     pub(crate) fn new(
         node: Node,
         own: Account,
-        wishes: &MeetingWishes,
+        options: &MainlineOptions,
         memory: Arc<NetworkStore>,
     ) -> Result<Self, StoreError> {
         let mut known = memory.mainline()?;
         // `--local` must not contact the public nodes that an earlier run met.
-        known.retain(|node| !wishes.private || node.ip().is_loopback());
+        known.retain(|node| !options.private || node.ip().is_loopback());
         let settings = Settings {
-            on: wishes.on && !(wishes.hosts().is_empty() && known.is_empty()),
-            bootstrap: wishes.dht_nodes.clone(),
+            on: options.on && !(options.hosts().is_empty() && known.is_empty()),
+            bootstrap: options.dht_nodes.clone(),
             known,
-            private: wishes.private,
+            private: options.private,
             ..Settings::default()
         };
         Ok(Self {
             node,
-            rendezvous: Rendezvous::with_fallback(settings, wishes.fallback()),
+            rendezvous: Rendezvous::with_fallback(settings, options.fallback()),
             own,
             memory,
-            wishes: Arc::new(wishes.clone()),
+            options: Arc::new(options.clone()),
             announced: Arc::default(),
         })
     }
@@ -127,13 +127,13 @@ impl Meeting {
     /// For the connectivity report.
     pub(crate) fn status(&self) -> Dht {
         let state = match (self.is_on(), self.rendezvous.joined()) {
-            (false, _) if self.wishes.on && !self.wishes.private => DhtState::NoPeers,
+            (false, _) if self.options.on && !self.options.private => DhtState::NoPeers,
             (false, _) => DhtState::Off,
             (true, None) => DhtState::Joining,
             (true, Some(true)) => DhtState::Joined,
             (true, Some(false)) => DhtState::Failed,
         };
-        let hosts = self.wishes.hosts().into_iter();
+        let hosts = self.options.hosts().into_iter();
         let failed = hosts.filter(|_| state == DhtState::Failed);
         Dht {
             state,

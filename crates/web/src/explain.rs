@@ -138,7 +138,7 @@ impl Explain {
         Finding { what, ok, text }
     }
 
-    /// Who is contacted and what they learn, a sentence for each kind.
+    /// One sentence for each kind of third party, with what it learns.
     pub(crate) fn third_parties(self, report: &Connectivity) -> Vec<String> {
         let sentence = |party: &ThirdParty| {
             let key = match party.kind {

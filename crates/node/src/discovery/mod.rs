@@ -79,7 +79,7 @@ pub struct Attempt {
 /// The search for a followed account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Search {
-    /// Who is searched for.
+    /// The followed account.
     pub account: Account,
     /// Whether their feed has never arrived.
     pub pending: bool,

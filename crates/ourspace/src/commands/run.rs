@@ -21,7 +21,7 @@ use crate::{
     context::Context,
     failure::Failure,
     internet::NetworkOptions,
-    meet::MeetingWishes,
+    meet::MainlineOptions,
     pages::{Pages, new_key},
     parse,
     people::push,
@@ -128,8 +128,8 @@ struct Meet {
 }
 
 impl Meet {
-    fn options(&self, local: bool) -> MeetingWishes {
-        MeetingWishes {
+    fn options(&self, local: bool) -> MainlineOptions {
+        MainlineOptions {
             on: !self.no_rendezvous,
             dht_nodes: self.dht_nodes.clone(),
             well_known: !local && !self.no_well_known_hosts,

@@ -1,4 +1,4 @@
-//! Who is connected: what the network reports and peer discovery decides by.
+//! Connected peers and mirrors, as the network reports them to peer discovery.
 
 use std::collections::BTreeMap;
 

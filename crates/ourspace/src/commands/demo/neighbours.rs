@@ -7,7 +7,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::samples::Person;
 use crate::{
-    failure::Failure, internet::NetworkOptions, meet::MeetingWishes, pages::Pages, port::Port, wire,
+    failure::Failure, internet::NetworkOptions, meet::MainlineOptions, pages::Pages, port::Port,
+    wire,
 };
 
 /// A neighbour who is there.
@@ -68,7 +69,7 @@ fn options(peers: Vec<String>) -> NetworkOptions {
         peers,
         switches: wire::loopback(),
         internet: ourspace_p2p::Internet::default(),
-        meeting: MeetingWishes {
+        meeting: MainlineOptions {
             on: false,
             dht_nodes: Vec::new(),
             well_known: false,

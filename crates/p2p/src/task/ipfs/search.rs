@@ -40,7 +40,7 @@ const WALK_INTERVAL: Millis = 3 * 60_000;
 /// Accounts whose providers are remembered.
 const REMEMBERED: usize = 1_024;
 
-/// Who wants the result of a search.
+/// A consumer of search results.
 #[derive(Debug)]
 pub(in crate::task) enum Waiter {
     /// A caller of [`Node::search_ipfs`](crate::Node::search_ipfs).
