@@ -4,14 +4,15 @@ use std::{process::ExitCode, time::Instant};
 
 use anyhow::{Context as _, Result};
 
-use crate::{no_arguments, run, test, tidy};
+use crate::{no_arguments, run, scripts, test, tidy};
 
 /// A step's headline, and what it does.
 type Step = (&'static str, fn() -> Result<()>);
 
-const STEPS: [Step; 4] = [
+const STEPS: [Step; 5] = [
     ("format", format),
     ("tidy", tidy::tidy),
+    ("scripts", scripts::check),
     ("lints", lints),
     ("docs", docs),
 ];

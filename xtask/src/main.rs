@@ -1,7 +1,7 @@
-//! The project's own tasks: `cargo xtask test`, `ci`, `tidy`, `bench`, `fuzz`, `soak`.
+//! Development tasks: `cargo xtask test`, `ci`, `tidy`, `compat`, `bench` and more.
 //!
-//! The one door for people and CI alike. It runs other programs and reads source; it is
-//! no part of what is shipped and may not be depended on.
+//! The single entry point for contributors and CI. It is not shipped, and no crate may depend
+//! on it.
 
 #![expect(
     clippy::print_stdout,
@@ -11,10 +11,14 @@
 
 mod bench;
 mod ci;
+mod compat;
 mod fuzz;
 mod nextest;
 mod peers;
+#[cfg(test)]
+mod peers_linters;
 mod run;
+mod scripts;
 mod soak;
 mod test;
 mod tidy;
@@ -34,21 +38,33 @@ struct Task {
 const TASKS: &[Task] = &[
     Task {
         name: "test",
-        arguments: "[--no-peers] [FILTER...]",
-        about: "install the real peers and run every test (--no-peers: all that need none)",
+        arguments: "[--quick | --full] [FILTER...]",
+        about: "install third-party programs and run the tests (--no-peers: only those that need none)",
         run: test::run,
     },
     Task {
         name: "ci",
         arguments: "",
-        about: "format, tidy, lints, docs, then `test`: what a change must pass",
+        about: "format, tidy, lints, docs, then `test`: the gate for every change",
         run: ci::run,
     },
     Task {
         name: "tidy",
         arguments: "",
-        about: "the rules of the house: dependencies, sockets, lengths, cycles, words",
+        about: "check project rules: dependencies, sockets, lengths, cycles, links",
         run: tidy::run,
+    },
+    Task {
+        name: "scripts",
+        arguments: "",
+        about: "lint and type-check Python and JavaScript",
+        run: scripts::run,
+    },
+    Task {
+        name: "compat",
+        arguments: "[PROGRAM]",
+        about: "test against the released node, and compile its programs against today's API",
+        run: compat::run,
     },
     Task {
         name: "peers",
@@ -99,7 +115,7 @@ fn main() -> ExitCode {
 fn usage() -> ExitCode {
     for task in TASKS {
         let call = format!("cargo xtask {} {}", task.name, task.arguments);
-        eprintln!("{call:<44} {}", task.about);
+        eprintln!("{call:<48} {}", task.about);
     }
     ExitCode::from(USAGE)
 }

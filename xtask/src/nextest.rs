@@ -13,12 +13,9 @@ use crate::run;
 /// Built where there is none, for machines that have Rust and a C compiler only.
 const VERSION: &str = "0.9.143";
 
-/// Tests that need no peers: all but those in binaries called `peers*`.
-pub(crate) const WITHOUT_PEERS: &str = "not binary(/^peers/)";
-const ONLY_PEERS: &str = "binary(/^peers/)";
-
-/// Where the report lies: below the workspace's root, wherever cargo builds.
-const REPORT: &str = "target/nextest/default/junit.xml";
+/// Tests that need third-party programs are in modules called `peers_*`.
+pub(crate) const WITHOUT_PEERS: &str = "not test(/^peers_/)";
+const ONLY_PEERS: &str = "test(/^peers_/)";
 
 /// A nextest that is there.
 pub(crate) struct Nextest {
@@ -51,25 +48,28 @@ impl Nextest {
         })
     }
 
-    fn command(&self, verb: &str) -> Command {
+    fn command(&self, verb: &str, profile: &str) -> Command {
         // Called itself and not through cargo, which looks for it on a `PATH` that whoever
         // runs the command may still change.
         let mut nextest = match &self.built {
             Some(program) => run::like_cargo(program),
             None => run::cargo(),
         };
-        nextest.args(["nextest", verb]);
+        // `--tests` leaves out examples and benchmarks, which need not be linked.
+        nextest.args(["nextest", verb, "--workspace", "--tests"]);
+        nextest.args(["--profile", profile]);
         nextest
     }
 
-    pub(crate) fn run(&self) -> Command {
-        self.command("run")
+    /// Runs the tests of a profile in `.config/nextest.toml`.
+    pub(crate) fn run(&self, profile: &str) -> Command {
+        self.command("run", profile)
     }
 
-    /// How many tests there are in binaries called `peers*`.
-    pub(crate) fn count_peers(&self) -> Result<u64> {
-        let mut list = self.command("list");
-        list.args(["--workspace", "--message-format", "json", "-E", ONLY_PEERS]);
+    /// How many tests there are in a profile that need third-party programs.
+    pub(crate) fn count_peers(&self, profile: &str) -> Result<u64> {
+        let mut list = self.command("list", profile);
+        list.args(["--message-format", "json", "-E", ONLY_PEERS]);
         let listed: serde_json::Value = serde_json::from_str(&run::output(&mut list)?)?;
         count_matching(&listed).context("cargo nextest list gave another form than expected")
     }
@@ -106,8 +106,9 @@ impl Counts {
 }
 
 /// Runs tests and reads the report that `.config/nextest.toml` orders.
-pub(crate) fn run_counted(command: &mut Command) -> Result<Counts> {
-    let report = run::root().join(REPORT);
+pub(crate) fn run_counted(command: &mut Command, profile: &str) -> Result<Counts> {
+    // Below the workspace root, wherever cargo builds.
+    let report = run::root().join(format!("target/nextest/{profile}/junit.xml"));
     if report.exists() {
         fs::remove_file(&report).with_context(|| format!("cannot remove {}", report.display()))?;
     }

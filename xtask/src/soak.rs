@@ -1,5 +1,5 @@
-//! `cargo xtask soak`: tests at sizes that the door has no time for. Kills of the store alone, and of
-//! nodes that post and follow each other; large trees to and from stock IPFS nodes.
+//! `cargo xtask soak`: tests at sizes that are too slow for CI. Kills the store, and nodes that
+//! post and follow each other; exchanges large trees with stock IPFS nodes.
 
 use std::process::ExitCode;
 
@@ -7,11 +7,11 @@ use anyhow::Result;
 
 use crate::{nextest::Nextest, no_arguments, peers::Peers, run};
 
-/// Which test binary, and the variable that makes it do more.
+/// Which tests, and the variable that makes it do more.
 const SOAKS: [(&str, (&str, &str)); 3] = [
-    ("binary(crash)", ("OURSPACE_SOAK_KILLS", "1000")),
-    ("binary(nodes_killed)", ("OURSPACE_SOAK_KILLS", "60")),
-    ("binary(peers_bitswap)", ("OURSPACE_SOAK_TREES", "1")),
+    ("test(/^crash::/)", ("OURSPACE_SOAK_KILLS", "1000")),
+    ("test(/^nodes_killed::/)", ("OURSPACE_SOAK_KILLS", "60")),
+    ("test(/^peers_bitswap::/)", ("OURSPACE_SOAK_TREES", "1")),
 ];
 
 /// Runs the task.
@@ -19,9 +19,8 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     no_arguments(arguments)?;
     let peers = Peers::install()?;
     for (which, (variable, value)) in SOAKS {
-        let mut tests = Nextest::find_or_build()?.run();
+        let mut tests = Nextest::find_or_build()?.run("soak");
         tests
-            .args(["--workspace", "--profile", "soak"])
             .args(["--no-capture", "-E", which])
             .env(variable, value);
         peers.lend(&mut tests)?;

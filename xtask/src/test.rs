@@ -1,4 +1,7 @@
-//! `cargo xtask test`: the peers, every test, the examples in the documentation.
+//! `cargo xtask test`: installs the third-party peers, then runs the tests and doctests.
+//!
+//! `--quick` and `--full` choose a profile in `.config/nextest.toml`. A filter selects among
+//! all tests.
 //!
 //! Ends with a line `N passed, N failed`. Exit codes: 0 all passed, 1 some failed,
 //! 3 all passed but those that need peers did not run.
@@ -22,22 +25,33 @@ const INCOMPLETE: u8 = 3;
 #[derive(Debug, PartialEq, Eq)]
 struct Call {
     peers: bool,
+    /// The nextest profile.
+    profile: &'static str,
     filters: Vec<String>,
 }
 
 fn parse(arguments: &[String]) -> Result<Call> {
     let mut call = Call {
         peers: true,
+        profile: "default",
         filters: Vec::new(),
     };
     for argument in arguments {
         match argument.as_str() {
             "--no-peers" => call.peers = false,
+            "--quick" | "--full" if call.profile != "default" => {
+                bail!("give only one of --quick and --full")
+            }
+            "--quick" => (call.profile, call.peers) = ("quick", false),
+            "--full" => call.profile = "full",
             option if option.starts_with('-') => {
-                bail!("there is no option {option}: cargo xtask test [--no-peers] [FILTER...]")
+                bail!("unknown option {option}; the options are --quick, --full and --no-peers")
             }
             filter => call.filters.push(filter.to_owned()),
         }
+    }
+    if call.profile == "default" && !call.filters.is_empty() {
+        call.profile = "full";
     }
     Ok(call)
 }
@@ -47,19 +61,19 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     let call = parse(arguments)?;
     let peers = call.peers.then(Peers::install).transpose()?;
     let nextest = Nextest::find_or_build()?;
-    let mut tests = nextest.run();
-    tests.arg("--workspace").args(&call.filters);
+    let mut tests = nextest.run(call.profile);
+    tests.args(&call.filters);
     prepare(&mut tests, peers.as_ref())?;
-    let mut counts = nextest::run_counted(&mut tests)?;
-    if call.filters.is_empty() {
+    let mut counts = nextest::run_counted(&mut tests, call.profile)?;
+    if call.filters.is_empty() && call.profile != "quick" {
         counts = counts.add(run_examples(peers.as_ref())?);
     }
     let not_run = match peers {
         Some(_) => 0,
-        None => nextest.count_peers()?,
+        None => nextest.count_peers(call.profile)?,
     };
     if not_run > 0 {
-        println!("{not_run} tests that need other people's programs did not run");
+        println!("{not_run} tests that need third-party programs did not run");
     }
     println!("{} passed, {} failed", counts.passed, counts.failed);
     Ok(verdict(counts, not_run))
@@ -144,6 +158,16 @@ mod tests {
         assert_eq!(call.filters, ["publish", "feed"]);
         assert!(parse(&words("")).unwrap().peers);
         assert!(parse(&words("--peerless")).is_err());
+    }
+
+    #[test]
+    fn options_choose_the_profile() {
+        let chosen = |text| parse(&words(text)).map(|call| (call.profile, call.peers));
+        assert_eq!(chosen("").unwrap(), ("default", true));
+        assert_eq!(chosen("--quick").unwrap(), ("quick", false));
+        assert_eq!(chosen("--full").unwrap(), ("full", true));
+        assert_eq!(chosen("sybils").unwrap(), ("full", true));
+        assert!(chosen("--quick --full").is_err());
     }
 
     #[test]

@@ -1,9 +1,5 @@
 //! The client against web servers that behave.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod support;
-
 use std::{
     sync::{
         Arc,
@@ -25,7 +21,7 @@ use ourspace_http::{
 };
 use url::Url;
 
-use support::{Authority, Village};
+use crate::support::{Authority, Village};
 
 fn url(text: &str) -> Url {
     Url::parse(text).unwrap()

@@ -1,9 +1,5 @@
 //! The client against servers that do what they can.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod support;
-
 use std::{io::Write as _, time::Duration};
 
 use flate2::{Compression, write::GzEncoder};
@@ -17,7 +13,7 @@ use tokio::{
 };
 use url::Url;
 
-use support::{Village, hear};
+use crate::support::{Village, hear};
 
 const LIMIT: u64 = 100_000;
 

@@ -1,7 +1,5 @@
 //! Feeds at web hosts that know nothing of us, and at some that cheat.
 
-mod support;
-
 use std::{sync::atomic::Ordering, time::Duration};
 
 use axum::{
@@ -20,7 +18,8 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::{TestKey, record, sign_record};
 
-use support::{
+use crate::support;
+use crate::support::{
     Village,
     site::{Blocks, Site, feed, server, take},
 };

@@ -1,7 +1,5 @@
 //! The seam to the ordinary web, against real servers.
 
-mod support;
-
 use std::{io, time::Duration};
 
 use axum::{
@@ -12,7 +10,7 @@ use axum::{
 };
 use ourspace_protocol::seams::{Web as _, WebAsk};
 
-use support::Village;
+use crate::support::Village;
 
 fn ask(url: &str) -> WebAsk<'_> {
     WebAsk {

@@ -2,21 +2,16 @@
 //! peak is read from the system: never more than 400 MB.
 
 #![expect(
-    clippy::unwrap_used,
     clippy::panic,
     clippy::print_stdout,
     reason = "tests fail by panics and show what they measured"
 )]
 #![cfg(target_os = "linux")]
 
-#[path = "support/pictures.rs"]
-#[expect(dead_code, reason = "other tests use the rest")]
-mod made;
-
 use std::{io::Write as _, path::Path, process::Command};
 
+use crate::made::{chunk, gif, jpeg, quarters};
 use flate2::{Compression, write::ZlibEncoder};
-use made::{chunk, gif, jpeg, quarters};
 use ourspace_media::picture;
 
 const FILE: &str = "OURSPACE_TEST_BOMB";
@@ -72,7 +67,7 @@ fn verdict(name: &str, bytes: &[u8]) -> String {
 
 fn run(path: &Path) -> String {
     let output = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "child", "--nocapture"])
+        .args(["--exact", "bombs::child", "--nocapture"])
         .env(FILE, path)
         .output()
         .unwrap();

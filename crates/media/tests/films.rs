@@ -1,8 +1,6 @@
 //! MP4 files made box by box, for what no program here writes: tracks of places beside the
 //! pictures, bytes hidden between samples, tables that lie.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::io::{Cursor, Read, Seek, SeekFrom, Write};
 
 use ourspace_media::{Clean, MediaError, clean};

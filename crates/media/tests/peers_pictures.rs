@@ -1,19 +1,12 @@
 //! Pictures that exiftool filled with places, makers and serial numbers: nothing of it is
 //! in a variant or in the original, and another decoder sees the same pixels.
 
-#![expect(clippy::unwrap_used, reason = "tests fail by panics")]
-
-#[path = "support/pictures.rs"]
-#[expect(dead_code, reason = "other tests use the rest")]
-mod made;
-mod support;
-
 use std::path::Path;
 
+use crate::made::{file, jpeg, quarters};
+use crate::support::{exiftool, run, told};
 use image::{DynamicImage, ImageFormat};
-use made::{file, jpeg, quarters};
 use ourspace_media::picture;
-use support::{exiftool, run, told};
 
 const WRITTEN: [&str; 14] = [
     "-overwrite_original",

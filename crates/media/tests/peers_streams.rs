@@ -1,18 +1,14 @@
 //! Video and sound that ffmpeg made, with every metadata it can write: the streams stay
 //! what they are, the rest is gone, and what comes out still plays.
 
-#![expect(clippy::unwrap_used, reason = "tests fail by panics")]
-
-mod support;
-
 use std::{
     fs::File,
     io::Cursor,
     path::{Path, PathBuf},
 };
 
+use crate::support::{run, told};
 use ourspace_media::{Clean, Kind, clean};
-use support::{run, told};
 
 const PICTURES: &str = "testsrc2=size=320x180:rate=25:duration=2";
 const SOUND: &str = "sine=frequency=440:duration=2:sample_rate=48000";

@@ -1,12 +1,7 @@
 //! What becomes of pictures: upright, small, in sRGB, without metadata; and what is refused.
 
-#![expect(clippy::unwrap_used, reason = "tests fail by panics")]
-
-#[path = "support/pictures.rs"]
-mod made;
-
+use crate::made::{exif, file, gif, jpeg, quarters, with_chunk, with_segment};
 use image::{DynamicImage, ImageFormat, Luma, Rgb, RgbImage, Rgba, RgbaImage, load_from_memory};
-use made::{exif, file, gif, jpeg, quarters, with_chunk, with_segment};
 use moxcms::ColorProfile;
 use ourspace_media::{MediaError, avatar, picture};
 

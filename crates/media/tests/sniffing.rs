@@ -1,7 +1,5 @@
 //! Kinds of files, decided by content alone.
 
-#![expect(clippy::unwrap_used, reason = "tests fail by panics")]
-
 use ourspace_media::{Kind, clean, picture, sniff};
 
 fn refused(head: &[u8]) -> String {

@@ -1,10 +1,6 @@
 //! Pictures on their way into a feed: kept when the post is published, gone when it is
 //! deleted, never there when it was refused.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod place;
-
 use std::{
     fs,
     io::{Cursor, Read as _},
@@ -12,6 +8,7 @@ use std::{
     process::Command,
 };
 
+use crate::place::Place;
 use image::{ImageFormat, Rgb, RgbImage};
 use ourspace_node::{
     attach::{AttachError, Attacher, open},
@@ -24,7 +21,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::StoreError;
 use ourspace_testkit::signing::{DAY, NOW};
-use place::Place;
 
 /// A picture with many colours.
 fn picture(width: u32, height: u32, format: ImageFormat) -> Vec<u8> {

@@ -1,15 +1,12 @@
 //! Backups of real homes, and what is no backup of a home.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod place;
-
 use std::{
     fs,
     io::Cursor,
     path::{Path, PathBuf},
 };
 
+use crate::place::Place;
 use ourspace_node::{
     Home,
     backup::{BackupError, Options, backup, restore},
@@ -21,7 +18,6 @@ use ourspace_node::{
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_testkit::signing::NOW;
 use ourspace_wallet::{SecretKey, backup as sealed, mnemonic::Length};
-use place::Place;
 
 const PASSWORD: &str = "correct horse";
 

@@ -1,9 +1,6 @@
 //! What a person writes, changes and takes back, in a real home.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod place;
-
+use crate::place::Place;
 use ourspace_node::{
     Home,
     compose::{
@@ -22,7 +19,6 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_testkit::signing::{DAY, NOW};
-use place::Place;
 
 fn text(text: &str) -> Draft {
     Draft {

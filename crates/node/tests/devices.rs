@@ -1,7 +1,5 @@
 //! Accounts and their devices: made, interrupted, joined, renewed, revoked.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use ourspace_node::{
     Home,
     account::{self, GRANT_LIFE, InitError, Leftover},

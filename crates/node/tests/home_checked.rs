@@ -1,13 +1,9 @@
 //! Checking the own home: what it misses, nobody else sees.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod filled;
-mod place;
-
 use std::{fs::OpenOptions, os::unix::fs::FileExt as _, path::Path};
 
-use filled::filled;
+use crate::filled::filled;
+use crate::place::Place;
 use ourspace_node::{
     Home,
     publish::publish,
@@ -15,7 +11,6 @@ use ourspace_node::{
 };
 use ourspace_protocol::{feed::set::Changes, limits, time::Millis};
 use ourspace_testkit::signing::NOW;
-use place::Place;
 use rusqlite::Connection;
 use tempfile::TempDir;
 

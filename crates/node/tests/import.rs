@@ -1,10 +1,6 @@
 //! Importing into a real home: what comes in, that it comes in once, and that what is
 //! refused changes nothing.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod place;
-
 use std::{fs, path::PathBuf};
 
 use ourspace_node::{
@@ -22,7 +18,7 @@ use ourspace_protocol::{
 use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
-use self::place::Place;
+use crate::place::Place;
 
 struct Desk {
     place: Place,

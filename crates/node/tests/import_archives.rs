@@ -1,13 +1,7 @@
 //! Importing archives and folders: what Mastodon gives its people, what this program
 //! exports, and what somebody made to do harm.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a test's helpers fail by panicking"
-)]
-
-mod place;
+#![expect(clippy::panic, reason = "a test's helpers fail by panicking")]
 
 use std::{
     fs,
@@ -35,7 +29,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use zip::{ZipWriter, write::SimpleFileOptions};
 
-use self::place::{Place, picture};
+use crate::place::{Place, picture};
 
 const PUBLIC: &str = "https://www.w3.org/ns/activitystreams#Public";
 const ME: &str = "https://social.example/users/me";

@@ -1,9 +1,5 @@
 //! Files that come later than the posts that name them.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod place;
-
 use std::{fs, path::Path};
 
 use ourspace_node::{
@@ -22,7 +18,7 @@ use ourspace_testkit::signing::NOW;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use self::place::{Place, picture};
+use crate::place::{Place, picture};
 
 const ME: &str = "https://social.example/users/me";
 

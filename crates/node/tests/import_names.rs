@@ -1,9 +1,5 @@
 //! What an import takes for the same post: names, feeds and dates.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod place;
-
 use std::{fs, path::Path};
 
 use ourspace_node::import::{Options, Report, Source, import};
@@ -18,7 +14,7 @@ use ourspace_protocol::{
 use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
-use self::place::Place;
+use crate::place::Place;
 
 const DATED: &str = "Mon, 24 Nov 2014 03:06:34 GMT";
 

@@ -1,14 +1,10 @@
 //! Blog exports hold much that was never public; none of it is imported.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod place;
-
 use ourspace_node::import::{Options, Report, Source, import};
 use ourspace_protocol::feed::model::Item;
 use ourspace_testkit::signing::NOW;
 
-use self::place::Place;
+use crate::place::Place;
 
 fn imported(export: &str, dry_run: bool) -> (Report, Vec<Item>) {
     let place = Place::new();

@@ -1,11 +1,8 @@
 //! Importing exported feeds: those with a record are checked by it.
 
-mod filled;
-mod place;
-
 use std::{fs, io::Cursor, path::Path};
 
-use filled::{exported, filled};
+use crate::filled::{exported, filled};
 use ourspace_node::{
     attach::Attacher,
     compose::{ProfileEdit, edit_profile},
@@ -16,7 +13,8 @@ use ourspace_protocol::feed::state::FeedState as _;
 use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
-use self::place::Place;
+use crate::place;
+use crate::place::Place;
 
 fn run(place: &Place, path: &Path) -> Result<Report, ImportError> {
     import(

@@ -1,12 +1,10 @@
 //! A feed is followed: fetched once, kept up by deltas, served on.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod peer;
-mod place;
-
-use filled::{change, filled, id};
+use crate::filled::{change, filled, id};
+use crate::peer::{
+    Line, all_blocks, announce, fetch_one, newest, pull, pull_media, root, served, tell,
+};
+use crate::place::Place;
 use ourspace_node::{
     compose::{self, Draft},
     follows::{Wish, follow},
@@ -18,8 +16,6 @@ use ourspace_protocol::{
     verify::{Context, KnownGrants, verify},
 };
 use ourspace_testkit::signing::NOW;
-use peer::{Line, all_blocks, announce, fetch_one, newest, pull, pull_media, root, served, tell};
-use place::Place;
 
 /// A home that follows the one with everything in it.
 fn follower(of: &Place, quiet: bool) -> Place {

@@ -1,12 +1,8 @@
 //! What a person does while a feed is fetched or served: what was under way does not undo it.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod peer;
-mod place;
-
-use filled::{filled, id, publish};
+use crate::filled::{filled, id, publish};
+use crate::peer::{Line, all_blocks, pull, root, served, tell};
+use crate::place::Place;
 use futures::executor::block_on;
 use ourspace_node::{
     follows::{Wish, follow, unfollow},
@@ -20,8 +16,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::StoreError;
 use ourspace_testkit::signing::NOW;
-use peer::{Line, all_blocks, pull, root, served, tell};
-use place::Place;
 
 fn follower(author: &Place) -> Place {
     let place = Place::of("follower");

@@ -1,15 +1,12 @@
 //! Devices of one account that publish without asking one another: followers show the union,
 //! the devices merge.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod peer;
-mod place;
-
 use std::collections::BTreeSet;
 
-use filled::{id, item};
+use crate::filled::{id, item};
+use crate::peer;
+use crate::peer::{Line, all_blocks, newest, pull, root, served, tell};
+use crate::place::Place;
 use futures::executor::block_on;
 use ourspace_node::{
     compose::lies_at,
@@ -27,8 +24,6 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_testkit::signing::{NOW, TestKey};
-use peer::{Line, all_blocks, newest, pull, root, served, tell};
-use place::Place;
 
 fn put(place: &Place, now: Millis, items: Vec<Item>, dead: &[u32]) {
     let tombstones = dead.iter().map(|n| Tombstone {

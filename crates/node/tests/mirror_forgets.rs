@@ -1,14 +1,10 @@
 //! What a mirror forgets: deny-lists, unfollowing.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod follower;
-mod peer;
-mod place;
-
-use filled::{filled, item, publish, sound};
-use follower::{LARGE, SMALL, bytes, files, follower};
+use crate::filled::{filled, item, publish, sound};
+use crate::follower::{LARGE, SMALL, bytes, files, follower};
+use crate::peer;
+use crate::peer::{Line, all_blocks, pull_media, root, served, tell};
+use crate::place::Place;
 use ourspace_node::{
     follows::{FollowError, Wish, follow, unfollow},
     mirror::{MirrorError, Purge, Quotas, Taken, index_pages, purge, unpurge, wanted},
@@ -16,8 +12,6 @@ use ourspace_node::{
 };
 use ourspace_protocol::{account::Account, dag::BlockSource as _, feed::set::Changes};
 use ourspace_testkit::signing::NOW;
-use peer::{Line, all_blocks, pull_media, root, served, tell};
-use place::Place;
 
 #[test]
 fn what_is_purged_is_gone_for_good() {

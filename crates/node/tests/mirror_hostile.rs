@@ -1,15 +1,12 @@
 //! Feeds that their authors signed to do harm: each ends with a clear error, and the store
 //! goes on.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod peer;
-mod place;
-
 use std::collections::HashMap;
 
-use filled::{filled, id, item};
+use crate::filled;
+use crate::filled::{filled, id, item};
+use crate::peer::{Line, all_blocks, fetch_one, pull_media, root, served};
+use crate::place::Place;
 use ourspace_node::{
     follows::{Wish, follow},
     mirror::{Applied, Fetched, MirrorError, Quotas, apply, take, wanted},
@@ -32,8 +29,6 @@ use ourspace_testkit::{
     random::Random,
     signing::{NOW, TestKey, record, sign_record},
 };
-use peer::{Line, all_blocks, fetch_one, pull_media, root, served};
-use place::Place;
 
 /// The key of the account whose feed [`filled`] makes.
 fn wallet() -> TestKey {

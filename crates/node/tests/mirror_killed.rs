@@ -3,12 +3,6 @@
 //!
 //! The test starts itself again as that process.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod peer;
-mod place;
-
 use std::{
     env,
     io::{BufRead as _, BufReader, Read as _, Write as _},
@@ -17,7 +11,9 @@ use std::{
     time::Duration,
 };
 
-use filled::{change, date, filled, item};
+use crate::filled::{change, date, filled, item};
+use crate::peer::{Line, all_blocks, root, served, tell};
+use crate::place::Place;
 use futures::executor::block_on;
 use ourspace_node::{
     Home,
@@ -31,8 +27,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::StoreError;
 use ourspace_testkit::{random::Random, signing::NOW};
-use peer::{Line, all_blocks, root, served, tell};
-use place::Place;
 
 /// The homes of the process to be killed: whom it follows, and its own.
 const AUTHOR: &str = "OURSPACE_MIRROR_AUTHOR";
@@ -87,7 +81,8 @@ fn said(text: &str) -> (u64, bool) {
 /// Its words are the clock: how fast the machine is must not decide whether it is killed at work.
 fn killed(author: &Path, own: &Path, more: Option<u64>, random: &mut Random) -> String {
     let mut child = Command::new(env::current_exe().unwrap())
-        .args(["killed_while_mirroring", "--exact", "--nocapture"])
+        .args(["--exact", "--nocapture"])
+        .arg("mirror_killed::killed_while_mirroring")
         .env(AUTHOR, author)
         .env(OWN, own)
         .stdout(Stdio::piped())

@@ -1,15 +1,12 @@
 //! In whatever order news come, and wherever a fetch is stopped, a mirror ends with the tree
 //! that its author signed.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod peer;
-mod place;
-
 use std::collections::HashSet;
 
-use filled::{change, date, filled, id, item, like};
+use crate::filled;
+use crate::filled::{change, date, filled, id, item, like};
+use crate::peer::{Line, all_blocks, fetch_one, newest, pull, pull_media, root, served, tell};
+use crate::place::Place;
 use ourspace_node::{
     follows::{Wish, follow},
     mirror::{Fetched, MirrorError, Quotas, apply, index_pages, wanted},
@@ -26,8 +23,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::Outgoing;
 use ourspace_testkit::{random::Random, signing::NOW};
-use peer::{Line, all_blocks, fetch_one, newest, pull, pull_media, root, served, tell};
-use place::Place;
 
 fn follower(of: &Place) -> Place {
     let place = Place::of("follower");

@@ -1,14 +1,9 @@
 //! What a mirror keeps: quotas, eviction, tombstones.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod follower;
-mod peer;
-mod place;
-
-use filled::{change, filled, id, item, publish, sound};
-use follower::{LARGE, SMALL, bytes, files, follower, follows};
+use crate::filled::{change, filled, id, item, publish, sound};
+use crate::follower::{LARGE, SMALL, bytes, files, follower, follows};
+use crate::peer::{Line, Slow, all_blocks, pull, pull_media, root, served, tell};
+use crate::place::Place;
 use futures::{FutureExt as _, executor::block_on};
 use ourspace_node::{
     follows::{Wish, follow, list_all, mark_read},
@@ -21,8 +16,6 @@ use ourspace_protocol::{
     seams::Session as _,
 };
 use ourspace_testkit::signing::NOW;
-use peer::{Line, Slow, all_blocks, pull, pull_media, root, served, tell};
-use place::Place;
 
 fn of(account: u64) -> Quotas {
     Quotas {

@@ -1,16 +1,13 @@
 //! Mailrooms of several homes, joined by a carrier in memory: what is handed over, bounded,
 //! compared and refused. (Programs that do so over sockets are tested in the program's tests.)
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod place;
-
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
 
+use crate::place::Place;
 use ourspace_node::{
     Home,
     compose::{self, Draft, ProfileEdit, Relation},
@@ -37,7 +34,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Cursor, NetworkStore};
 use ourspace_testkit::signing::{NOW, TestKey, record, sign_record};
-use place::Place;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 

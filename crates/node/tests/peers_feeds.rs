@@ -2,13 +2,7 @@
 //! anything, and of those that are well-formed the same posts come out as feedparser
 //! finds. `cargo xtask test` puts the feeds and feedparser where `OURSPACE_PEERS` says.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a test's helpers fail by panicking"
-)]
-
-mod place;
+#![expect(clippy::panic, reason = "a test's helpers fail by panicking")]
 
 use std::{
     fs,
@@ -25,7 +19,7 @@ use ourspace_protocol::feed::{
 use ourspace_testkit::signing::NOW;
 use serde_json::Value;
 
-use self::place::Place;
+use crate::place::Place;
 
 fn peers() -> PathBuf {
     let path = std::env::var_os("OURSPACE_PEERS").unwrap_or_else(|| {

@@ -1,9 +1,6 @@
 //! Two devices of one account: a record is later than every record that it follows.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod place;
-
+use crate::place::Place;
 use ourspace_node::publish::{PublishError, publish};
 use ourspace_protocol::{
     feed::{
@@ -14,7 +11,6 @@ use ourspace_protocol::{
     verify::{Context, KnownGrants, Verified, verify},
 };
 use ourspace_testkit::signing::NOW;
-use place::Place;
 
 fn post(n: u8) -> Changes {
     Changes {

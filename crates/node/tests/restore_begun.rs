@@ -1,7 +1,5 @@
 //! Restoring into a home that was begun: it makes room where there is nothing in it to lose.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::{fs, path::Path};
 
 use ourspace_node::{

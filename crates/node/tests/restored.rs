@@ -1,12 +1,9 @@
 //! Who restores a backup and publishes at once loses nothing of what was published after it.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod peer;
-mod place;
-
 use std::{collections::BTreeSet, path::Path};
 
+use crate::peer::{Line, pull, root, served, tell};
+use crate::place::Place;
 use futures::executor::block_on;
 use ourspace_node::{
     Home, account,
@@ -22,8 +19,6 @@ use ourspace_node::{
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_testkit::signing::NOW;
 use ourspace_wallet::SecretKey;
-use peer::{Line, pull, root, served, tell};
-use place::Place;
 
 const PASSWORD: &str = "correct horse";
 

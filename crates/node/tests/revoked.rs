@@ -1,14 +1,11 @@
 //! What becomes of a feed when a lost device is taken back: at the devices that stay, and at followers.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod peer;
-mod place;
-
 use std::collections::BTreeSet;
 
-use filled::{id, item};
+use crate::filled::{id, item};
+use crate::peer::{Line, newest, pull, root, served, tell};
+use crate::place::Place;
+use crate::{filled, peer};
 use futures::executor::block_on;
 use ourspace_node::{
     account, aside,
@@ -32,8 +29,6 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::{NOW, TestKey, sign_grant, sign_record};
 use ourspace_wallet::join::encode_answer;
-use peer::{Line, newest, pull, root, served, tell};
-use place::Place;
 
 fn put(place: &Place, now: Millis, items: Vec<Item>, dead: &[u32]) {
     try_put(place, now, items, dead).unwrap();

@@ -1,10 +1,5 @@
 //! A feed as a folder: exported, changed, copied, tampered with.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod filled;
-mod place;
-
 use std::{
     collections::BTreeMap,
     fs,
@@ -14,7 +9,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use filled::{assert_complete, change, exported, files, filled, id, verified};
+use crate::filled::{assert_complete, change, exported, files, filled, id, verified};
 use ourspace_node::{
     site::{BLOCKS, BaseUrl, ExportError, RECORD, RECORD_JSON, export},
     verify::{self, State},

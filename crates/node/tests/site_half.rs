@@ -1,17 +1,11 @@
 //! A site whose writing stops at any step is never wrong.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a test's helpers fail by panicking"
-)]
-
-mod filled;
-mod place;
+#![expect(clippy::panic, reason = "a test's helpers fail by panicking")]
 
 use std::{collections::BTreeMap, fs, ops::ControlFlow, path::Path};
 
-use filled::{assert_complete, change, exported, files, filled, publish, verified};
+use crate::filled;
+use crate::filled::{assert_complete, change, exported, files, filled, publish, verified};
 use ourspace_node::{
     site::{BLOCKS, ExportError, RECORD, RECORD_JSON, Step, export},
     verify::State,

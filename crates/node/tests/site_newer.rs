@@ -1,13 +1,9 @@
 //! An export never takes away what this home does not know.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod filled;
-mod place;
-
 use std::{ops::ControlFlow, path::Path};
 
-use filled::{files, id, item};
+use crate::filled::{files, id, item};
+use crate::place::Place;
 use ourspace_node::{
     import::{ImportError, Options, Source, import},
     publish::publish,
@@ -21,7 +17,6 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_testkit::signing::NOW;
-use place::Place;
 use tempfile::TempDir;
 
 fn post(place: &Place, now: Millis, n: u32) {

@@ -1,18 +1,16 @@
 //! Exports to where none may be, and sites that are wrong in ways of their own.
 
-mod filled;
-mod place;
-
 use std::{fs, ops::ControlFlow, os::unix::fs::symlink, path::Path};
 
-use filled::{exported, files, filled, verified};
+use crate::filled;
+use crate::filled::{exported, files, filled, verified};
+use crate::place::Place;
 use ourspace_node::{
     site::{BLOCKS, ExportError, Exported, RECORD, RECORD_JSON, export},
     verify,
 };
 use ourspace_protocol::{dag::Cid, record::Record};
 use ourspace_testkit::signing::{NOW, TestKey, sign_record};
-use place::Place;
 use tempfile::TempDir;
 
 fn to(place: &Place, folder: &Path) -> Result<Exported, ExportError> {

@@ -1,14 +1,10 @@
 //! Ordinary feeds in the timeline.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod hosts;
-mod place;
-
 use std::{sync::atomic::Ordering, time::Duration};
 
+use crate::hosts::{Answer, Hosts, item, rss, sound};
+use crate::place::Place;
 use futures::executor::block_on;
-use hosts::{Answer, Hosts, item, rss, sound};
 use ourspace_node::{
     compose,
     mirror::{Quotas, evict},
@@ -22,7 +18,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Search, Timeline, WebFeed};
 use ourspace_testkit::signing::NOW;
-use place::Place;
 
 const MINUTE: u64 = 60_000;
 const URL: &str = "https://blog.example/feed";

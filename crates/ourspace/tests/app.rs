@@ -1,21 +1,17 @@
 //! The web app, by requests as browsers send them: what its forms do, and who is kept out.
 
-mod nodes;
-mod schema;
-mod served;
-mod support;
-
 use std::{
     io::{Read as _, Write as _},
     net::TcpStream,
     time::{Duration, Instant},
 };
 
+use crate::nodes::{Node, until};
+use crate::schema;
+use crate::served::{Guest, Program, Server, after, send, sound};
+use crate::support::Place;
 use image::{Rgb, RgbImage};
-use nodes::{Node, until};
 use ourspace_testkit::web_host::WebHost;
-use served::{Guest, Program, Server, after, send, sound};
-use support::Place;
 
 /// A post with a sound and a warning, and who is looked at it with.
 fn posted(server: &Server) -> (Guest, String) {

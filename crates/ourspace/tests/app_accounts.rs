@@ -1,20 +1,14 @@
 //! Accounts in the web app: made, taken along, brought back, by requests as browsers send them.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod nodes;
-mod schema;
-mod served;
-mod support;
-
 use std::{
     io::{BufRead as _, BufReader},
     process::{Child, Stdio},
 };
 
-use nodes::{Node, until};
-use served::{Guest, Server, after};
-use support::Place;
+use crate::nodes::{Node, until};
+use crate::served::{Guest, Server, after};
+use crate::support;
+use crate::support::Place;
 
 /// A program; it ends with the test, also where that fails.
 struct Running(Child);

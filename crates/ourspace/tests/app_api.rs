@@ -1,15 +1,10 @@
 //! The API: what a person has of their own, as programs read and change it.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod schema;
-mod served;
-mod support;
-
+use crate::schema;
+use crate::served::{Guest, Program, Server};
+use crate::support::Place;
 use data_encoding::BASE64;
 use serde_json::{Value, json};
-use served::{Guest, Program, Server};
-use support::Place;
 
 fn picture() -> Vec<u8> {
     let mut bytes = std::io::Cursor::new(Vec::new());

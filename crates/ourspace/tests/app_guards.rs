@@ -1,13 +1,10 @@
 //! What browsers are told to refuse, header by header, and who may ask at all. Each line here is a guard of
 //! docs/WEB-SAFETY.md: without it, the test fails.
 
-mod served;
-mod support;
-
 use std::{collections::BTreeSet, fs};
 
-use served::{Guest, Program, Reply, Server, send, sound};
-use support::Place;
+use crate::served::{Guest, Program, Reply, Server, send, sound};
+use crate::support::Place;
 
 /// The rules of a policy, whatever their order.
 fn rules(reply: &Reply) -> BTreeSet<&str> {

@@ -1,14 +1,10 @@
 //! Invites and pending follows in the CLI, the API and the web app, and the options for joining
 //! the internet.
 
-mod nodes;
-mod schema;
-mod served;
-mod support;
-
-use nodes::{Node, until};
-use served::{Guest, Program, after};
-use support::Place;
+use crate::nodes::{Node, until};
+use crate::schema;
+use crate::served::{Guest, Program, after};
+use crate::support::Place;
 
 #[test]
 fn an_invite_says_how_far_it_works() {

@@ -1,14 +1,9 @@
 //! The web app where something is done twice, late, or on two pages at once; and where what a post is about is
 //! not here.
 
-mod nodes;
-mod schema;
-mod served;
-mod support;
-
-use nodes::{Node, until};
-use served::{Guest, Program, Server, after, sound};
-use support::Place;
+use crate::nodes::{Node, until};
+use crate::served::{Guest, Program, Server, after, sound};
+use crate::support::Place;
 
 /// A feed with a post from before.
 const OLD: &str = "<rss version='2.0'><channel><title>Old</title><item><guid>1</guid>\

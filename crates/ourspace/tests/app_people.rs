@@ -1,12 +1,5 @@
 //! People in the web app: whom one follows, mutes, puts on lists, and whose judgement one trusts.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod nodes;
-mod schema;
-mod served;
-mod support;
-
 use std::{
     fs,
     io::{Read as _, Write as _},
@@ -16,10 +9,10 @@ use std::{
     time::Duration,
 };
 
-use nodes::{Node, until};
+use crate::nodes::{Node, until};
+use crate::served::{Guest, Program, after, sound};
 use ourspace_testkit::web_host::WebHost;
 use serde_json::json;
-use served::{Guest, Program, after, sound};
 
 #[test]
 fn marks_and_mutes_are_for_oneself() {

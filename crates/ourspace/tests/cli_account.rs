@@ -1,14 +1,10 @@
 //! `init` and `whoami`, as programs use them.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod schema;
-mod support;
-
 use std::{fs, process::Stdio};
 
+use crate::schema;
+use crate::support::{PASSWORD, Place};
 use serde_json::Value;
-use support::{PASSWORD, Place};
 
 #[test]
 fn an_account_is_made_and_shown() {

@@ -1,15 +1,11 @@
 //! `backup`, `restore` and `recover`, as programs use them.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod schema;
-mod support;
-
 use std::{fs, os::unix::fs::PermissionsExt as _};
 
+use crate::schema;
+use crate::support::{Done, PASSWORD, Place};
 use ourspace_store::Store;
 use serde_json::Value;
-use support::{Done, PASSWORD, Place};
 
 /// What is in the timeline, without what is rendered from it.
 fn posts(place: &Place) -> Value {

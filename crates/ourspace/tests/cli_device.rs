@@ -1,9 +1,7 @@
 //! `device`, as programs use it.
 
-mod schema;
-mod support;
-
-use support::Place;
+use crate::schema;
+use crate::support::Place;
 
 /// Without what is different each time.
 fn hidden() -> insta::Settings {

@@ -1,12 +1,10 @@
 //! `import`, as a person at a shell meets it.
 
-mod support;
-
 use std::fs;
 
 use serde_json::json;
 
-use self::support::Place;
+use crate::support::Place;
 
 const FEED: &str = "<?xml version=\"1.0\"?><rss version=\"2.0\"><channel><title>t</title><link>https://b.example/</link>
 <item><guid>https://b.example/1</guid><title>One</title><description>&lt;p&gt;a &lt;b&gt;b&lt;/b&gt;&lt;/p&gt;</description><pubDate>Mon, 24 Nov 2025 03:06:34 GMT</pubDate></item>

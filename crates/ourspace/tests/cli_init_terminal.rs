@@ -1,18 +1,14 @@
 //! `init` with a person at a terminal.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod support;
-
 use std::{
     collections::BTreeMap,
     io::{Read as _, Write as _},
     net::TcpStream,
 };
 
+use crate::support::Place;
 use image::{GrayImage, Luma};
 use rexpect::session::{PtySession, spawn_command};
-use support::Place;
 
 /// How long an answer may take, in milliseconds: the machine may be busy.
 const PATIENCE: u64 = 120_000;

@@ -1,18 +1,14 @@
 //! `init` and `restore`, killed at any instant: what comes next works, and no account is there
 //! whose words nobody saw.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod support;
-
 use std::{
     process::{Command, Stdio},
     thread,
     time::{Duration, Instant},
 };
 
+use crate::support::{Done, Place};
 use serde_json::Value;
-use support::{Done, Place};
 
 /// Instants of each journey at which it is killed.
 const KILLS: u32 = 9;

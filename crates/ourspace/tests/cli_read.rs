@@ -1,11 +1,7 @@
 //! `timeline`, `show`, `search`, `status` and `profile`, as programs and people use them.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod support;
-
+use crate::support::Place;
 use serde_json::{Value, json};
-use support::Place;
 
 const OTHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
 

@@ -1,14 +1,10 @@
 //! What is refused, and that the folder is then as it was before.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod schema;
-mod support;
-
 use std::fs;
 
+use crate::schema;
+use crate::support::{Done, Place};
 use serde_json::Value;
-use support::{Done, Place};
 
 const LIST: &str = "legal winner thank year wave sausage worth useful legal winner thank yellow";
 const ACCOUNT: &str = "0x58A57ed9d8d624cBD12e2C467D34787555bB1b25";

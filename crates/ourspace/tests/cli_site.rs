@@ -1,11 +1,9 @@
 //! `export` and `verify` at a shell.
 
-mod support;
-
 use std::fs;
 
+use crate::support::Place;
 use serde_json::json;
-use support::Place;
 
 #[test]
 fn a_feed_is_exported_and_verified() {

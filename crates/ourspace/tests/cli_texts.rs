@@ -1,9 +1,5 @@
 //! What a person is told when something is in the way, and what the program leaves behind.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod support;
-
 use std::{
     fs,
     os::unix::fs::{MetadataExt as _, PermissionsExt as _},
@@ -12,6 +8,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
+use crate::support::{Done, PASSWORD, Place};
 use ourspace_node::{
     account,
     devices::{self, Consent},
@@ -19,7 +16,6 @@ use ourspace_node::{
 use ourspace_protocol::{account::Account, eip712::TypedData as _, signature::Scheme};
 use ourspace_testkit::signing::DAY;
 use ourspace_wallet::{SecretKey, join};
-use support::{Done, PASSWORD, Place};
 
 const OTHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
 

@@ -1,9 +1,5 @@
 //! `post`, `edit`, `delete` and `profile`, as programs and people use them.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod support;
-
 use std::{
     collections::BTreeSet,
     fs,
@@ -13,10 +9,10 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
+use crate::support::Place;
 use image::{ImageFormat, Rgb, RgbImage};
 use rexpect::session::spawn_command;
 use serde_json::{Value, json};
-use support::Place;
 
 /// A small picture.
 fn picture(format: ImageFormat) -> Vec<u8> {

@@ -1,9 +1,5 @@
 //! The demo: five neighbours who follow each other, and are gone when they are stopped.
 
-mod schema;
-mod served;
-mod support;
-
 use std::{
     io::{BufRead as _, BufReader},
     process::{Child, Command, Stdio},
@@ -11,9 +7,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use crate::schema;
+use crate::served::Guest;
+use crate::support::Place;
 use serde_json::Value;
-use served::Guest;
-use support::Place;
 
 /// The program; it ends with the test, also where that fails.
 struct Demo(Child);

@@ -1,14 +1,8 @@
 //! A real program follows somebody who signs news without end.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod nodes;
-mod schema;
-mod support;
-
 use std::{sync::Arc, time::UNIX_EPOCH};
 
-use nodes::{Node, until};
+use crate::nodes::{Node, until};
 use ourspace_node::Home;
 use ourspace_p2p::{Config, Task};
 use ourspace_protocol::{

@@ -1,12 +1,9 @@
 //! How somebody is followed, and what is said of them while no node runs: real programs.
 
-mod nodes;
-mod schema;
-mod support;
-
-use nodes::{Node, sound, until};
+use crate::nodes::{Node, sound, until};
+use crate::schema;
+use crate::support::Place;
 use ourspace_testkit::web_host::WebHost;
-use support::Place;
 
 const WHOM: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
 

@@ -1,14 +1,8 @@
 //! What is kept of others, and what is remembered: purges, quotas, whom a node knew. Real programs.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod nodes;
-mod schema;
-mod support;
-
 use std::path::PathBuf;
 
-use nodes::{Node, sound, until};
+use crate::nodes::{Node, sound, until};
 
 /// An author with a sound, and somebody who has it; the sound's CID, and a part of it.
 fn author_and_reader() -> (Node, Node, String, Vec<u8>) {

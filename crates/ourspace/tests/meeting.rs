@@ -1,10 +1,6 @@
 //! First contact through a Mainline DHT of this machine: nobody knows anybody, and there are
 //! no other ways.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod support;
-
 use std::{
     io::{BufRead as _, BufReader},
     process::{Child, Command, Stdio},
@@ -12,8 +8,8 @@ use std::{
     time::{Duration, Instant},
 };
 
+use crate::support::Place;
 use ourspace_testkit::mainline::MainlineNet;
-use support::Place;
 
 /// A node that runs until it is dropped.
 struct Node {

@@ -1,13 +1,10 @@
 //! A network of real programs on loopback: following, news, mirrors, and what happens when
 //! the author is gone.
 
-mod nodes;
-mod schema;
-mod support;
-
-use nodes::{Node, until};
+use crate::nodes::{Node, until};
+use crate::schema;
+use crate::support::Place;
 use ourspace_testkit::web_host::WebHost;
-use support::Place;
 
 /// What is mirrored is shown, and set.
 fn all_is_kept(follower: &Node, whom: &str) {

@@ -3,15 +3,9 @@
 //!
 //! `OURSPACE_SOAK_KILLS` says how often (six times if it is not set).
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod nodes;
-mod schema;
-mod support;
-
 use std::{collections::BTreeSet, env, process::Stdio, thread, time::Duration};
 
-use nodes::{Node, until};
+use crate::nodes::{Node, until};
 use ourspace_testkit::random::Random;
 
 /// What a node has acknowledged.

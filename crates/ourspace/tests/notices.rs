@@ -1,10 +1,6 @@
 //! Notices between real programs.
 
-mod nodes;
-mod schema;
-mod support;
-
-use nodes::{Node, until};
+use crate::nodes::{Node, until};
 
 /// Somebody who has asked something, a follower who has that, and its address.
 fn asked() -> (Node, Node, String) {

@@ -3,18 +3,14 @@
 //!
 //! `cargo xtask test` installs them and says where in `OURSPACE_PEERS`.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod served;
-mod support;
-
 use std::{
     path::{Path, PathBuf},
     process::{Command, Stdio},
 };
 
-use served::{Guest, Program, Server};
-use support::Place;
+use crate::served;
+use crate::served::{Guest, Program, Server};
+use crate::support::Place;
 
 fn python() -> PathBuf {
     let peers = PathBuf::from(std::env::var_os("OURSPACE_PEERS").unwrap());

@@ -4,23 +4,17 @@
 //! Needs Chromium and Playwright: `cargo xtask test` installs them and says where in
 //! `OURSPACE_PEERS`. With `OURSPACE_SHOTS` set to a folder, it leaves a picture of every page there.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod nodes;
-mod schema;
-mod served;
-mod support;
-
 use std::{
     io::{BufRead as _, BufReader},
     path::{Path, PathBuf},
     process::{Child, ChildStdout, Command, Stdio},
 };
 
-use nodes::{Node, until};
+use crate::nodes::{Node, until};
+use crate::served;
+use crate::served::Guest;
+use crate::support::Place;
 use serde_json::{Value, json};
-use served::Guest;
-use support::Place;
 
 /// A program, and what it says, which is heard to the end; it ends with the test, also where that
 /// fails.

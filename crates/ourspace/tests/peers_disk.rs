@@ -3,13 +3,10 @@
 //!
 //! Needs `unshare` of util-linux and user namespaces.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod support;
-
 use std::{fs, process::Output};
 
-use support::Place;
+use crate::support;
+use crate::support::Place;
 
 /// Runs a script as the root of a namespace of its own, where `disk` is a file system of so
 /// many KiB with a copy of the home.

@@ -1,14 +1,8 @@
 //! Strangers of another make (js-libp2p) who mean no good, and a real program.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
-mod nodes;
-mod schema;
-mod support;
-
 use std::{path::PathBuf, process::Command, thread, time::Duration};
 
-use nodes::Node;
+use crate::nodes::Node;
 use ourspace_testkit::peers::Lines;
 
 fn peers() -> PathBuf {

@@ -1,13 +1,7 @@
 //! A feed that the program exported, on an ordinary web server that knows nothing of us
 //! (Python's): found, mirrored and followed from there.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a peer that is absent or fails ends the test"
-)]
-
-mod support;
+#![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
 use std::{
     fs, io,
@@ -18,6 +12,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
+use crate::support::Place;
 use ourspace_http::{client::Client, site::Sites};
 use ourspace_node::{
     Home, follows,
@@ -30,7 +25,6 @@ use ourspace_protocol::{
     seams::{BoxFuture, Dial, Net, Resolver as _, Session, Stream, Transport as _},
     verify::{Context, KnownGrants, verify},
 };
-use support::Place;
 use tokio::net::TcpStream;
 use tokio_util::compat::TokioAsyncReadCompatExt as _;
 

@@ -1,13 +1,7 @@
 //! Accounts of real wallets: viem and eth-account sign the grant that `init --wallet` and
 //! `device` ask for, and a key store that eth-account wrote is taken.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a peer that is absent or fails ends the test"
-)]
-
-mod support;
+#![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
 use std::{
     fs,
@@ -16,8 +10,8 @@ use std::{
     process::{Command, Stdio},
 };
 
+use crate::support::Place;
 use serde_json::{Value, json};
-use support::Place;
 
 const SECRET: &str = "0x4f3edf983ac636a65a842ce7c78d9aa706d3b113bce9c46f30d7d21715b23b1d";
 const ADDRESS: &str = "0x90F8bf6A479f320ead074411a4B0e7944Ea8c9C1";

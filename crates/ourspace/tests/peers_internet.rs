@@ -4,19 +4,13 @@
 //! Needs root, dnsmasq, libtorrent and Kubo: `cargo xtask test` installs them.
 
 #![expect(
-    clippy::unwrap_used,
     clippy::print_stderr,
     reason = "a test's helpers fail by panicking, and say which Kubo ran"
 )]
 
-mod homes;
-mod schema;
-mod served;
-mod support;
-
 use std::{fs, io::ErrorKind, net::TcpListener, thread, time::Duration};
 
-use homes::{Home, until};
+use crate::homes::{Home, until};
 use ourspace_testkit::{
     internet::Internet,
     lab::Nat,

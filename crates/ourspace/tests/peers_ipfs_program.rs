@@ -4,17 +4,11 @@
 //! Needs Kubo and Helia: `cargo xtask test` installs them and says where in
 //! `OURSPACE_PEERS`.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod nodes;
-mod schema;
-mod support;
-
 use std::{collections::BTreeMap, fs, path::Path};
 
-use nodes::{Node, until};
+use crate::nodes::{Node, until};
+use crate::support::Place;
 use ourspace_testkit::{peers::IpfsNode, random::Random};
-use support::Place;
 
 /// Where others reach a node over TCP, which Helia has; not by way of somebody else.
 fn over_tcp(node: &Node) -> String {

@@ -1,11 +1,6 @@
 //! Real programs on eight hosts of a small internet: behind routers of all kinds, over links that
 //! are slow, lose packets and change their order; and what happens when it falls in two.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod schema;
-mod support;
-
 use std::{
     io::{BufRead as _, BufReader},
     process::{Child, Stdio},
@@ -13,9 +8,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use crate::schema;
+use crate::support::Place;
 use ourspace_testkit::lab::{Host, Lab, Nat, Weather};
 use serde_json::Value;
-use support::Place;
 
 /// As between continents, on a bad day. One way.
 const WEATHER: Weather = Weather {

@@ -4,13 +4,7 @@
 //! Needs jsonschema, Pillow and imageio-ffmpeg in a Python environment: `cargo xtask test`
 //! installs them and says where in `OURSPACE_PEERS`.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    reason = "a test's helpers fail by panicking"
-)]
-
-mod support;
+#![expect(clippy::expect_used, reason = "a test's helpers fail by panicking")]
 
 use std::{
     fs,
@@ -19,8 +13,8 @@ use std::{
     process::{Command, Stdio},
 };
 
+use crate::support::Place;
 use serde_json::{Value, json};
-use support::Place;
 
 const OTHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
 

@@ -6,13 +6,10 @@
 //! them and says where in `OURSPACE_PEERS`.
 
 #![expect(
-    clippy::unwrap_used,
     clippy::expect_used,
     clippy::panic,
     reason = "a peer that is absent or fails ends the test"
 )]
-
-mod support;
 
 use std::{
     fs,
@@ -21,6 +18,7 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
+use crate::support::Place;
 use ourspace_node::site::record::record_json;
 use ourspace_protocol::{
     signature::Scheme,
@@ -28,7 +26,6 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::{NOW, TestKey, grant, record, sign_grant_as, sign_record_as};
 use serde_json::{Value, json};
-use support::Place;
 
 fn peers() -> PathBuf {
     let folder = std::env::var_os("OURSPACE_PEERS")

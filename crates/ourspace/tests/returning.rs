@@ -1,13 +1,7 @@
 //! A lost machine: its account comes back from a backup, or goes on without it. Real programs.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod nodes;
-mod schema;
-mod support;
-
-use nodes::{Node, until};
-use support::Place;
+use crate::nodes::{Node, until};
+use crate::support::Place;
 
 /// Whether a node has exactly these posts of an account, newest first.
 fn has(node: &Node, whom: &str, texts: &[&str]) -> bool {

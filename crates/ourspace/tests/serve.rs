@@ -1,22 +1,17 @@
 //! `ourspace` without a command: real requests to the real program.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod served;
-mod support;
-
 use std::{
     io::{Read as _, Write as _},
     net::TcpStream,
     time::{Duration, Instant},
 };
 
+use crate::served::{Server, sound};
+use crate::support::Place;
 use ourspace_node::{Home, recover};
 use ourspace_protocol::{account::Account, dag::Cid};
 use ourspace_testkit::signing::NOW;
 use ourspace_wallet::SecretKey;
-use served::{Server, sound};
-use support::Place;
 
 #[test]
 fn the_feed_is_served_and_only_to_this_machine() {

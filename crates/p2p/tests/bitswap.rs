@@ -1,17 +1,13 @@
 //! Our bitswap with itself: real swarms in this process, over TCP and over memory, with
 //! providers that are good, lying, silent, slow or gone.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod bitswap_support;
-
 use std::{
     collections::HashMap,
     sync::Arc,
     time::{Duration, Instant},
 };
 
-use bitswap_support::{
+use crate::bitswap_support::{
     LIMIT, Node, Way, fetch, next, next_block,
     places::{Lying, Silent, Slow},
     tree, wants,

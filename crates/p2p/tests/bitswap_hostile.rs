@@ -1,14 +1,12 @@
 //! What strangers do to a node that serves: floods, endless lists, garbage, streams without
 //! end, and not reading. Those beside them keep their speed.
 
-mod bitswap_support;
-
 use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
 
-use bitswap_support::{
+use crate::bitswap_support::{
     LIMIT, Node, Way, fetch,
     stranger::{Stranger, put, take},
     tree,

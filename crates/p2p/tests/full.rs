@@ -1,7 +1,4 @@
 //! A node that has more peers than it keeps. Its clock goes only when the test says so.
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod support;
 
 use std::{
     collections::HashMap,
@@ -11,6 +8,7 @@ use std::{
     },
 };
 
+use crate::support::{Running, config, now, start, until};
 use ourspace_p2p::Config;
 use ourspace_protocol::{
     dag::{Block, Codec},
@@ -19,7 +17,6 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_testkit::signing::TestKey;
-use support::{Running, config, now, start, until};
 
 struct Hub {
     running: Running,

@@ -1,16 +1,16 @@
 //! Two dozen real nodes: rows in the DHT, and news. (Fifty and two hundred are benches.)
 
-mod support;
-
 use std::time::{Duration, Instant};
 
+use crate::support::{
+    Running, config, heads, net, news, next_news, now, quiet, signed, start, until,
+};
 use ourspace_p2p::Task;
 use ourspace_protocol::{
     heads::Heads,
     seams::{Push as _, Resolver as _},
 };
 use ourspace_testkit::signing::TestKey;
-use support::{Running, config, heads, net, news, next_news, now, quiet, signed, start, until};
 use tokio_util::sync::CancellationToken;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

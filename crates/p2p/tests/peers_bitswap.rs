@@ -4,13 +4,9 @@
 //! Needs Kubo and Helia: `cargo xtask test` installs them and says where in
 //! `OURSPACE_PEERS`.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod bitswap_support;
-
 use std::{fs, path::Path, time::Duration};
 
-use bitswap_support::{
+use crate::bitswap_support::{
     Node, Way, fetch,
     tree::{self, Files},
 };

@@ -1,11 +1,9 @@
 //! Liars with ground peer ids stand nearest to a row: the newest record is put to and found
 //! in the region around them.
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod support;
 
 use std::time::Duration;
 
+use crate::support::{Running, heads, net, now, quiet, signed, until};
 use futures::StreamExt as _;
 use libp2p::{
     Multiaddr, PeerId, Swarm, Transport as _,
@@ -23,7 +21,6 @@ use ourspace_protocol::{
     seams::{Push as _, Resolver as _},
 };
 use ourspace_testkit::signing::TestKey;
-use support::{Running, heads, net, now, quiet, signed, until};
 use tokio::task::JoinHandle;
 
 const HONEST: u8 = 32;

@@ -1,8 +1,6 @@
 //! The reader of many Rust programs, feed-rs, finds in the feed what is in it: in RSS and
 //! in JSON, live and archived.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::collections::BTreeMap;
 
 use feed_rs::{

@@ -1,7 +1,5 @@
 //! The promise of the tree: it is a function of the set of items, not of history.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::collections::BTreeMap;
 
 use ourspace_protocol::{

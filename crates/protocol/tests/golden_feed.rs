@@ -3,8 +3,6 @@
 //! golden files anew (`OURSPACE_GOLDEN=write` does that) but by a new renderer version,
 //! unless this one has never been released.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::{
     collections::{BTreeMap, BTreeSet},
     env, fs,

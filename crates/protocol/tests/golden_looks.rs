@@ -2,8 +2,6 @@
 //! of thumbhashes, faces, banners and codes of addresses. As the golden feed, these bytes
 //! stay as long as renderer 1 does (`OURSPACE_GOLDEN=write` writes them anew).
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::{env, fs, path::Path};
 
 use ourspace_protocol::{

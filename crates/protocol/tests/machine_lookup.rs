@@ -1,5 +1,4 @@
 //! Lookups: when enough was heard, and who is given the newest.
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
 
 use ourspace_protocol::{
     heads::Heads,

@@ -1,5 +1,4 @@
 //! Push on virtual time: what reaches whom, how often and when.
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
 
 use std::{
     collections::{BTreeMap, BTreeSet, BinaryHeap},

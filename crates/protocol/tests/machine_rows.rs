@@ -1,5 +1,4 @@
 //! Rows of the DHT: nobody without a key changes, hides or crowds them out.
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
 
 use ourspace_protocol::{
     heads::Heads,

@@ -5,8 +5,6 @@
 //! axe-core for Node.js: `cargo xtask test` installs them and says where in
 //! `OURSPACE_PEERS`.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::{fs, path::Path, process::Command};
 
 use ourspace_protocol::{
@@ -25,9 +23,7 @@ use ourspace_testkit::{
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-mod support;
-
-use support::{ask, media, node, peers, python, run};
+use crate::support::{ask, media, node, peers, python, run};
 
 struct Site {
     folder: TempDir,

@@ -3,11 +3,7 @@
 //! Needs Node.js with `ipfs-unixfs-importer` and `@helia/unixfs`: `cargo xtask test`
 //! installs them and says where in `OURSPACE_PEERS`.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    reason = "a test's helpers fail by panicking"
-)]
+#![expect(clippy::expect_used, reason = "a test's helpers fail by panicking")]
 
 use std::collections::HashMap;
 use std::convert::Infallible;

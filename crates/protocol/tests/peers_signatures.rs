@@ -3,11 +3,7 @@
 //!
 //! What they are asked are the typed data and texts of every valid test vector.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a peer that is absent or fails ends the test"
-)]
+#![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
 use std::{
     collections::BTreeMap,

@@ -1,8 +1,6 @@
 //! What must hold for any records: one encoding, no verdict that a changed bit survives,
 //! heads that do not depend on the order of arrival.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{

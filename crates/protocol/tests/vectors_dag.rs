@@ -1,7 +1,5 @@
 //! The test vectors of `spec/05-tree-dag.md`, which other tools made.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
 

@@ -1,7 +1,5 @@
 //! The database keeps a feed exactly as the model in memory does.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeMap;
 
 use ourspace_protocol::{

@@ -1,7 +1,5 @@
 //! Kept files: what goes in comes out, once, checked, until nobody uses it any more.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::{
     collections::BTreeMap,
     fs,
@@ -19,9 +17,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Kept, KeptFile, Store, StoreError};
 
-use common::{MIB, add, add_to, bytes, dag, kept, read, store, volumes};
-
-mod common;
+use crate::common::{MIB, add, add_to, bytes, dag, kept, read, store, volumes};
 
 #[test]
 fn files_of_every_size_come_back() {

@@ -2,8 +2,6 @@
 //! it was. The disk is a small file system of this process's own (`unshare` and `mount`
 //! of util-linux, no root needed).
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::{env, fs, io::Read, path::Path, process::Command};
 
 use ourspace_protocol::dag::Cid;
@@ -20,11 +18,12 @@ fn on_a_small_disk(test: &str) {
         .args(["--map-root-user", "--mount", "sh", "-c", script, "sh"])
         .arg(place.path())
         .arg(env::current_exe().unwrap())
-        .args([test, "--exact", "--nocapture"])
+        .args([&format!("full::{test}"), "--exact", "--nocapture"])
         .env(DISK, place.path())
         .output()
         .unwrap();
-    assert!(run.status.success(), "{run:?}");
+    let ran = String::from_utf8_lossy(&run.stdout).contains(" 1 passed");
+    assert!(run.status.success() && ran, "{run:?}");
 }
 
 fn read(store: &Store, cid: Cid) -> Vec<u8> {

@@ -1,7 +1,5 @@
 //! Damage in the database's pages is found, wherever it is.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::{
     fs::{self, OpenOptions},
     os::unix::fs::FileExt as _,

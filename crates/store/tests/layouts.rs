@@ -1,7 +1,5 @@
 //! Homes that older programs have made.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::{collections::BTreeSet, fs, path::Path};
 
 use ourspace_protocol::{

@@ -1,7 +1,5 @@
 //! What a person marks for themselves.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use ourspace_store::{Muted, Store, StoreError};
 

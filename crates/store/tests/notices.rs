@@ -1,7 +1,5 @@
 //! Notices that wait, and who is near whom.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use ourspace_protocol::{
     account::Account,
     feed::{

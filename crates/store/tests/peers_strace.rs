@@ -1,11 +1,7 @@
 //! What a durable write asks of the system, as strace (of Debian) sees it: bytes are
 //! synced before the commit that names them, and removed after the one that forgets them.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a test fails by panicking"
-)]
+#![expect(clippy::panic, reason = "a test fails by panicking")]
 #![expect(clippy::print_stdout, reason = "it marks places in the trace")]
 
 use std::{env, path::Path, process::Command};
@@ -105,7 +101,7 @@ fn bytes_are_synced_before_they_are_named() {
     }
     let place = tempfile::tempdir().unwrap();
     let (home, log) = (place.path().join("home"), place.path().join("log"));
-    let test = "bytes_are_synced_before_they_are_named";
+    let test = "peers_strace::bytes_are_synced_before_they_are_named";
     let traced = Command::new("strace")
         .args(["-f", "-y", "-s", "64", "-e", CALLS, "-o"])
         .arg(&log)

@@ -1,8 +1,6 @@
 //! A feed in the store gives the root that the same feed in memory gives, whatever the
 //! history: the journey of every change, from the items to the root.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::{BTreeMap, HashMap};
 
 use ourspace_protocol::{

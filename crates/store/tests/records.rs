@@ -1,7 +1,5 @@
 //! Records, grants and the outbox.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use ourspace_protocol::{
     grant::SignedGrant,
     heads::Insert,

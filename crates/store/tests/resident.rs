@@ -1,7 +1,5 @@
 //! A node that resides in a home, and commands that write beside it.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::{
     io::Read as _,
     thread,

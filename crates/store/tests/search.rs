@@ -1,7 +1,5 @@
 //! Search finds what people mean, newest first, page by page.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use ourspace_protocol::{
     account::Account,
     feed::{

@@ -1,7 +1,5 @@
 //! The bytes on the disk are those of the kept files, and nothing else stays.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::{collections::BTreeMap, fs, io::Read};
 
 use ourspace_protocol::{
@@ -12,9 +10,7 @@ use ourspace_protocol::{
 use ourspace_store::{Kept, Store, StoreError};
 use proptest::prelude::*;
 
-use common::{MIB, add, add_to, bytes, dag, kept, read, store, volumes};
-
-mod common;
+use crate::common::{MIB, add, add_to, bytes, dag, kept, read, store, volumes};
 
 #[test]
 fn what_is_not_kept_leaves_nothing() {

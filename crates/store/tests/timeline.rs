@@ -1,7 +1,5 @@
 //! The timeline of the home: by date, whatever crowds there are.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeSet;
 
 use ourspace_protocol::{

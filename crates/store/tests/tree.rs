@@ -1,7 +1,5 @@
 //! The kept directories are those of the current trees, no more and no less.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::{
     collections::{BTreeMap, HashMap},
     path::Path,

@@ -1,7 +1,5 @@
 //! Followed web feeds: shown like everybody else, and looked for nowhere.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use ourspace_protocol::{
     account::Account,
     feed::{

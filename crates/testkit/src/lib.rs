@@ -1,9 +1,11 @@
-//! What tests of several rooms share. Never part of the program.
+//! Fixtures, third-party peers and a network lab, shared by the tests of several crates.
+//! Never part of the program.
 
 pub mod internet;
 pub mod lab;
 pub mod mainline;
 pub mod peers;
+pub mod prepared;
 pub mod random;
 pub mod sample;
 pub mod signing;

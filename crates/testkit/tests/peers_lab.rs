@@ -1,8 +1,6 @@
 //! The lab is what it says: its link, its routers, its end. (With the peers, for it needs
 //! programs that not every machine has.)
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 use std::{
     fs,
     io::Read as _,

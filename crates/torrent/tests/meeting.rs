@@ -1,9 +1,5 @@
 //! Meeting in a Mainline DHT of this machine, by mainline's own nodes.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
-mod support;
-
 use std::{net::Ipv4Addr, time::Duration};
 
 use futures::{StreamExt as _, stream};
@@ -13,7 +9,7 @@ use ourspace_testkit::signing::NOW;
 use ourspace_torrent::{Rendezvous, RendezvousError, Settings, keys};
 use tokio::time::{Instant, timeout};
 
-use support::{Net, crowd, record_of, signed};
+use crate::support::{Net, crowd, record_of, signed};
 
 /// The net ends when the first is dropped.
 fn net(nodes: usize) -> (Testnet, Net) {

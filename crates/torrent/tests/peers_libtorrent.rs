@@ -4,13 +4,7 @@
 //! libtorrent runs no DHT on the loopback device, so the test begins itself anew in a
 //! network namespace that has nothing but a pair of virtual devices.
 
-#![expect(
-    clippy::panic,
-    clippy::unwrap_used,
-    reason = "a peer that is absent ends the test"
-)]
-
-mod support;
+#![expect(clippy::panic, reason = "a peer that is absent ends the test")]
 
 use std::{
     env,
@@ -21,7 +15,7 @@ use std::{
     time::Duration,
 };
 
-use support::{Net, crowd};
+use crate::support::{Net, crowd};
 
 const ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 9, 0, 1);
 const NODES: u16 = 16;
@@ -40,15 +34,16 @@ fn five_honest_ones_are_found_among_450_others() {
         return;
     }
     let test = env::current_exe().unwrap();
-    let name = "five_honest_ones_are_found_among_450_others";
-    let status = Command::new("unshare")
+    let name = "peers_libtorrent::five_honest_ones_are_found_among_450_others";
+    let run = Command::new("unshare")
         .args(["-rn", "sh", "-c", SCRIPT, "sh"])
         .arg(test)
         .args(["--exact", name, "--nocapture"])
         .env(INSIDE, "1")
-        .status()
+        .output()
         .unwrap_or_else(|error| panic!("unshare (util-linux) is needed: {error}"));
-    assert!(status.success(), "{status}");
+    let ran = String::from_utf8_lossy(&run.stdout).contains(" 1 passed");
+    assert!(run.status.success() && ran, "{run:?}");
 }
 
 fn inside() {

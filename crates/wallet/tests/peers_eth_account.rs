@@ -1,10 +1,9 @@
 //! eth-account (Python) and this wallet open each other's key stores, derive the same
 //! keys from the same words, and sign alike.
 
-mod support;
-
 use std::process::Command;
 
+use crate::support::{ask, peers};
 use ourspace_protocol::{
     account::Account,
     eip712::TypedData as _,
@@ -13,7 +12,6 @@ use ourspace_protocol::{
 };
 use ourspace_wallet::{Mnemonic, SecretKey, elsewhere, keystore, mnemonic::Length};
 use serde_json::{Value, json};
-use support::{ask, peers};
 
 fn python(script: &str, input: &Value) -> Value {
     let mut command = Command::new(peers().join("venv/bin/python"));

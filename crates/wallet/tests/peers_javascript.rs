@@ -1,10 +1,9 @@
 //! viem, ethers and MetaMask's eth-sig-util sign the same bytes as this wallet, and the
 //! key stores of ethers and ox (viem's foundation) open here and ours there.
 
-mod support;
-
 use std::process::Command;
 
+use crate::support::{ask, peers};
 use ourspace_protocol::{
     account::Account,
     eip712::TypedData,
@@ -15,7 +14,6 @@ use ourspace_protocol::{
 };
 use ourspace_wallet::{SecretKey, elsewhere, keystore};
 use serde_json::{Value, json};
-use support::{ask, peers};
 
 const SIGNERS: &str = "
     const {sign, signMessage, signTypedData} = require('viem/accounts');

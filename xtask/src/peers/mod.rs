@@ -71,6 +71,14 @@ impl Peers {
     }
 }
 
+/// Installs the linters of Python and JavaScript, and returns their folder.
+pub(crate) fn linters() -> Result<PathBuf> {
+    let parts = [pypi::linters()?, npm::linters()?];
+    let folder = own_folder(&parts)?;
+    install(&parts, &folder)?;
+    Ok(folder)
+}
+
 /// A group of peers that is installed at once.
 struct Part {
     /// Of the stamp that says it is there.

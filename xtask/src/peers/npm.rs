@@ -24,6 +24,13 @@ const LIGHTHOUSE: [&str; 3] = [
     "benches/peers/lighthouse/package-lock.json",
     "benches/peers/.npmrc",
 ];
+/// The pin files of the linters, and ESLint's configuration, which imports them.
+const LINTERS: [&str; 4] = [
+    "xtask/lint/package.json",
+    "xtask/lint/package-lock.json",
+    "peers/.npmrc",
+    "xtask/lint/eslint.config.mjs",
+];
 
 pub(super) fn modules() -> Result<Part> {
     Part::new(
@@ -50,6 +57,14 @@ pub(super) fn lighthouse() -> Result<Part> {
         ("lighthouse", "npm", "30 MB download, 180 MB on disk"),
         &LIGHTHOUSE,
         |folder| modules_of(&folder.join("node"), &LIGHTHOUSE),
+    )
+}
+
+pub(super) fn linters() -> Result<Part> {
+    Part::new(
+        ("js-linters", "ESLint and TypeScript", "10 MB download"),
+        &LINTERS,
+        |folder| modules_of(&folder.join("node"), &LINTERS),
     )
 }
 
@@ -98,10 +113,10 @@ mod tests {
 
     #[test]
     fn the_lock_files_name_no_host_that_serves_them() {
-        for file in [FILES[1], INGEST[1], LIGHTHOUSE[1]] {
+        for file in [FILES[1], INGEST[1], LIGHTHOUSE[1], LINTERS[1]] {
             let lock: Value = serde_json::from_slice(&fs::read(pin(file)).unwrap()).unwrap();
             let packages = lock["packages"].as_object().unwrap();
-            assert!(packages.len() > 100, "{file}");
+            assert!(packages.len() > 50, "{file}");
             for (name, package) in packages {
                 assert!(package.get("resolved").is_none(), "{name}");
                 assert!(

@@ -64,6 +64,16 @@ pub(super) fn ingest() -> Result<Part> {
     )
 }
 
+/// ruff and mypy.
+pub(super) fn linters() -> Result<Part> {
+    const PINS: &str = "xtask/lint/requirements.txt";
+    Part::new(
+        ("python-linters", "ruff and mypy", "30 MB download"),
+        &[PINS],
+        |folder| environment(folder, "venv", PINS),
+    )
+}
+
 pub(super) fn feeds() -> Result<Part> {
     Part::new(
         (

@@ -1,4 +1,4 @@
-//! `cargo xtask tidy`: the rules of the house that no compiler holds.
+//! `cargo xtask tidy`: project rules that the compiler does not check.
 //!
 //! Each rule is a function from what it looks at to complaints, in a module with a test
 //! that shows it a bad example. The same rules run on the whole tree as a test.
@@ -14,6 +14,7 @@ mod paths;
 mod reach;
 mod shape;
 mod source;
+mod tests_linked;
 mod words;
 
 use std::process::ExitCode;
@@ -40,7 +41,7 @@ pub(crate) fn tidy() -> Result<()> {
     let complaints = complaints()?;
     if !complaints.is_empty() {
         let list = complaints.join("\n");
-        bail!("{} things are not in order\n{list}", complaints.len());
+        bail!("{} problems\n{list}", complaints.len());
     }
     Ok(())
 }
@@ -53,6 +54,7 @@ fn complaints() -> Result<Complaints> {
     all.extend(manifests::check(&metadata)?);
     all.extend(words::check(&tree));
     all.extend(docs::check(&tree));
+    all.extend(tests_linked::check(&tree.texts));
     all.extend(cycles::check(&tree));
     for source in &tree.sources {
         all.extend(length::check(source));

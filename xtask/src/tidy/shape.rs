@@ -59,25 +59,11 @@ impl<'ast> Visit<'ast> for Shape<'_> {
     }
 
     fn visit_attribute(&mut self, attribute: &'ast Attribute) {
-        let wrong = wrong(attribute).filter(|_| !self.is_support(attribute));
-        if let Some(wrong) = wrong {
+        if let Some(wrong) = wrong(attribute) {
             let line = attribute.pound_token.span.start().line;
             self.complaints
                 .push(format!("{}:{line}: {wrong}", self.path));
         }
-    }
-}
-
-impl Shape<'_> {
-    /// Of what several test binaries share each uses a part: there a lint may or may not
-    /// be met, so it cannot be expected.
-    fn is_support(&self, attribute: &Attribute) -> bool {
-        let whole = matches!(attribute.style, syn::AttrStyle::Inner(_));
-        whole
-            && attribute.path().is_ident("allow")
-            && has_reason(attribute)
-            && self.path.contains("/tests/")
-            && self.path.ends_with("/mod.rs")
     }
 }
 
@@ -122,16 +108,10 @@ mod tests {
     }
 
     #[test]
-    fn shared_support_of_tests_may_allow_with_a_reason() {
-        let said = |text: &str| {
-            check(&Source::parse("crates/a/tests/support/mod.rs", text, true).unwrap())
-        };
-        assert!(said("#![allow(dead_code, reason = \"r\")]").is_empty());
-        assert_eq!(said("#![allow(dead_code)]").len(), 1);
-        assert_eq!(
-            said("#[allow(dead_code, reason = \"r\")] fn f() {}").len(),
-            1
-        );
+    fn test_fixtures_may_not_allow_either() {
+        let text = "#![allow(dead_code, reason = \"r\")]";
+        let source = Source::parse("crates/a/tests/support/mod.rs", text, true).unwrap();
+        assert_eq!(check(&source).len(), 1);
     }
 
     #[test]

@@ -1,11 +1,6 @@
 //! Real servers on this machine, and a network in which they have names.
 
-#![allow(
-    dead_code,
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "each test binary uses a part of this; a test's helpers fail by panicking"
-)]
+#![expect(clippy::panic, reason = "test helpers fail by panicking")]
 
 pub(crate) mod site;
 

@@ -1,11 +1,7 @@
 //! Other people's programs: ffmpeg makes and judges video and sound, exiftool looks for
 //! what should be gone.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a peer that is absent or fails ends the test"
-)]
+#![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
 use std::{
     path::{Path, PathBuf},

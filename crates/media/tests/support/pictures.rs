@@ -1,7 +1,5 @@
 //! Pictures made in code, in every format that is taken.
 
-#![expect(clippy::unwrap_used, reason = "tests fail by panics")]
-
 use std::io::Cursor;
 
 use image::{

@@ -1,12 +1,5 @@
 //! A home with a feed in which there is everything, and folders that it is exported to.
 
-#![allow(
-    dead_code,
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "each test binary uses a part of this; a test's helpers fail by panicking"
-)]
-
 use std::{collections::BTreeMap, fs, ops::ControlFlow, path::Path, time::SystemTime};
 
 use ourspace_node::{

@@ -1,12 +1,7 @@
 //! Homes that fetch from each other: a session that takes its blocks out of what another
 //! home serves.
 
-#![allow(
-    dead_code,
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "each test binary uses a part of this; a test's helpers fail by panicking"
-)]
+#![expect(clippy::panic, reason = "test helpers fail by panicking")]
 
 use std::{
     collections::{HashMap, HashSet, VecDeque},

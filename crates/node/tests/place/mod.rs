@@ -1,11 +1,5 @@
 //! A home with an account whose wallet is a test key: no password, no key store.
 
-#![allow(
-    dead_code,
-    clippy::unwrap_used,
-    reason = "each test binary uses a part of this; a test's helpers fail by panicking"
-)]
-
 use ourspace_node::{Home, home::put_account};
 use ourspace_protocol::{
     account::Account,

@@ -1,7 +1,6 @@
 //! The real program on a host of a lab, with no known OurSpace peer, UPnP or mDNS.
 
 #![expect(
-    clippy::unwrap_used,
     clippy::print_stderr,
     reason = "a test's helpers fail by panicking, and print the node's log"
 )]

@@ -1,11 +1,6 @@
 //! Nodes: real programs on loopback.
 
-#![allow(
-    dead_code,
-    clippy::unwrap_used,
-    clippy::print_stderr,
-    reason = "each test binary uses a part of this; a test's helpers fail by panicking"
-)]
+#![expect(clippy::print_stderr, reason = "test helpers fail by panicking")]
 
 use std::{
     io::{BufRead as _, BufReader},

@@ -1,10 +1,6 @@
 //! Holds answers to the schemas in `spec/schemas`, as far as these use JSON Schema.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a test fails by panicking"
-)]
+#![expect(clippy::panic, reason = "a test fails by panicking")]
 
 use std::{fs, path::Path};
 

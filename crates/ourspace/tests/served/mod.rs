@@ -1,11 +1,5 @@
 //! Programs that serve, and requests to them as they go over the wire.
 
-#![allow(
-    dead_code,
-    clippy::unwrap_used,
-    reason = "each test binary uses a part of this; a test's helpers fail by panicking"
-)]
-
 use std::{
     collections::BTreeMap,
     io::{BufRead as _, BufReader, Read as _, Write as _},

@@ -1,11 +1,6 @@
 //! A person at a shell: runs the real program in a home of its own.
 
-#![allow(
-    dead_code,
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "each test binary uses a part of this; a test's helpers fail by panicking"
-)]
+#![expect(clippy::panic, reason = "test helpers fail by panicking")]
 
 use std::{
     fs,
@@ -15,6 +10,7 @@ use std::{
     thread,
 };
 
+use ourspace_testkit::prepared;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -59,19 +55,30 @@ impl Done {
 /// A machine with a home that may not be there yet.
 pub(crate) struct Place {
     folder: TempDir,
+    program: PathBuf,
 }
 
 impl Place {
     /// No home yet.
     pub(crate) fn empty() -> Self {
-        let folder = TempDir::new().unwrap();
-        Self { folder }
+        Self::with_program(env!("CARGO_BIN_EXE_ourspace").into())
     }
 
-    /// A home with an account, made by `init --yes`.
+    /// No home yet, for another build of the program.
+    pub(crate) fn with_program(program: PathBuf) -> Self {
+        let folder = TempDir::new().unwrap();
+        Self { folder, program }
+    }
+
+    /// A home with an account: a copy of one that `init --yes` made earlier in this test run.
     pub(crate) fn new() -> Self {
         let place = Self::empty();
-        place.run(&["init", "--yes"]).ok();
+        let pool = Path::new(env!("CARGO_TARGET_TMPDIR")).join("homes");
+        prepared::copy(&pool, &place.home(), |slot| {
+            let mut init = place.command(&["init", "--yes"]);
+            Done::of(&init.env("OURSPACE_HOME", slot).output().unwrap()).ok();
+        })
+        .unwrap();
         place
     }
 
@@ -97,7 +104,7 @@ impl Place {
 
     /// The program, ready to be run: no terminal, the password in the environment.
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_ourspace"));
+        let mut command = Command::new(&self.program);
         command
             .args(arguments)
             .current_dir(self.folder.path())

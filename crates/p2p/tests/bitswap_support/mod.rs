@@ -1,11 +1,9 @@
 //! Real swarms in this process, trees of files, and reading them back.
 
-#![allow(
-    dead_code,
-    clippy::unwrap_used,
+#![expect(
     clippy::expect_used,
     clippy::panic,
-    reason = "each test binary uses a part; a test's helpers fail by panicking"
+    reason = "test helpers fail by panicking"
 )]
 
 pub(crate) mod places;

@@ -1,10 +1,5 @@
 //! Real nodes in this process, over memory.
-#![allow(
-    dead_code,
-    unreachable_pub,
-    clippy::unwrap_used,
-    reason = "each test binary uses a part of this; a test's helpers fail by panicking"
-)]
+#![expect(unreachable_pub, reason = "test helpers fail by panicking")]
 
 use std::{num::NonZeroUsize, sync::Arc, time::Duration};
 

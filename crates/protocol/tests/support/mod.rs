@@ -1,7 +1,6 @@
 //! Running other people's programs on a sample feed.
 
 #![expect(
-    clippy::unwrap_used,
     clippy::expect_used,
     clippy::panic,
     reason = "a peer that is absent or fails ends the test"

@@ -14,7 +14,7 @@ use ourspace_testkit::{
     tree::Tree,
 };
 
-use crate::{
+use super::{
     Case,
     people::{impossible_signatures, phone, phone_grant, signature_to_infinity, stranger, wallet},
 };

@@ -19,7 +19,7 @@ use ourspace_testkit::{
     vectors::{Hex, Input},
 };
 
-use crate::{
+use super::{
     Case,
     people::{stranger, wallet},
 };

@@ -15,7 +15,7 @@ use ourspace_testkit::{
 };
 use serde_json::{Value as Json, json};
 
-use crate::people::{by_wallet, laptop, phone, wallet};
+use super::people::{by_wallet, laptop, phone, wallet};
 
 /// A set of records; which of them are heads and which of these are shown, newest first.
 struct Set {

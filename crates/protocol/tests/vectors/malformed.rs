@@ -2,7 +2,7 @@
 
 use ourspace_testkit::tree::{Tree, head, long_head};
 
-use crate::{
+use super::{
     Case,
     people::{broken, by_phone, by_wallet},
     valid::parents,

@@ -12,7 +12,7 @@ use ourspace_testkit::{
     tree::Tree,
 };
 
-use crate::{
+use super::{
     Case,
     people::{by_phone, by_wallet, phone, phone_grant, stranger, under, wallet},
 };

@@ -12,7 +12,7 @@ use ourspace_testkit::signing::{
     DAY, NOW, TestKey, grant, record, sign_grant, sign_record, sign_record_as,
 };
 
-use crate::{
+use super::{
     Case,
     people::{
         by_phone, by_wallet, impossible_signatures, laptop, phone, phone_grant,

@@ -9,7 +9,7 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::{DAY, NOW, grant, record, sign_grant_as, sign_record_as};
 
-use crate::{
+use super::{
     Case,
     people::{by_phone, by_wallet, phone, phone_grant, under, wallet},
 };

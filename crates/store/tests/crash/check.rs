@@ -22,7 +22,7 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, Store, StoreError};
 use rusqlite::Connection;
 
-use crate::work::{DONE, LIFE, WAITING, author, bytes, id};
+use super::work::{DONE, LIFE, WAITING, author, bytes, id};
 
 const ALL: Span = Span {
     after: None,

@@ -1,12 +1,5 @@
 //! Honest holders, strangers who waste everybody's time, and somebody who looks.
 
-#![allow(
-    dead_code,
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "each test binary uses a part of this; a test's helpers fail by panicking"
-)]
-
 use std::{
     net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket},
     time::Duration,

@@ -1,11 +1,7 @@
 //! Asks other people's programs: a script gets JSON on its standard input and answers
 //! with JSON on its standard output.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a peer that is absent or fails ends the test"
-)]
+#![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
 use std::{
     io::Write as _,

@@ -4,8 +4,6 @@
 //! The verdict of every vector is written by hand beside it, so the code that is tested
 //! never says what is expected of it. `UPDATE=1` writes the files anew.
 
-#![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
-
 mod alone;
 mod deltas;
 mod heads;

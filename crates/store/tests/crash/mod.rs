@@ -4,8 +4,6 @@
 //! The test starts itself again as that process. `OURSPACE_SOAK_KILLS` sets how often it
 //! is killed at random: 50 times, if nothing is said.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 mod check;
 mod work;
 
@@ -61,7 +59,7 @@ fn home() -> tempfile::TempDir {
 fn start(test: &str, home: &Path, at: Option<(usize, u32)>, changes: u64) -> Child {
     let mut command = Command::new(env::current_exe().unwrap());
     command
-        .args([test, "--exact", "--nocapture"])
+        .args([&format!("crash::{test}"), "--exact", "--nocapture"])
         .env(HOME, home)
         .env(CHANGES, changes.to_string())
         .stdout(Stdio::piped());

@@ -4,11 +4,7 @@
 //! Needs Python with eth-account: `cargo xtask test` installs it and says where in
 //! `OURSPACE_PEERS`.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a peer that is absent or fails ends the test"
-)]
+#![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
 mod mutants;
 

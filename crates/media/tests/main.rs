@@ -1,0 +1,16 @@
+//! Integration tests of `ourspace-media`, linked as one binary.
+
+#![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
+
+// Shared fixtures.
+#[path = "support/pictures.rs"]
+mod made;
+mod support;
+
+// Tests. Modules named `peers_*` need third-party programs.
+mod bombs;
+mod films;
+mod peers_pictures;
+mod peers_streams;
+mod pictures;
+mod sniffing;

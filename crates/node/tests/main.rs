@@ -1,0 +1,42 @@
+//! Integration tests of `ourspace-node`, linked as one binary.
+
+#![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
+
+// Shared fixtures.
+mod filled;
+mod follower;
+mod hosts;
+mod peer;
+mod place;
+
+// Tests. Modules named `peers_*` need third-party programs.
+mod attach;
+mod backups;
+mod compose;
+mod devices;
+mod home_checked;
+mod import;
+mod import_archives;
+mod import_files;
+mod import_names;
+mod import_private;
+mod import_signed;
+mod mirror;
+mod mirror_beside;
+mod mirror_devices;
+mod mirror_forgets;
+mod mirror_hostile;
+mod mirror_killed;
+mod mirror_order;
+mod mirror_space;
+mod notices;
+mod peers_feeds;
+mod publish_order;
+mod restore_begun;
+mod restored;
+mod revoked;
+mod site;
+mod site_half;
+mod site_newer;
+mod site_wrong;
+mod webfeeds;

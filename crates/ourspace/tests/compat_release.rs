@@ -1,0 +1,128 @@
+//! A data directory, a backup and an exported site made by release 0.1.0 open whole.
+//! `releases/make.py` made them, and recorded what that release answered.
+
+use std::{fs, process::Command};
+
+use data_encoding::HEXLOWER;
+use ourspace_protocol::hash::sha256;
+use serde_json::Value;
+
+use crate::{
+    nodes::Node,
+    served::{self, Reply},
+    support::Place,
+};
+
+const ARCHIVE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/releases/0.1.0.tar.gz");
+
+/// Unpacks one artefact, and returns what the release answered.
+fn unpack(place: &Place, artefact: &str) -> Value {
+    let mut tar = Command::new("tar");
+    tar.args(["-xzf", ARCHIVE, artefact, "expected.json"]);
+    assert!(tar.current_dir(place.folder()).status().unwrap().success());
+    serde_json::from_slice(&fs::read(place.folder().join("expected.json")).unwrap()).unwrap()
+}
+
+/// Fields may be added, but each one of the release keeps its value.
+fn assert_extends(now: &Value, released: &Value, path: &str) {
+    match released {
+        Value::Object(fields) => {
+            for (name, value) in fields {
+                assert_extends(&now[name], value, &format!("{path}.{name}"));
+            }
+        }
+        Value::Array(all) => {
+            assert_eq!(now.as_array().map(Vec::len), Some(all.len()), "{path}");
+            for (at, value) in all.iter().enumerate() {
+                assert_extends(&now[at], value, &format!("{path}[{at}]"));
+            }
+        }
+        _ => assert_eq!(now, released, "{path}"),
+    }
+}
+
+fn entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    let object = object.as_object().unwrap();
+    assert!(!object.is_empty());
+    object.iter()
+}
+
+/// Calls the API with the token that the release made.
+fn get(node: &Node, expected: &Value, path: &str) -> Reply {
+    let link = url::Url::parse(&node.app).unwrap();
+    let (host, token) = (link.authority(), expected["token"].as_str().unwrap());
+    let request =
+        format!("GET {path} HTTP/1.0\r\nHost: {host}\r\nAuthorization: Bearer {token}\r\n\r\n");
+    served::send(host, request.as_bytes()).ok()
+}
+
+fn assert_media(node: &Node, expected: &Value, path: &str) {
+    let digest = HEXLOWER.encode(&sha256(&get(node, expected, path).body));
+    assert_eq!(digest, expected["media"][path], "{path}");
+}
+
+fn assert_api(node: &Node, expected: &Value, path: &str) {
+    let reply = get(node, expected, &format!("/api/v1{path}"));
+    let answer = serde_json::from_slice(&reply.body).unwrap();
+    assert_extends(&answer, &expected["api"][path], path);
+}
+
+#[test]
+fn a_released_home_answers_as_before_and_still_publishes() {
+    let place = Place::empty();
+    let expected = unpack(&place, "home");
+    for (command, released) in entries(&expected["cli"]) {
+        let words: Vec<&str> = command.split(' ').collect();
+        assert_extends(&place.json(&words), released, command);
+    }
+    place.run(&["verify"]).ok();
+    let node = Node::of(place);
+    for (path, _) in entries(&expected["api"]) {
+        assert_api(&node, &expected, path);
+    }
+    for (path, _) in entries(&expected["media"]) {
+        assert_media(&node, &expected, path);
+    }
+    // The device's first authorization ends a year after the archive was made.
+    node.place.run(&["device", "renew"]).ok();
+    node.post(&["After the upgrade"]);
+    assert_eq!(node.texts(&node.account)[0], "After the upgrade");
+    node.place.run(&["verify"]).ok();
+}
+
+#[test]
+fn a_released_backup_is_restored_whole() {
+    let place = Place::empty();
+    let expected = unpack(&place, "backup");
+    place.run(&["restore", "backup"]).ok();
+    place.run(&["verify"]).ok();
+    let node = Node::of(place);
+    assert_eq!(node.account, expected["account"]);
+    for (path, _) in entries(&expected["api"]) {
+        assert_api(&node, &expected, path);
+    }
+    for (path, _) in entries(&expected["media"]) {
+        assert_media(&node, &expected, path);
+    }
+}
+
+#[test]
+fn a_released_site_is_valid_and_imports_whole() {
+    let place = Place::new();
+    let expected = unpack(&place, "site");
+    assert_eq!(
+        place.json(&["verify", "site"])["account"],
+        expected["account"]
+    );
+    place.run(&["import", "site"]).ok();
+    let posts = |timeline: &Value, account: &Value| -> Vec<(Value, Value)> {
+        let items = timeline.as_array().unwrap().iter();
+        let own = items.filter(|item| item["account"] == *account);
+        let parts = |item: &Value| (item["content_text"].clone(), item["attachments"].clone());
+        own.map(parts).collect()
+    };
+    let released = posts(&expected["cli"]["timeline"], &expected["account"]);
+    assert_eq!(released.len(), 2);
+    let own = &place.json(&["whoami"])["account"];
+    assert_eq!(posts(&place.json(&["timeline"]), own), released);
+}

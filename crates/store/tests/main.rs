@@ -1,0 +1,25 @@
+//! Integration tests of `ourspace-store`, linked as one binary.
+
+#![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
+
+// Shared fixtures.
+mod common;
+
+// Tests. Modules named `peers_*` need third-party programs.
+mod crash;
+mod feed_state;
+mod files;
+mod full;
+mod integrity;
+mod layouts;
+mod marks;
+mod notices;
+mod peers_strace;
+mod publish;
+mod records;
+mod resident;
+mod search;
+mod space;
+mod timeline;
+mod tree;
+mod web_feeds;

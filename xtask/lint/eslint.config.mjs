@@ -1,0 +1,8 @@
+// ESLint's recommended rules, for scripts that run in a browser or in Node.js.
+import js from "@eslint/js";
+import globals from "globals";
+
+export default [
+  js.configs.recommended,
+  { languageOptions: { globals: { ...globals.browser, ...globals.node } } },
+];
