@@ -100,7 +100,7 @@ fn a_long_thread_comes_in_parts() {
     let last = part.rsplit("data-post=\"").next().unwrap();
     let page = guest.page(&format!("/at/{}", last.split('"').next().unwrap()));
     assert!(page.contains("Answer 44.") && !page.contains("Answer 43."));
-    assert!(page.contains(&format!("href=\"{thread}\">All answers")));
+    assert!(page.contains(&format!("href=\"{thread}\">Show all replies")));
     let all = guest.page(&format!("{thread}?shown=44"));
     assert!(all.contains("Answer 43.") && !all.contains("<p>Answer 44."));
     assert_eq!(guest.get(&format!("{thread}?from=x")).status, 404);
@@ -384,7 +384,7 @@ fn what_is_not_here_yet_is_played_while_it_comes() {
     author.post(&["Listen at 0:30", "--media", file.to_str().unwrap()]);
     until("the post", || guest.page("/").contains("Listen at"));
     let page = guest.page("/");
-    assert!(page.contains("it plays while it comes"), "{page}");
+    assert!(page.contains("Press play to stream it"), "{page}");
     let media = after(&page, "<audio controls preload=\"none\" src=\"").to_owned();
     let other = Guest::enter(&author.app);
     let part = |guest: &Guest| {

@@ -193,7 +193,7 @@ fn a_feed_is_packed_and_taken_in_elsewhere() {
     let guest = Guest::enter(&server.app);
     assert_eq!(guest.upload("/moving", &[("file", &packed)]).status, 303);
     until("the posts", || {
-        guest.page("/moving").contains("One post came in")
+        guest.page("/moving").contains("Imported 1 post")
     });
     assert!(guest.page("/").contains("<em>closely</em>"));
     assert_eq!(guest.upload("/moving", &[("file", b"nothing")]).status, 303);

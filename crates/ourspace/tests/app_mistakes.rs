@@ -87,7 +87,7 @@ fn what_passes_on_something_that_is_not_here_says_so() {
     place.run(&["post", "--repost", page]).ok();
     let shown = guest.page(&format!("/at/{}", server.account));
     assert!(
-        shown.contains("Passed on") && shown.contains(page),
+        shown.contains("Reposted from") && shown.contains(page),
         "{shown}"
     );
     let post = after(&shown, "data-post=\"").to_owned();

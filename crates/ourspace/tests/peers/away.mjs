@@ -28,6 +28,6 @@ await page.locator('.thread').getByText('Bring one for me').waitFor()
 // What came, and by which way.
 await page.goto(new URL('/network', job.app).href)
 const ways = await page.textContent('#kept')
-if (!/[1-9]\d*.kB from other nodes/.test(ways)) complaints.push(ways)
+if (!/[1-9]\d*.kB from peers/.test(ways)) complaints.push(ways)
 await browser.close()
 console.log(JSON.stringify({ complaints }))
