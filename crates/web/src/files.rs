@@ -44,6 +44,6 @@ pub(crate) async fn give(
 }
 
 fn failed(error: &dyn std::error::Error) -> Response {
-    tracing::error!(%error, "a file cannot be given");
+    tracing::error!(%error, "could not serve a file");
     StatusCode::INTERNAL_SERVER_ERROR.into_response()
 }

@@ -17,7 +17,7 @@ use crate::place::Place;
 /// Why nobody is followed, or still is.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FollowingError {
-    #[error("this is no address, no link and no page of the web")]
+    #[error("not an address, an OurSpace link or a URL")]
     Nobody,
     #[error(transparent)]
     Link(#[from] LinkError),
@@ -63,7 +63,9 @@ fn given<'d, D: Deserializer<'d>>(from: D) -> Result<Option<Option<u64>>, D::Err
     let number: Option<f64> = Deserialize::deserialize(from)?;
     let whole = |number: f64| match number.fract() == 0.0 && (0.0..=WHOLE).contains(&number) {
         true => Ok(number as u64),
-        false => Err(D::Error::custom("a quota is a whole number of bytes")),
+        false => Err(D::Error::custom(
+            "the quota must be a whole number of bytes",
+        )),
     };
     Ok(Some(number.map(whole).transpose()?))
 }

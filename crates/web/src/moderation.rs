@@ -20,7 +20,8 @@ use crate::{
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ModerationError {
     #[error(
-        "this is a feed of the ordinary web, and your list would tell everybody that you read it: mute it instead"
+        "adding a web feed to your public block list would reveal that you read it; mute it \
+         instead"
     )]
     WebFeed,
     #[error(transparent)]

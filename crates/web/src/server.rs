@@ -54,7 +54,7 @@ pub async fn serve<L: Listener>(mut listener: L, router: Router, stop: impl Futu
     drop(listener);
     stopping.send_replace(());
     if timeout(GRACE, seats.empty()).await.is_err() {
-        tracing::debug!("connections were cut");
+        tracing::debug!("shutdown timed out; closing remaining connections");
     }
 }
 
@@ -83,7 +83,7 @@ where
     let rest = tokio::select! {
         ended = connection.as_mut() => {
             if let Err(error) = ended {
-                tracing::debug!(%error, "a connection ended early");
+                tracing::debug!(%error, "connection closed early");
             }
             return;
         }
@@ -94,7 +94,7 @@ where
     if seat.has_asked() {
         connection.as_mut().graceful_shutdown();
         if timeout(rest, connection).await.is_err() {
-            tracing::debug!("a connection was cut");
+            tracing::debug!("graceful shutdown timed out; connection closed");
         }
     }
 }

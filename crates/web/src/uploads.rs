@@ -28,23 +28,25 @@ const LASTS: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// Why a file, or a part of it, is not taken.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum UploadError {
-    #[error("there is no such upload: it was published, taken back, or left alone for a week")]
+    #[error("upload not found: it was published, deleted, or expired after a week of inactivity")]
     Absent,
     #[error("this file is empty")]
     Empty,
-    #[error("a file has at most {BYTES} bytes")]
+    #[error("the file is too large: the limit is {BYTES} bytes")]
     Large,
-    #[error("the file has {length} bytes, as was said at first, and more came")]
+    #[error("the upload exceeds its declared length of {length} bytes")]
     Longer { length: u64 },
-    #[error("{MOST} files wait to be published already: publish some, or take them back")]
+    #[error("{MOST} uploads are already waiting to be published; publish or delete some first")]
     Many,
-    #[error("{here} bytes of this file are here: go on behind them")]
+    #[error("wrong upload offset: {here} bytes have been received; resume from there")]
     Elsewhere { here: u64 },
-    #[error("this file is being sent already")]
+    #[error("this file is already being uploaded")]
     Busy,
-    #[error("only {here} of {length} bytes of this file are here: send the rest first")]
+    #[error("the upload is incomplete ({here} of {length} bytes); send the rest first")]
     Unfinished { here: u64, length: u64 },
-    #[error("the connection broke; what has come is kept")]
+    #[error(
+        "the connection was lost; the data received so far is saved, so you can resume the upload"
+    )]
     Broken,
     #[error(transparent)]
     Disk(#[from] io::Error),
@@ -148,7 +150,7 @@ impl Upload {
     /// Removes it when it is published: what stays goes after a week.
     pub(crate) fn forget(&self) {
         if let Err(error) = self.remove() {
-            tracing::warn!(%error, "a published upload is not removed yet");
+            tracing::warn!(%error, "could not remove a published upload");
         }
     }
 }

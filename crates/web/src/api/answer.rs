@@ -60,14 +60,14 @@ pub(super) struct Problem {
 
 impl Problem {
     pub(super) fn absent() -> Self {
-        Self::new(StatusCode::NOT_FOUND, "there is no such thing here")
+        Self::new(StatusCode::NOT_FOUND, "not found")
     }
 
     /// There is such a thing, and this cannot be done to it.
     pub(super) fn method() -> Self {
         Self::new(
             StatusCode::METHOD_NOT_ALLOWED,
-            "this cannot be done here: /api/v1 says what can",
+            "method not allowed for this path; see /api/v1 for the available endpoints",
         )
     }
 
@@ -87,10 +87,10 @@ impl Problem {
     }
 
     pub(super) fn failed(error: impl std::fmt::Display) -> Self {
-        tracing::error!(%error, "a call of the API failed");
+        tracing::error!(%error, "API request failed");
         Self::new(
             StatusCode::INTERNAL_SERVER_ERROR,
-            "something went wrong here; the program's log says more",
+            "internal error; see the node's log for details",
         )
     }
 
@@ -119,15 +119,16 @@ impl From<Refusal> for Problem {
         match refusal {
             Refusal::Misdirected => Self::new(
                 StatusCode::MISDIRECTED_REQUEST,
-                "this program answers only to this machine's own names",
+                "host not allowed; use a local address such as 127.0.0.1",
             ),
             Refusal::Foreign => Self::new(
                 StatusCode::FORBIDDEN,
-                "only the app's own pages, and programs with a token, may change something",
+                "cross-origin request refused; changes must come from the app or use an API token",
             ),
             Refusal::Locked => Self::new(
                 StatusCode::UNAUTHORIZED,
-                "show a token: `Authorization: Bearer …`; the app's settings make one",
+                "API token required; create one in Settings and send it as `Authorization: \
+                 Bearer …`",
             ),
         }
     }
@@ -213,7 +214,7 @@ fn same(wanted: &HeaderValue, now: &Answer) -> Result<(), Problem> {
         true => Ok(()),
         false => Err(Problem::new(
             StatusCode::PRECONDITION_FAILED,
-            "it is another by now than you have read: read it again",
+            "the resource has changed since you read it; read it again and retry",
         )),
     }
 }

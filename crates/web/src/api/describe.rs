@@ -91,8 +91,9 @@ fn document() -> Value {
         "info": {
             "title": "OurSpace",
             "version": env!("CARGO_PKG_VERSION"),
-            "description": "A place in OurSpace, for programs on its machine. Show a token as \
-                `Authorization: Bearer …`; the app's settings make one.",
+            "description": "The local API of an OurSpace node, for programs on the same \
+                computer. Create an API token in Settings and send it as `Authorization: Bearer \
+                …`.",
         },
         "servers": [{ "url": ROOT }],
         "security": [{ "token": [] }],
@@ -126,7 +127,7 @@ fn operation(route: &Route) -> Value {
     });
     let parameters: Vec<Value> = named.chain(asked).chain(heeded).collect();
     let (status, answer) = match (route.gives, route.method) {
-        (None, _) => ("204", json!({ "description": "It is done." })),
+        (None, _) => ("204", json!({ "description": "Success, no content." })),
         (Some(schema), "POST") => ("201", content(schema)),
         (Some(schema), _) => ("200", content(schema)),
     };
@@ -136,7 +137,7 @@ fn operation(route: &Route) -> Value {
         responses["200"] = responses["201"].clone();
     }
     if status == "200" {
-        responses["304"] = json!({ "description": "You have it already." });
+        responses["304"] = json!({ "description": "Not modified." });
     }
     let mut operation = json!({
         "summary": route.what,
@@ -152,14 +153,14 @@ fn operation(route: &Route) -> Value {
 fn content(schema: &str) -> Value {
     let schema = format!("#/components/schemas/{schema}");
     json!({
-        "description": "It.",
+        "description": "Success.",
         "content": { "application/json": { "schema": { "$ref": schema } } },
     })
 }
 
 fn problem() -> Value {
     json!({
-        "description": "Why not (RFC 9457).",
+        "description": "Error details (RFC 9457).",
         "content": { "application/problem+json": {
             "schema": { "$ref": "#/components/schemas/problem" },
         } },
@@ -168,8 +169,9 @@ fn problem() -> Value {
 
 fn events() -> Value {
     json!({ "get": {
-        "summary": "What happens, as it happens: `feed` when somebody's posts are different, `alerts` when \
-            something concerns an account. The data is the account, or `*` where much has happened.",
+        "summary": "Stream live events: `feed` when an account's posts change, `alerts` when an \
+            account's notifications change. The data is the account address, or `*` after many \
+            changes.",
         "responses": { "200": {
             "description": "Server-sent events.",
             "content": { "text/event-stream": { "schema": { "type": "string" } } },
@@ -182,17 +184,17 @@ fn file() -> Value {
         json!({ "name": name, "in": "path", "required": true, "schema": { "type": "string" } })
     });
     let bytes = json!({
-        "description": "Its bytes, also while they are still arriving from others.",
+        "description": "The file's content, streamed even while it is still downloading.",
         "content": { "*/*": { "schema": { "type": "string", "format": "binary" } } },
     });
     json!({ "get": {
-        "summary": "A picture, sound or video: items and profiles name it by the path after the account.",
+        "summary": "Get an image, audio or video file. Items and profiles refer to it by the part of the path after the account.",
         "parameters": named,
         "responses": {
             "200": bytes,
-            "206": { "description": "The part that the header `Range` names." },
-            "304": { "description": "You have it already." },
-            "416": { "description": "It has no such part." },
+            "206": { "description": "The bytes requested in the `Range` header." },
+            "304": { "description": "Not modified." },
+            "416": { "description": "Range not satisfiable." },
             "4XX": problem(),
             "5XX": problem(),
         },

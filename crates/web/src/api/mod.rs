@@ -63,28 +63,41 @@ struct Route {
 const PAGE: &[(&str, &str)] = &[
     (
         "before",
-        "Go on here: `next` of the page before, or an item's address.",
+        "Pagination cursor: `next` from the previous page, or an item's link.",
     ),
-    ("limit", "How many at most: 1 to 100, else 20."),
+    (
+        "limit",
+        "Maximum number of results, from 1 to 100. Defaults to 20.",
+    ),
 ];
-const LIMIT: &[(&str, &str)] = &[("limit", "How many at most: 1 to 100, else 20.")];
+const LIMIT: &[(&str, &str)] = &[(
+    "limit",
+    "Maximum number of results, from 1 to 100. Defaults to 20.",
+)];
 const OLDER: &[(&str, &str)] = &[
-    ("before", "Go on here: `cursor` of the last one."),
-    ("limit", "How many at most: 1 to 100, else 20."),
+    ("before", "Pagination cursor: `cursor` of the last result."),
+    (
+        "limit",
+        "Maximum number of results, from 1 to 100. Defaults to 20.",
+    ),
 ];
 const SEARCH: &[(&str, &str)] = &[
-    ("q", "Words that must all be there, \"phrases\", #tags."),
-    ("from", "Go on here: `next` of the page before."),
-    ("limit", "How many at most: 1 to 100, else 20."),
+    ("q", "Search terms, \"phrases\" and #tags. All must match."),
+    ("from", "Pagination cursor: `next` from the previous page."),
+    (
+        "limit",
+        "Maximum number of results, from 1 to 100. Defaults to 20.",
+    ),
 ];
 
 const ONCE: &[(&str, &str)] = &[(
     "Idempotency-Key",
-    "A word of one's own choice: a repeated call with the same one publishes nothing again.",
+    "A unique string of your choice. Repeating a request with the same key does not publish \
+     twice.",
 )];
 const UNCHANGED: &[(&str, &str)] = &[(
     "If-Match",
-    "The `ETag` with which the item was read: nothing is done where it is another by now.",
+    "The `ETag` you read the item with. The request fails if the item has changed since.",
 )];
 
 /// A file that an item or a profile names by its path: `media/YEAR/MONTH/NAME`.
@@ -129,7 +142,7 @@ const ROUTES: &[Route] = &[
     asking(
         route(
             ("GET", "/timeline"),
-            "What those whom the home follows have posted, and the own posts, newest first.",
+            "Get the home timeline: your posts and those of accounts you follow, newest first.",
             Some("page"),
             read::timeline,
         ),
@@ -137,26 +150,27 @@ const ROUTES: &[Route] = &[
     ),
     route(
         ("GET", "/items/{account}/{id}"),
-        "An item.",
+        "Get an item.",
         Some("item"),
         read::item,
     ),
     route(
         ("GET", "/items/{account}/{id}/thread"),
-        "The thread in which an item stands, as far as it is known here.",
+        "Get an item's thread, as far as this node knows it.",
         Some("thread"),
         read::thread,
     ),
     route(
         ("GET", "/accounts/{account}"),
-        "Somebody's profile, with whom they follow; an empty one where nothing of them is here.",
+        "Get an account's profile and follows. The profile is empty if this node has no data for \
+         the account.",
         Some("profile"),
         read::profile,
     ),
     asking(
         route(
             ("GET", "/accounts/{account}/items"),
-            "What somebody has posted, newest first.",
+            "List an account's posts, newest first.",
             Some("page"),
             read::items,
         ),
@@ -165,7 +179,7 @@ const ROUTES: &[Route] = &[
     asking(
         route(
             ("GET", "/search"),
-            "Posts by their words, newest first.",
+            "Search posts, newest first.",
             Some("page"),
             read::search,
         ),
@@ -174,7 +188,7 @@ const ROUTES: &[Route] = &[
     asking(
         route(
             ("GET", "/notifications"),
-            "What concerns the own account, newest first.",
+            "List your notifications, newest first.",
             Some("notifications"),
             read::notifications,
         ),
@@ -182,21 +196,20 @@ const ROUTES: &[Route] = &[
     ),
     route(
         ("POST", "/notifications/read"),
-        "Marks all notifications as read.",
+        "Mark all notifications as read.",
         None,
         write::read_notifications,
     ),
     route(
         ("GET", "/follows"),
-        "Whom the home follows.",
+        "List the accounts you follow.",
         Some("follows"),
         read::follows,
     ),
     taking(
         route(
             ("POST", "/follows"),
-            "Follows whoever is named as people name them: by an address, a link, or a page or feed of the \
-             web.",
+            "Follow by address, invite link, or the URL of a website or web feed.",
             Some("followed"),
             write::follow_named,
         ),
@@ -205,7 +218,7 @@ const ROUTES: &[Route] = &[
     taking(
         route(
             ("PUT", "/follows/{account}"),
-            "Follows somebody by their address, or changes how.",
+            "Follow an account by address, or change its follow options.",
             None,
             write::follow,
         ),
@@ -213,13 +226,13 @@ const ROUTES: &[Route] = &[
     ),
     route(
         ("DELETE", "/follows/{account}"),
-        "Follows somebody no longer, and forgets what was kept of them.",
+        "Unfollow an account and delete its mirrored data.",
         None,
         write::unfollow,
     ),
     route(
         ("POST", "/follows/{account}/retry"),
-        "Searches for a followed account again now; `GET /follows` shows what was tried.",
+        "Retry the search for a followed account now. `GET /follows` shows the attempts.",
         None,
         write::retry_follow,
     ),
@@ -227,7 +240,7 @@ const ROUTES: &[Route] = &[
         taking(
             route(
                 ("POST", "/items"),
-                "Publishes an item.",
+                "Publish an item.",
                 Some("item"),
                 write::publish,
             ),
@@ -239,7 +252,7 @@ const ROUTES: &[Route] = &[
         taking(
             route(
                 ("PATCH", "/items/{account}/{id}"),
-                "Publishes a new version of an own item; what is left out stays.",
+                "Edit one of your items. Omitted fields are unchanged.",
                 Some("item"),
                 write::edit,
             ),
@@ -250,7 +263,7 @@ const ROUTES: &[Route] = &[
     heeding(
         route(
             ("DELETE", "/items/{account}/{id}"),
-            "Deletes an own item.",
+            "Delete one of your items.",
             None,
             write::delete,
         ),
@@ -260,7 +273,8 @@ const ROUTES: &[Route] = &[
         taking(
             route(
                 ("PATCH", "/profile"),
-                "Changes the own profile (`GET /me`); what is left out stays, and what is null goes.",
+                "Update your profile (`GET /me`). Omitted fields are unchanged; null clears a \
+                 field.",
                 Some("profile"),
                 personal::edit,
             ),
@@ -270,14 +284,14 @@ const ROUTES: &[Route] = &[
     ),
     route(
         ("GET", "/me"),
-        "The own profile.",
+        "Get your profile.",
         Some("profile"),
         personal::profile,
     ),
     asking(
         route(
             ("GET", "/bookmarks"),
-            "Posts to come back to, the latest mark first.",
+            "List your bookmarks, most recently added first.",
             Some("page"),
             personal::bookmarks,
         ),
@@ -285,26 +299,26 @@ const ROUTES: &[Route] = &[
     ),
     route(
         ("PUT", "/bookmarks/{account}/{id}"),
-        "Marks a post to come back to.",
+        "Bookmark a post.",
         None,
         personal::bookmark,
     ),
     route(
         ("DELETE", "/bookmarks/{account}/{id}"),
-        "Takes the mark away.",
+        "Remove a bookmark.",
         None,
         personal::unmark,
     ),
     route(
         ("GET", "/muted"),
-        "What is not to be shown: accounts, words, threads, posts.",
+        "List muted accounts, words and threads, and hidden posts.",
         Some("muted"),
         personal::silences,
     ),
     taking(
         route(
             ("POST", "/muted"),
-            "Shows something no longer, for good or until an instant.",
+            "Mute an account, word or thread, or hide a post, indefinitely or until a given time.",
             None,
             personal::silence,
         ),
@@ -313,7 +327,7 @@ const ROUTES: &[Route] = &[
     taking(
         route(
             ("POST", "/muted/end"),
-            "Shows it again.",
+            "Unmute an account, word or thread, or unhide a post.",
             None,
             personal::unsilence,
         ),
@@ -321,16 +335,17 @@ const ROUTES: &[Route] = &[
     ),
     route(
         ("GET", "/moderation"),
-        "Who is blocked, whose moderation lists count, and what these hide and why. Pages of items hold what \
-         is hidden or muted, too: each program folds it or leaves it out as it likes.",
+        "List blocked accounts, the block lists you subscribe to, and the accounts they hide and \
+         why. Item pages still include hidden and muted items; the client decides whether to \
+         collapse or omit them.",
         Some("moderation"),
         people::moderated,
     ),
     taking(
         route(
             ("PATCH", "/moderation/{account}"),
-            "Blocks somebody, subscribes to their list, shows them in spite of lists, or puts them on the own \
-             list; or no longer. What is left out stays.",
+            "Block an account, subscribe to its block list, exempt it from block lists, or add \
+             it to your public block list; or undo any of these. Omitted fields are unchanged.",
             None,
             people::treat,
         ),
@@ -339,7 +354,7 @@ const ROUTES: &[Route] = &[
     asking(
         route(
             ("GET", "/suggestions"),
-            "Whom those follow whom the home follows, the most followed first.",
+            "List suggested accounts: those followed by accounts you follow, most followed first.",
             Some("suggestions"),
             people::suggestions,
         ),
@@ -347,20 +362,20 @@ const ROUTES: &[Route] = &[
     ),
     route(
         ("GET", "/accounts/{account}/followers"),
-        "Who follows somebody in public, as far as it is seen from here.",
+        "List an account's public followers, as far as this node knows them.",
         Some("followers"),
         people::followers,
     ),
     route(
         ("GET", "/lists"),
-        "The lists on which those who are followed are put together.",
+        "Get your lists of followed accounts.",
         Some("lists"),
         personal::all_lists,
     ),
     taking(
         route(
             ("PUT", "/lists"),
-            "Says who is on a list; with nobody on it, it ends.",
+            "Set a list's members. A list with no members is deleted.",
             None,
             personal::put_list,
         ),
@@ -368,19 +383,19 @@ const ROUTES: &[Route] = &[
     ),
     route(
         ("GET", "/devices"),
-        "The devices that may publish, or might.",
+        "List the account's current and former devices.",
         Some("device-list"),
         personal::all_devices,
     ),
     route(
         ("GET", "/network"),
-        "How the node is doing: where it is reached, whom it is connected with, what came from where.",
+        "Get the node's network status: its addresses, connected peers and download sources.",
         Some("network"),
         personal::network,
     ),
     route(
         ("GET", "/invite"),
-        "The link that a friend follows this account with, and whether it works outside the local network.",
+        "Get this account's invite link, and whether it works outside the local network.",
         Some("invite"),
         personal::invite,
     ),

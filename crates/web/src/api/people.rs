@@ -57,11 +57,11 @@ pub(super) fn treat(asked: &Asked) -> Result<Answer, Problem> {
     let wanted: Treatment = asked.sent()?;
     let store = place.home().store();
     if account == place.own() {
-        return Err(Problem::refused("this is the own account"));
+        return Err(Problem::refused("you cannot moderate your own account"));
     }
     if wanted.subscribed == Some(true) && store.read()?.follow(account)?.is_none() {
         return Err(Problem::refused(
-            "their list is their feed: follow them first",
+            "follow this account first: its block list is part of its feed",
         ));
     }
     // What may be refused comes first, so that nothing else is done then.

@@ -122,9 +122,9 @@ pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
 pub(super) fn bookmarks(asked: &Asked) -> Result<Answer, Problem> {
     let reader = asked.place.home().store().read()?;
     let before = asked.query.get("before").map(|text| text.parse::<Millis>());
-    let before = before
-        .transpose()
-        .map_err(|_| Problem::unreadable("`before` is `next` of the page before"))?;
+    let before = before.transpose().map_err(|_| {
+        Problem::unreadable("`before` must be the `next` value from the previous page")
+    })?;
     let limit = asked.limit()?;
     let marks = reader.bookmarks(before, limit)?;
     let last = marks.last().filter(|_| marks.len() == limit);
@@ -198,15 +198,15 @@ impl Silence {
 
     fn muted(&self) -> Result<Muted, Problem> {
         let what = self.what.trim();
-        let wrong = |what| Problem::unreadable(format!("`what` is not {what}"));
+        let wrong = |what| Problem::unreadable(format!("`what` must be {what}"));
         Ok(match self.kind {
-            Kind::Account => Muted::Account(what.parse().map_err(|_| wrong("an account"))?),
+            Kind::Account => Muted::Account(what.parse().map_err(|_| wrong("an account address"))?),
             Kind::Word if what.is_empty() => return Err(wrong("a word")),
             Kind::Word => Muted::Word(what.to_owned()),
             Kind::Thread | Kind::Item => match (what.parse(), self.kind) {
                 (Ok(Target::Item(account, id)), Kind::Thread) => Muted::Thread(account, id),
                 (Ok(Target::Item(account, id)), _) => Muted::Item(account, id),
-                _ => return Err(wrong("an item (`ourspace:ACCOUNT/ID`)")),
+                _ => return Err(wrong("an item link (`ourspace:ACCOUNT/ID`)")),
             },
         })
     }
@@ -225,7 +225,7 @@ pub(super) fn silence(asked: &Asked) -> Result<Answer, Problem> {
     let wish = asked.object::<Silence>()?;
     let until = wish.until.as_deref().map(|text| {
         let at = ourspace_node::import::parse_date(text);
-        at.ok_or_else(|| Problem::unreadable("`until` is no instant"))
+        at.ok_or_else(|| Problem::unreadable("`until` must be an RFC 3339 timestamp"))
     });
     let (muted, until) = (wish.muted()?, until.transpose()?);
     let store = asked.place.home().store();
@@ -270,7 +270,8 @@ pub(super) fn put_list(asked: &Asked) -> Result<Answer, Problem> {
     match store.write(|writer| lists::change(writer, put))? {
         true => Ok(Answer::done()),
         false => Err(Problem::refused(
-            "a name has 1 to 40 letters, a list 100 people, and there are 32 lists at most",
+            "a list needs a name of 1 to 40 characters and at most 100 members, and you can have \
+             at most 32 lists",
         )),
     }
 }
@@ -284,7 +285,7 @@ pub(super) fn all_devices(asked: &Asked) -> Result<Answer, Problem> {
 pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
     // Calls are done where one may wait.
     let Some(network) = Handle::current().block_on(asked.place.around.network()) else {
-        return Err(Problem::refused("no node runs"));
+        return Err(Problem::refused("the node is not running"));
     };
     let peers = network.peers.iter().map(|peer| {
         json!({

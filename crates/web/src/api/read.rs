@@ -28,7 +28,9 @@ impl Asked {
         match self.query.get("limit").map(|text| text.parse()) {
             None => Ok(20),
             Some(Ok(limit @ 1..=100)) => Ok(limit),
-            Some(_) => Err(Problem::unreadable("`limit` is a number from 1 to 100")),
+            Some(_) => Err(Problem::unreadable(
+                "`limit` must be a number from 1 to 100",
+            )),
         }
     }
 
@@ -43,7 +45,8 @@ impl Asked {
             (None, Ok(Target::Item(account, id))) => read::before(self.place.home(), account, id)?,
             _ => None,
         };
-        let why = "`before` is neither a `next` of a page nor an item that is here";
+        let why =
+            "`before` must be the `next` value from a previous page, or the link of a known item";
         place.map(Some).ok_or_else(|| Problem::unreadable(why))
     }
 }
@@ -94,7 +97,8 @@ pub(super) fn items(asked: &Asked) -> Result<Answer, Problem> {
 pub(super) fn search(asked: &Asked) -> Result<Answer, Problem> {
     let query = asked.query.get("q").map_or("", String::as_str);
     let from = asked.query.get("from").map(|text| text.parse()).transpose();
-    let from = from.map_err(|_| Problem::unreadable("`from` is no `next` of a page"))?;
+    let from = from
+        .map_err(|_| Problem::unreadable("`from` must be the `next` value from a previous page"))?;
     let home = asked.place.home();
     let (items, next) = read::search(home, query, from.map(SearchCursor), asked.limit()?)?;
     page(&items, next.map(|next| next.0.to_string()))

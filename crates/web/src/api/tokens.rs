@@ -82,10 +82,10 @@ pub(super) fn allows(place: &Place, request: &Parts, shown: &str) -> Result<(), 
     let reads = matches!(request.method, Method::GET | Method::HEAD);
     match token {
         Some(token) if reads || token.scope == Scope::Write => Ok(()),
-        Some(_) => Err(Problem::forbidden("this token may only read")),
+        Some(_) => Err(Problem::forbidden("this API token is read-only")),
         None => Err(Problem::new(
             StatusCode::UNAUTHORIZED,
-            "this token is not known here, or was taken back",
+            "this API token is unknown or has been revoked; create a new one in Settings",
         )),
     }
 }

@@ -55,7 +55,9 @@ fn said(name: HeaderName, value: impl Into<HeaderValue>) -> Said {
 fn number(headers: &HeaderMap, name: &HeaderName) -> Result<u64, Problem> {
     let value = headers.get(name).and_then(|value| value.to_str().ok());
     let number = value.and_then(|value| value.parse().ok());
-    number.ok_or_else(|| Problem::unreadable(format!("the header `{name}` is a number of bytes")))
+    number.ok_or_else(|| {
+        Problem::unreadable(format!("the `{name}` header must be a number of bytes"))
+    })
 }
 
 async fn abilities() -> Response {
@@ -107,7 +109,7 @@ async fn append(
 ) -> Response {
     let appended = async {
         if headers.get(CONTENT_TYPE).is_none_or(|kind| kind != PIECE) {
-            let why = format!("a piece of a file has the type `{PIECE}`");
+            let why = format!("an upload chunk must have the content type `{PIECE}`");
             return Err(Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, why));
         }
         let (at, upload) = (number(&headers, &OFFSET)?, find(&place, &id)?);
@@ -170,16 +172,17 @@ pub(super) fn described(problem: &Value) -> [(&'static str, Value); 2] {
     let id =
         json!({ "name": "id", "in": "path", "required": true, "schema": { "type": "string" } });
     let done = |what: &str| json!({ "description": what });
-    let length = header("Upload-Length", "Bytes of the whole file.");
-    let offset = header("Upload-Offset", "Bytes that are here already.");
+    let length = header("Upload-Length", "Total file size in bytes.");
+    let offset = header("Upload-Offset", "Number of bytes already uploaded.");
     [
         (
             PATH,
             json!({ "post": {
-            "summary": "Begins a file, which is then sent in pieces of any size (tus 1.0.0). Its address is in the \
-                header `Location`; a draft names the file by the last part of that.",
+            "summary": "Start a resumable upload (tus 1.0.0), to be sent in chunks of any size. \
+                The `Location` header has its URL; a draft refers to the file by the URL's last \
+                segment.",
             "parameters": [length],
-            "responses": { "201": done("Send it to `Location`."), "4XX": problem, "5XX": problem },
+            "responses": { "201": done("Upload created. Send the file to `Location`."), "4XX": problem, "5XX": problem },
         } }),
         ),
         (
@@ -187,18 +190,18 @@ pub(super) fn described(problem: &Value) -> [(&'static str, Value); 2] {
             json!({
                 "parameters": [id],
                 "head": {
-                    "summary": "How many bytes of a file are here: the header `Upload-Offset`.",
-                    "responses": { "200": done("It is on its way."), "4XX": done("There is none."), "5XX": done("It failed.") },
+                    "summary": "Get the number of bytes uploaded so far, in the `Upload-Offset` header.",
+                    "responses": { "200": done("The upload exists."), "4XX": done("Upload not found."), "5XX": done("Server error.") },
                 },
                 "patch": {
-                    "summary": "The next piece of a file.",
+                    "summary": "Upload the next chunk.",
                     "parameters": [offset],
                     "requestBody": { "content": { PIECE: { "schema": { "type": "string", "format": "binary" } } } },
-                    "responses": { "204": done("It is here."), "4XX": problem, "5XX": problem },
+                    "responses": { "204": done("Chunk received."), "4XX": problem, "5XX": problem },
                 },
                 "delete": {
-                    "summary": "Forgets a file that was not published.",
-                    "responses": { "204": done("It is gone."), "4XX": problem, "5XX": problem },
+                    "summary": "Delete an unpublished upload.",
+                    "responses": { "204": done("Upload deleted."), "4XX": problem, "5XX": problem },
                 },
             }),
         ),

@@ -76,7 +76,7 @@ impl File {
                 Ok(Box::new(file))
             }
             _ => {
-                let why = "a file has either `data` or the id of an `upload`";
+                let why = "a file needs exactly one of `data` and `upload` (an upload ID)";
                 Err(Problem::unreadable(why))
             }
         }
@@ -116,7 +116,9 @@ impl Asked {
         match self.body.trim_ascii_start().first() {
             None => Ok(T::default()),
             Some(b'{') => serde_json::from_slice(&self.body).map_err(Problem::unreadable),
-            Some(_) => Err(Problem::unreadable("send a JSON object")),
+            Some(_) => Err(Problem::unreadable(
+                "the request body must be a JSON object",
+            )),
         }
     }
 
@@ -124,7 +126,9 @@ impl Asked {
     pub(super) fn object<T: DeserializeOwned>(&self) -> Result<T, Problem> {
         match self.body.trim_ascii_start().first() {
             Some(b'{') => serde_json::from_slice(&self.body).map_err(Problem::unreadable),
-            _ => Err(Problem::unreadable("send a JSON object")),
+            _ => Err(Problem::unreadable(
+                "the request body must be a JSON object",
+            )),
         }
     }
 
@@ -132,7 +136,7 @@ impl Asked {
     fn own_id(&self) -> Result<ItemId, Problem> {
         let (own, id) = (self.place.own(), self.id()?);
         if self.account()? != own {
-            return Err(Problem::forbidden("this item is somebody else's"));
+            return Err(Problem::forbidden("this item belongs to another account"));
         }
         let there = notices::item(self.place.home(), own, id)?;
         there.map(|_| id).ok_or_else(Problem::absent)
@@ -155,7 +159,7 @@ impl Draft {
         let given = [&self.reply_to, &self.quote, &self.repost, &self.like];
         if given.iter().filter(|target| target.is_some()).count() > 1 {
             return Err(Problem::refused(
-                "an item is one of reply, quote, repost and like: name one target",
+                "an item can have only one target: reply, quote, repost or like",
             ));
         }
         Ok(match self {

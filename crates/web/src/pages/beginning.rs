@@ -104,7 +104,7 @@ impl Newcomer {
             Ok(Some((attacher.add_avatar(file)?, attacher.finish())))
         };
         let picture = picture().unwrap_or_else(|error| {
-            tracing::warn!(%error, "the picture was not taken");
+            tracing::warn!(%error, "could not set the avatar");
             None
         });
         let (avatar, stage) = picture.unzip();
@@ -114,7 +114,7 @@ impl Newcomer {
             ..ProfileEdit::default()
         };
         if let Err(error) = edit_profile(home, now, edit, stage) {
-            tracing::warn!(%error, "the name was not taken");
+            tracing::warn!(%error, "could not save the profile");
         }
     }
 }
@@ -211,7 +211,7 @@ impl Beginning {
     /// Has the node started, and waits until the app is there.
     async fn started(&self) {
         if self.made.try_send(()).is_err() {
-            tracing::debug!("it was told already that there is an account");
+            tracing::debug!("account creation was already signaled");
         }
         self.opened().await;
     }

@@ -300,7 +300,7 @@ fn posted(query: &str) -> Option<ItemId> {
 
 /// What made a page has panicked.
 pub(super) fn broken(error: &tokio::task::JoinError) -> Response {
-    tracing::error!(%error, "a page failed");
+    tracing::error!(%error, "page handler panicked");
     StatusCode::INTERNAL_SERVER_ERROR.into_response()
 }
 

@@ -117,7 +117,7 @@ fn leave(call: &Call) -> Result<Response, Trouble> {
     if !said.is_empty()
         && let Err(error) = compose::delete(home, call.place.around.now(), &said)
     {
-        tracing::warn!(%error, "answers to example neighbours stay");
+        tracing::warn!(%error, "could not delete replies to demo accounts");
     }
     call.place.around.changed();
     Ok(go("/"))

@@ -83,7 +83,7 @@ pub(crate) async fn go_on_sharing(place: Arc<Place>) {
         return;
     }
     if let Err(error) = place.around.share(true).await {
-        tracing::warn!(error, "the public side is not open");
+        tracing::warn!(error, "could not start the public web server");
     }
 }
 

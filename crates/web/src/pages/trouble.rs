@@ -68,7 +68,7 @@ impl Trouble {
 
     /// Something failed that no person can mend here.
     pub(super) fn failed(error: impl std::fmt::Display) -> Self {
-        tracing::error!(%error, "a page cannot be made");
+        tracing::error!(%error, "could not build a page");
         Self {
             status: StatusCode::INTERNAL_SERVER_ERROR,
             text: String::new(),

@@ -65,7 +65,7 @@ impl Form {
             }
             if form.files.len() > limits::ATTACHMENTS {
                 return Err(Trouble::refused(format!(
-                    "a post has at most {} files",
+                    "a post can have at most {} files",
                     limits::ATTACHMENTS
                 )));
             }
@@ -97,7 +97,7 @@ async fn text(mut field: Field<'_>) -> Result<String, Trouble> {
         }
         bytes.extend_from_slice(&piece);
     }
-    String::from_utf8(bytes).map_err(|_| Trouble::refused("this text is not UTF-8"))
+    String::from_utf8(bytes).map_err(|_| Trouble::refused("this text is not valid UTF-8"))
 }
 
 /// Nothing where no file was chosen: browsers send an empty one then.

@@ -101,11 +101,11 @@ async fn answer(
         Ok(Ok(found)) if openly => reply::open(reply::found(&parts, found)),
         Ok(Ok(found)) => reply::found(&parts, found),
         Ok(Err(error)) => {
-            tracing::error!(%error, path = parts.uri.path(), "cannot be served");
+            tracing::error!(%error, path = parts.uri.path(), "could not serve a request");
             reply::failed()
         }
         Err(error) => {
-            tracing::error!(%error, path = parts.uri.path(), "cannot be served");
+            tracing::error!(%error, path = parts.uri.path(), "could not serve a request");
             reply::failed()
         }
     }

@@ -61,11 +61,15 @@ pub(crate) fn found(request: &Parts, found: Found) -> Response {
     match found {
         Found::Nothing | Found::Coming(..) => page(
             StatusCode::NOT_FOUND,
-            "Nothing here",
-            "There is no such page in this feed. It may have been deleted.",
+            "Page not found",
+            "This page doesn't exist in this feed. It may have been deleted.",
         ),
         Found::Folder(path) => {
-            let mut response = page(StatusCode::PERMANENT_REDIRECT, "Moved", "Follow the slash.");
+            let mut response = page(
+                StatusCode::PERMANENT_REDIRECT,
+                "Moved",
+                "This page is at the same URL with a trailing slash.",
+            );
             if let Ok(value) = HeaderValue::try_from(format!("/{path}")) {
                 response.headers_mut().insert(LOCATION, value);
             }
@@ -211,8 +215,8 @@ fn parse_range(text: &str, size: u64) -> Option<Wanted> {
 pub(crate) fn misdirected() -> Response {
     page(
         StatusCode::MISDIRECTED_REQUEST,
-        "Wrong address",
-        "This feed answers only to this machine's own names, such as 127.0.0.1.",
+        "Host not allowed",
+        "This feed is only available at a local address, such as 127.0.0.1.",
     )
 }
 
@@ -220,8 +224,8 @@ pub(crate) fn misdirected() -> Response {
 pub(crate) fn method_not_allowed() -> Response {
     let mut response = page(
         StatusCode::METHOD_NOT_ALLOWED,
-        "Only to be read",
-        "This feed can be read here, and nothing else.",
+        "Method not allowed",
+        "This feed is read-only.",
     );
     let allow = HeaderValue::from_static("GET, HEAD");
     response.headers_mut().insert(ALLOW, allow);
@@ -232,8 +236,8 @@ pub(crate) fn method_not_allowed() -> Response {
 pub(crate) fn failed() -> Response {
     page(
         StatusCode::INTERNAL_SERVER_ERROR,
-        "That did not work",
-        "The page could not be made. `ourspace verify` checks the home.",
+        "Something went wrong",
+        "The page could not be loaded. Run `ourspace verify` to check the data directory.",
     )
 }
 
@@ -243,7 +247,7 @@ fn page(status: StatusCode, title: &str, text: &str) -> Response {
          <meta name=\"viewport\" content=\"width=device-width\">\n<title>{title}</title>\n\
          <link rel=\"stylesheet\" href=\"/feed.css\">\n\
          <main class=\"page\"><h1>{title}</h1>\n<p>{text}</p>\n\
-         <p><a href=\"/\">To the newest posts</a></p></main>\n</html>\n"
+         <p><a href=\"/\">Go to the latest posts</a></p></main>\n</html>\n"
     );
     let mut headers = HeaderMap::new();
     for (name, value) in [

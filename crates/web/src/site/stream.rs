@@ -25,7 +25,7 @@ pub(crate) fn body(mut file: KeptFile, range: Range<u64>) -> Body {
     let (sender, receiver) = mpsc::channel(AHEAD);
     tokio::task::spawn_blocking(move || {
         if let Err(error) = send(&mut file, range, &sender) {
-            tracing::error!(%error, cid = %file.cid(), "a kept file cannot be read");
+            tracing::error!(%error, cid = %file.cid(), "could not read a stored file");
             // The length was promised: the connection has to break.
             sender.blocking_send(Err(error)).ok();
         }
