@@ -7,7 +7,7 @@ use std::{io, time::Duration};
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
     /// The address is none that is asked.
-    #[error("{url} is not asked: {why}")]
+    #[error("cannot request {url}: {why}")]
     Url {
         /// The address.
         url: String,
@@ -15,7 +15,9 @@ pub enum HttpError {
         why: &'static str,
     },
     /// The host is in a private network, and must not be.
-    #[error("{0} is in a private network; allow that for this address if it is meant")]
+    #[error(
+        "{0} is on a private network; if you trust this address, allow private network access for it"
+    )]
     Private(String),
     /// No connection came about.
     #[error("could not connect to {host}: {source}")]
@@ -26,7 +28,7 @@ pub enum HttpError {
         source: io::Error,
     },
     /// The host did not follow HTTP, or the connection broke.
-    #[error("{host} did not answer as a web server should: {source}")]
+    #[error("{host} sent an invalid HTTP response: {source}")]
     Http {
         /// The host.
         host: String,
@@ -34,10 +36,10 @@ pub enum HttpError {
         source: hyper::Error,
     },
     /// The answer did not begin in time, or went on too slowly.
-    #[error("{0} answers too slowly; try again later")]
+    #[error("{0} is responding too slowly; try again later")]
     Slow(String),
     /// The answer is longer than whoever asked can use.
-    #[error("the answer of {host} is longer than {limit} bytes")]
+    #[error("the response from {host} is larger than {limit} bytes")]
     TooLarge {
         /// The host.
         host: String,
@@ -45,10 +47,10 @@ pub enum HttpError {
         limit: u64,
     },
     /// The answer is packed in a way that was not asked for, or wrongly.
-    #[error("the answer of {0} cannot be unpacked")]
+    #[error("could not decompress the response from {0}")]
     Packed(String),
     /// The host sends on to an address that is not followed.
-    #[error("{host} sends on to where nobody follows: {why}")]
+    #[error("could not follow the redirect from {host}: {why}")]
     Redirect {
         /// The host.
         host: String,
@@ -56,7 +58,7 @@ pub enum HttpError {
         why: &'static str,
     },
     /// The host wants to be left alone, or failed often: it is not asked before.
-    #[error("{host} is not asked again before {} seconds have passed", .wait.as_secs())]
+    #[error("waiting {} seconds before contacting {host} again", .wait.as_secs())]
     Later {
         /// The host.
         host: String,
@@ -64,7 +66,7 @@ pub enum HttpError {
         wait: Duration,
     },
     /// Where the answer was to be written could not be written to.
-    #[error("could not keep what came: {0}")]
+    #[error("could not save the download: {0}")]
     Keep(#[source] io::Error),
 }
 

@@ -32,7 +32,7 @@ async fn fetch(
 ) -> Result<WebAnswer, HttpError> {
     let url = Url::parse(ask.url).map_err(|_| HttpError::Url {
         url: ask.url.chars().take(200).collect(),
-        why: "that is no address",
+        why: "invalid URL",
     })?;
     let mut limits = Limits::bytes(ask.limit);
     if ask.limit > LARGE {

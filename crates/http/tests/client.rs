@@ -204,7 +204,7 @@ async fn twenty_redirects_and_locations_of_8_kib_are_followed() {
         let answer = ask(&client, &format!("http://a.example/{path}")).await;
         assert_eq!(answer.unwrap().body.whole().await.unwrap(), b"arrived");
     }
-    for (path, why) in [("hop/21", "too many times"), ("signed/8193", "8 KiB")] {
+    for (path, why) in [("hop/21", "too many redirects"), ("signed/8193", "8 KiB")] {
         let error = ask(&client, &format!("http://a.example/{path}")).await;
         let error = error.unwrap_err().to_string();
         assert!(error.contains(why), "{path}: {error}");
@@ -231,9 +231,9 @@ async fn redirects_that_lead_nowhere_good_are_not_followed() {
     let plain = village.serve("a.example", router).await;
     let client = village.client();
     for (path, what) in [
-        ("loop", "too many times"),
-        ("none", "it does not say where"),
-        ("mail", "no web server"),
+        ("loop", "too many redirects"),
+        ("none", "the redirect has no location"),
+        ("mail", "reserved for another protocol"),
         ("file", "only http and https"),
         ("inside", "private network"),
     ] {
@@ -263,7 +263,7 @@ async fn redirects_that_lead_nowhere_good_are_not_followed() {
     let net = Arc::clone(&village) as Arc<dyn ourspace_protocol::seams::Net>;
     let client = Client::new(net, std::slice::from_ref(&authority.root)).unwrap();
     let error = ask(&client, "https://safe.example/mail").await.unwrap_err();
-    assert!(error.to_string().contains("safe connection"), "{error}");
+    assert!(error.to_string().contains("from HTTPS to HTTP"), "{error}");
 }
 
 #[tokio::test]

@@ -75,7 +75,7 @@ async fn a_feed_is_fetched_once_and_then_only_when_it_is_new() {
         .fetch(ask("http://a.example/long"), &mut body)
         .await
         .unwrap_err();
-    assert!(long.text.contains("longer than 1000 bytes"), "{long}");
+    assert!(long.text.contains("larger than 1000 bytes"), "{long}");
     for url in ["nonsense", "ftp://a.example/", "http://127.0.0.1:1/"] {
         assert!(client.fetch(ask(url), &mut body).await.is_err(), "{url}");
     }
@@ -100,5 +100,5 @@ async fn a_full_disk_is_said() {
         .client()
         .fetch(ask("http://a.example/"), &mut Full)
         .await;
-    assert!(error.unwrap_err().text.contains("could not keep"));
+    assert!(error.unwrap_err().text.contains("could not save"));
 }

@@ -23,8 +23,8 @@ pub fn clean<R: Read + Seek, W: Write>(input: R, out: &mut W) -> Result<Clean, M
     let media = sniff(&source.head(0, 8192)?)?;
     if media.kind == Kind::Picture {
         return Err(MediaError::NotTaken {
-            found: "a picture in place of a video or sound",
-            advice: "add it as a picture",
+            found: "an image in place of video or audio",
+            advice: "add it as an image",
         });
     }
     let mut sink = Sink::new(out);

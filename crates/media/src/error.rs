@@ -7,7 +7,7 @@ use std::io;
 #[non_exhaustive]
 pub enum MediaError {
     /// A kind of file that is not taken.
-    #[error("{found} is not taken: {advice}")]
+    #[error("{found} is not supported: {advice}")]
     NotTaken {
         /// What the file is.
         found: &'static str,
@@ -15,7 +15,7 @@ pub enum MediaError {
         advice: &'static str,
     },
     /// The file ends before what it announces.
-    #[error("the {what} is cut off: its end is missing; copy or export it again")]
+    #[error("the {what} is truncated; copy or export it again")]
     CutOff {
         /// The kind of file.
         what: &'static str,
@@ -30,7 +30,8 @@ pub enum MediaError {
     },
     /// More pixels than are decoded.
     #[error(
-        "the picture is {width} x {height} pixels, more than is taken ({} million, no side over {}): make it smaller first",
+        "the image is {width} x {height} pixels, over the limit ({} megapixels, {} pixels per \
+         side); resize it first",
         crate::limits::PICTURE_PIXELS / 1_000_000,
         crate::limits::PICTURE_SIDE
     )]
@@ -42,7 +43,7 @@ pub enum MediaError {
     },
     /// Decoding would need more memory than is given to one picture.
     #[error(
-        "decoding the picture would need {needed} MB of memory, more than {limit} MB: {advice}"
+        "decoding the image would need {needed} MB of memory, over the {limit} MB limit: {advice}"
     )]
     TooMuchMemory {
         /// Estimated need in MB.
@@ -53,7 +54,7 @@ pub enum MediaError {
         advice: &'static str,
     },
     /// A file, or a part of it that must be held in memory, is too large.
-    #[error("the {what} is {size} bytes, more than the {limit} that are taken: make it smaller")]
+    #[error("the {what} is {size} bytes, over the limit of {limit} bytes; make it smaller")]
     TooLarge {
         /// The file or the part.
         what: &'static str,
@@ -63,20 +64,18 @@ pub enum MediaError {
         limit: u64,
     },
     /// The picture could not be decoded.
-    #[error(
-        "the picture could not be decoded ({0}); open it in another program and export it again"
-    )]
+    #[error("could not decode the image ({0}); open it in another program and export it again")]
     Decode(String),
     /// A variant could not be made.
-    #[error("the picture's WebP could not be made ({0}); please report this with the picture")]
+    #[error("could not convert the image to WebP ({0}); please report this and include the image")]
     Encode(String),
     /// A text that no QR code holds.
-    #[error("this is too long for a QR code")]
+    #[error("the text is too long for a QR code")]
     LongCode,
     /// The file could not be read.
-    #[error("the file could not be read: {0}")]
+    #[error("could not read the file: {0}")]
     Read(#[source] io::Error),
     /// The copy could not be written.
-    #[error("the copy could not be written: {0}")]
+    #[error("could not write the copy: {0}")]
     Write(#[source] io::Error),
 }

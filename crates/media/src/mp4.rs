@@ -75,7 +75,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
     // could ask for millions of entries.
     let len = header.len() as u64 + layout.size;
     if !fragments.is_empty() && len > source.len() + GROWTH {
-        return Err(source.damaged("its fragments name more samples than it holds"));
+        return Err(source.damaged("its fragments list more samples than it contains"));
     }
     out.write(&header)?;
     drop(header);
@@ -148,9 +148,9 @@ fn walk<R: Read + Seek>(source: &mut Source<R>) -> Result<Found, MediaError> {
         match &kind {
             b"ftyp" if brands.is_empty() => brands = source.part(data, size - header, 4096)?,
             b"moov" if index.is_none() => index = Some(source.part(data, size - header, INDEX)?),
-            b"moov" => return Err(source.damaged("it holds two indexes")),
+            b"moov" => return Err(source.damaged("it has two indexes")),
             b"moof" if fragments.len() >= FRAGMENTS => {
-                return Err(source.damaged("it has more fragments than a film of days"));
+                return Err(source.damaged("it has too many fragments"));
             }
             b"moof" => {
                 let data = source.part(data, size - header, left)?;

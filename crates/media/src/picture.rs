@@ -135,16 +135,14 @@ fn open(bytes: &[u8]) -> Result<Stripped, MediaError> {
     let media = sniff(bytes.get(..8192).unwrap_or(bytes))?;
     if media.kind != Kind::Picture {
         return Err(MediaError::NotTaken {
-            found: "a video or sound in place of a picture",
+            found: "video or audio in place of an image",
             advice: "choose a JPEG, PNG, GIF or WebP file",
         });
     }
     let stripped = strip::strip(bytes, media)?;
     let (width, height) = (stripped.width, stripped.height);
     if width == 0 || height == 0 {
-        return Err(MediaError::Decode(
-            "it has no width or no height".to_owned(),
-        ));
+        return Err(MediaError::Decode("its width or height is zero".to_owned()));
     }
     let pixels = u64::from(width) * u64::from(height);
     if pixels > PICTURE_PIXELS || width.max(height) > PICTURE_SIDE {
@@ -165,7 +163,7 @@ fn advice(media: Type) -> &'static str {
     if media == Type::JPEG {
         "export it as a baseline (not progressive) JPEG, or make it smaller"
     } else if media == Type::PNG {
-        "export it with 8 bits a channel, or make it smaller"
+        "export it with 8 bits per channel, or make it smaller"
     } else {
         "make it smaller"
     }

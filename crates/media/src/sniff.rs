@@ -10,10 +10,10 @@ use crate::{
     source::{be16, be32},
 };
 
-const TAKEN: &str = "pictures are taken as JPEG, PNG, GIF or WebP, video as MP4, MOV or WebM, sound as MP3, M4A, AAC, OGG, Opus, FLAC or WAV";
+const TAKEN: &str = "use JPEG, PNG, GIF or WebP for images; MP4, MOV or WebM for video; or MP3, M4A, AAC, OGG, Opus, FLAC or WAV for audio";
 const EXPORT_JPEG: &str = "export it as JPEG (on a phone: share it as \"most compatible\")";
-const EXPORT_PNG: &str = "export it as PNG, which cannot carry scripts";
-const EXPORT_MP4: &str = "export it as MP4 (H.264) or WebM, which browsers play";
+const EXPORT_PNG: &str = "export it as PNG, which cannot contain scripts";
+const EXPORT_MP4: &str = "export it as MP4 (H.264) or WebM, which browsers can play";
 
 /// Looks at the head of a file and says what it is.
 ///
@@ -128,11 +128,11 @@ fn iso(head: &[u8]) -> Option<Result<Type, MediaError>> {
     let avif = |brand: &[u8]| matches!(brand, b"avif" | b"avis");
     Some(
         if avif(major) || (still(major) && brands.clone().any(avif)) {
-            refuse("an AVIF picture", EXPORT_JPEG)
+            refuse("an AVIF image", EXPORT_JPEG)
         } else if still(major) {
-            refuse("a HEIC picture", EXPORT_JPEG)
+            refuse("a HEIC image", EXPORT_JPEG)
         } else if matches!(major, b"crx ") {
-            refuse("a camera's raw picture", EXPORT_JPEG)
+            refuse("a camera raw image", EXPORT_JPEG)
         } else if major == b"qt  " {
             Ok(Type::MOV)
         } else if matches!(major, b"M4A " | b"M4B " | b"M4P " | b"F4A ") {
@@ -197,12 +197,12 @@ const KNOWN: [(&[u8], &str, &str); 18] = [
         "a PDF document",
         "export its pages as PNG or JPEG, or link to it",
     ),
-    (b"II*\0", "a TIFF or a camera's raw picture", EXPORT_JPEG),
-    (b"MM\0*", "a TIFF or a camera's raw picture", EXPORT_JPEG),
-    (b"BM", "a BMP picture", "export it as PNG"),
-    (b"\xFF\x0A", "a JPEG XL picture", EXPORT_JPEG),
-    (b"\0\0\0\x0CJXL ", "a JPEG XL picture", EXPORT_JPEG),
-    (b"\0\0\0\x0CjP  ", "a JPEG 2000 picture", EXPORT_JPEG),
+    (b"II*\0", "a TIFF or camera raw image", EXPORT_JPEG),
+    (b"MM\0*", "a TIFF or camera raw image", EXPORT_JPEG),
+    (b"BM", "a BMP image", "export it as PNG"),
+    (b"\xFF\x0A", "a JPEG XL image", EXPORT_JPEG),
+    (b"\0\0\0\x0CJXL ", "a JPEG XL image", EXPORT_JPEG),
+    (b"\0\0\0\x0CjP  ", "a JPEG 2000 image", EXPORT_JPEG),
     (b"8BPS", "a Photoshop file", "export it as PNG or JPEG"),
     (b"PK\x03\x04", "a ZIP archive or office document", TAKEN),
     (
@@ -213,7 +213,11 @@ const KNOWN: [(&[u8], &str, &str); 18] = [
     (b"FLV", "a Flash video", EXPORT_MP4),
     (b"\0\0\x01\xBA", "an MPEG video", EXPORT_MP4),
     (b"\0\0\x01\xB3", "an MPEG video", EXPORT_MP4),
-    (b"FORM", "an AIFF sound", "export it as FLAC, WAV or MP3"),
+    (
+        b"FORM",
+        "an AIFF audio file",
+        "export it as FLAC, WAV or MP3",
+    ),
     (
         b"#!AMR",
         "an AMR voice recording",
@@ -238,7 +242,7 @@ fn unknown(head: &[u8]) -> Result<Type, MediaError> {
         || begins(b"<!doctype svg")
         || drawing && (begins(b"<?xml") || begins(b"<!--"))
     {
-        return refuse("an SVG drawing", EXPORT_PNG);
+        return refuse("an SVG image", EXPORT_PNG);
     }
     let pages: [&[u8]; 5] = [b"<!doctype html", b"<html", b"<head", b"<script", b"<?xml"];
     if pages.iter().any(|word| begins(word)) {
@@ -251,7 +255,7 @@ fn unknown(head: &[u8]) -> Result<Type, MediaError> {
         return refuse("an MPEG video", EXPORT_MP4);
     }
     if be16(head, 0).is_some_and(|word| word & 0xFFE0 == 0xFFE0) {
-        return refuse("this sound file", "export it as MP3 (layer III) or M4A");
+        return refuse("this audio format", "export it as MP3 (layer III) or M4A");
     }
-    refuse("this kind of file", TAKEN)
+    refuse("this file type", TAKEN)
 }

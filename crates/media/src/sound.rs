@@ -37,7 +37,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
         source.name("OGG file");
         return ogg::clean(source, out);
     }
-    source.name("sound file");
+    source.name("audio file");
     let tag = id3::skip(source)?;
     let head = source.head(tag.end, 8)?;
     let mut clean = if head.starts_with(b"fLaC") {

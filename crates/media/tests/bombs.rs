@@ -131,10 +131,7 @@ fn pictures_beyond_the_limits_are_refused_by_their_headers() {
             bytes.splice(8..33, whole);
         }
         let verdict = verdict(name, &bytes);
-        assert!(
-            verdict.contains("make it smaller first"),
-            "{name}: {verdict}"
-        );
+        assert!(verdict.contains("resize it first"), "{name}: {verdict}");
     }
     let mut screen = gif(2, 2, 1);
     screen[6..10].fill(0xFF);

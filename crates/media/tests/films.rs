@@ -172,11 +172,7 @@ fn tables_that_lie_are_refused() {
     ));
     let overlap = refused(&[(32, 8), (32, 8), (32, 8)]);
     assert!(overlap.to_string().contains("overlap"), "{overlap}");
-    assert!(
-        refused(&[])
-            .to_string()
-            .contains("neither pictures nor sound")
-    );
+    assert!(refused(&[]).to_string().contains("no video or audio track"));
     let elsewhere = Track {
         reference: 0,
         ..pictures(&[(32, 4)])
@@ -237,11 +233,11 @@ fn fragments_become_one_index() {
 #[test]
 fn fragments_that_lie_are_refused() {
     for (flags, runs, says) in [
-        (0, &[300_u32][..], "cut off"),
-        (0, &[u32::MAX], "more samples"),
+        (0, &[300_u32][..], "truncated"),
+        (0, &[u32::MAX], "too many samples"),
         (0x200, &[1_000_000, 4], "too short"),
-        (0x200, &[1, u32::MAX], "cut off"),
-        (1, &[1, 0x8000_0000], "before the file"),
+        (0x200, &[1, u32::MAX], "truncated"),
+        (1, &[1, 0x8000_0000], "offset is out of range"),
     ] {
         let error = done(&fragmented(b"AAAABBBB", flags, runs)).unwrap_err();
         assert!(error.to_string().contains(says), "{runs:?}: {error}");
@@ -255,10 +251,7 @@ fn fragments_that_lie_are_refused() {
     assert!(error.to_string().contains("unknown track"), "{error}");
     let mixed = [film(b"AAAA", &[pictures(&[(32, 4)])]), part(b"moof", b"")].concat();
     let error = done(&mixed).unwrap_err();
-    assert!(
-        error.to_string().contains("fragmented from its middle on"),
-        "{error}"
-    );
+    assert!(error.to_string().contains("partly fragmented"), "{error}");
     let alone = [film(b"AAAA", &[pictures(&[])]), part(b"moof", b"")].concat();
     assert!(matches!(done(&alone), Err(MediaError::Damaged { .. })));
 }

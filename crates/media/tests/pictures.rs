@@ -277,7 +277,7 @@ fn cut_pictures_are_refused_by_name() {
                 "cut at {cut} of {}: {error}",
                 bytes.len()
             );
-            assert!(error.to_string().contains("cut off"));
+            assert!(error.to_string().contains("truncated"));
         }
     }
 }

@@ -126,7 +126,7 @@ fn a_web_page_that_begins_like_a_picture_is_refused() {
         .concat();
         let error = picture(&page, true).unwrap_err().to_string();
         assert!(
-            error.contains("damaged") || error.contains("cut off"),
+            error.contains("damaged") || error.contains("truncated"),
             "{error}"
         );
     }
@@ -139,7 +139,7 @@ fn pictures_and_streams_have_their_own_doors() {
         &mut Vec::new(),
     )
     .unwrap_err();
-    assert!(error.to_string().contains("add it as a picture"), "{error}");
+    assert!(error.to_string().contains("add it as an image"), "{error}");
     let error = picture(b"fLaC\0\0\0\x22", false).unwrap_err();
     assert!(error.to_string().contains("JPEG"), "{error}");
 }

@@ -23,7 +23,7 @@ pub(crate) fn parse(address: &str) -> Result<Multiaddr, NodeError> {
             | Protocol::Dnsaddr(_)
             | Protocol::Memory(_),
         ) => Ok(parsed),
-        _ => Err(wrong("it begins with no host".to_owned())),
+        _ => Err(wrong("it does not start with a host".to_owned())),
     }
 }
 
@@ -49,9 +49,9 @@ pub fn check_address(address: &str) -> Result<(), NodeError> {
     let ports = parsed.iter().take_while(own).filter(is_port).count();
     match ports {
         0 if matches!(parsed.iter().next(), Some(Protocol::Dnsaddr(_))) => Ok(()),
-        0 => Err(wrong("it names no port")),
+        0 => Err(wrong("it has no port")),
         1 => Ok(()),
-        _ => Err(wrong("it names several ports")),
+        _ => Err(wrong("it has more than one port")),
     }
 }
 
@@ -83,7 +83,7 @@ pub fn external_addresses(text: &str, port: u16) -> Result<Vec<String>, NodeErro
         }
         match is_supported(&address) && !is_relayed(&address) {
             true => Ok(address.to_string()),
-            false => Err(wrong("others cannot dial it over TCP or QUIC")),
+            false => Err(wrong("peers cannot dial it over TCP or QUIC")),
         }
     };
     all.iter().map(check).collect()

@@ -80,7 +80,7 @@ impl NetworkBehaviour for Asking {
         let client = &mut self.0;
         let take = || client.on_connection_handler_event(peer, connection, event);
         if catch_unwind(AssertUnwindSafe(take)).is_err() {
-            tracing::debug!(%peer, "a relay has answered too late");
+            tracing::debug!(%peer, "a relay responded too late");
         }
     }
 

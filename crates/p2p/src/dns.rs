@@ -107,7 +107,7 @@ impl Transport for Dns {
             };
             let dials: Vec<_> = resolved.into_iter().filter_map(dial).collect();
             if dials.is_empty() {
-                return Err(failed(&name, "it leads to no public address"));
+                return Err(failed(&name, "it does not resolve to a public address"));
             }
             let ((output, address), _) = select_ok(dials).await?;
             if !is_relayed(&address) {
@@ -144,7 +144,7 @@ async fn resolve_nested(address: Multiaddr) -> io::Result<Vec<Multiaddr>> {
             .into_iter()
             .collect());
     }
-    let resolver = resolver().map_err(|_| failed(&name, "the system has no name server"))?;
+    let resolver = resolver().map_err(|_| failed(&name, "no DNS server is configured"))?;
     let mut seen = HashSet::from([address.clone()]);
     let (mut open, mut resolved) = (vec![address], Vec::new());
     let (mut lookups, mut error) = (0, failed(&name, "no TCP or QUIC address is listed"));
@@ -163,7 +163,7 @@ async fn resolve_nested(address: Multiaddr) -> io::Result<Vec<Multiaddr>> {
                 } else if lookups < LOOKUPS && seen.insert(address.clone()) {
                     open.push(address);
                 } else {
-                    error = failed(&name, "its records loop or nest too deep");
+                    error = failed(&name, "its records loop or are nested too deeply");
                 }
             }
         }
@@ -193,7 +193,7 @@ async fn look_up(resolver: &TokioResolver, address: Multiaddr) -> io::Result<Vec
     };
     // RFC 7686: these names must never reach DNS.
     if name.trim_end_matches('.').ends_with(".onion") {
-        return Err(failed(&name, "it is an onion name"));
+        return Err(failed(&name, "it is an onion address"));
     }
     if !matches!(address.iter().next(), Some(Protocol::Dnsaddr(_))) {
         let ips = resolver.lookup_ip(name.as_str()).await.map_err(explain)?;

@@ -6,18 +6,16 @@ use std::{error::Error, fmt::Display, io};
 #[derive(Debug, thiserror::Error)]
 pub enum NodeError {
     /// The node's key is none.
-    #[error("the key of this node cannot be used: {0}")]
+    #[error("invalid node key: {0}")]
     Key(String),
     /// Not a multiaddr.
-    #[error(
-        "{0:?} is no address of a node ({1}); one looks like /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…"
-    )]
+    #[error("{0:?} is not a peer address ({1}); example: /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
     Address(String, String),
     /// An address that is not to be had.
-    #[error("cannot listen at {0}: {1}; another program may use the port")]
+    #[error("cannot listen on {0}: {1}; another program may be using the port")]
     Listen(String, String),
     /// No multicast.
-    #[error("cannot look for nodes in the local network: {0}")]
+    #[error("cannot discover peers on the local network: {0}")]
     Mdns(io::Error),
     /// The node has stopped.
     #[error("the node has stopped")]

@@ -145,7 +145,9 @@ fn watched(stream: tcp::tokio::TcpStream) -> tcp::tokio::TcpStream {
     #[cfg(any(target_os = "linux", target_os = "android"))]
     let set = set.and_then(|()| socket.set_tcp_user_timeout(Some(SILENCE)));
     if let Err(error) = set {
-        tracing::debug!("a dead connection will be found late: {error}");
+        tracing::debug!(
+            "could not set TCP keepalive; dead connections will be detected late: {error}"
+        );
     }
     stream
 }

@@ -17,10 +17,10 @@ pub struct Account(pub [u8; 20]);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AccountError {
     /// Not `0x` and 40 hex digits.
-    #[error("not an address: expected 0x and 40 hexadecimal digits")]
+    #[error("not an address: expected 0x followed by 40 hexadecimal digits")]
     Form,
     /// Mixed case that does not match the EIP-55 checksum: a digit is probably mistyped.
-    #[error("the address has a typing error: its checksum does not match")]
+    #[error("the address has a typo: its checksum does not match")]
     Checksum,
 }
 
@@ -117,7 +117,7 @@ impl<'de> serde::Deserialize<'de> for Account {
         let account: Self = text.parse().map_err(serde::de::Error::custom)?;
         if account.to_string() != text {
             return Err(serde::de::Error::custom(
-                "address not in its EIP-55 spelling",
+                "address is not in EIP-55 checksum form",
             ));
         }
         Ok(account)

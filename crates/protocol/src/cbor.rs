@@ -14,28 +14,28 @@ use crate::{
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CborError {
     /// The input ends in the middle of a value, or a length points past its end.
-    #[error("the input ends too early")]
+    #[error("unexpected end of input")]
     Truncated,
     /// There are bytes after the value.
-    #[error("there are bytes after the end of the value")]
+    #[error("trailing bytes after the value")]
     Trailing,
     /// Another kind of value than expected stands here.
-    #[error("a value of another type was expected here")]
+    #[error("unexpected value type")]
     Type,
     /// A head that is not the shortest, an indefinite length, a simple value or a float.
-    #[error("the encoding is not the deterministic one")]
+    #[error("the encoding is not canonical")]
     NotCanonical,
     /// A text that is not UTF-8.
-    #[error("a text is not UTF-8")]
+    #[error("a string is not valid UTF-8")]
     Utf8,
     /// A fixed-size field has another size, or a list has more entries than its limit.
-    #[error("a field has a size that is not allowed")]
+    #[error("a field has an invalid size")]
     Size,
     /// A link that is not a CIDv1 with a SHA-256 hash.
     #[error("a link is not a CIDv1 with sha2-256")]
     Link,
     /// The value is of a later version of the protocol: not wrong, only unreadable here.
-    #[error("version {0} is not known here; a newer program may read it")]
+    #[error("unsupported version {0}; a newer version of OurSpace may be able to read it")]
     Version(u64),
 }
 

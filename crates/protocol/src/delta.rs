@@ -34,13 +34,13 @@ pub enum DeltaError {
     #[error("the delta is larger than {} bytes", limits::DELTA_BYTES)]
     TooLarge,
     /// Its SHA-256 is not the one in the record.
-    #[error("the delta is not the one that the record names")]
+    #[error("the delta does not match the hash in the record")]
     HashMismatch,
     /// Not the deterministic encoding.
-    #[error("the bytes are not a delta: {0}")]
+    #[error("malformed delta: {0}")]
     Malformed(#[from] CborError),
     /// An item, profile or follow inside is not the canonical JSON of one.
-    #[error("the delta holds a malformed {0}")]
+    #[error("the delta contains a malformed {0}")]
     Source(&'static str),
 }
 

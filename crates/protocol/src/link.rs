@@ -29,18 +29,19 @@ pub struct Link {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LinkError {
     /// Not of the form.
-    #[error("not a link to an account: one looks like ourspace:0x…?peer=/ip4/…/tcp/4011/p2p/12D3…")]
+    #[error("not an invite link: expected ourspace:0x…?peer=/ip4/…/tcp/4011/p2p/12D3…")]
     Form,
     /// The account.
-    #[error("the account in the link is none: it was mistyped or cut short")]
+    #[error("the link's account address is invalid; it may be mistyped or incomplete")]
     Account,
     /// One of the nodes.
     #[error(
-        "a node in the link has no address of the form /ip4/…/tcp/…/p2p/… or /ip4/…/udp/…/quic-v1/p2p/…"
+        "a peer address in the link is invalid: expected /ip4/…/tcp/…/p2p/… or \
+         /ip4/…/udp/…/quic-v1/p2p/…"
     )]
     Peer,
     /// Too much of it.
-    #[error("the link is too long, or names more than {PEERS} nodes")]
+    #[error("the link is too long or lists more than {PEERS} peers")]
     Long,
 }
 

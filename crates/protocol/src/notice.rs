@@ -32,13 +32,16 @@ pub enum NoticeError {
     #[error(transparent)]
     Announcement(#[from] AnnouncementError),
     /// The delta is not there, or larger than [`limits::DELTA_BYTES`].
-    #[error("a notice without a delta of at most {} bytes", limits::DELTA_BYTES)]
+    #[error(
+        "a notification must contain a delta of at most {} bytes",
+        limits::DELTA_BYTES
+    )]
     Size,
     /// The delta is not the encoding of one.
     #[error(transparent)]
     Delta(#[from] DeltaError),
     /// The delta breaks the rules of feeds.
-    #[error("a notice whose items break the rules of feeds")]
+    #[error("a notification contains invalid items")]
     Rules,
 }
 

@@ -27,10 +27,10 @@ pub enum Refusal {
     #[error("the record is larger than {} bytes", limits::RECORD_BYTES)]
     TooLarge,
     /// Not the deterministic encoding, or a field of another type or size.
-    #[error("the bytes are malformed: {0}")]
+    #[error("malformed data: {0}")]
     Malformed(CborError),
     /// Of a later version of the protocol: hold or ignore it.
-    #[error("written for version {0} of the protocol; a newer program may read it")]
+    #[error("written for protocol version {0}; a newer version of OurSpace may be able to read it")]
     UnknownVersion(u64),
     /// A timestamp after [`MAX_MILLIS`], or an epoch above the instant of its record or grant:
     /// so nobody can raise an epoch so high that it can never be raised again.
@@ -46,47 +46,47 @@ pub enum Refusal {
     #[error("a location is malformed")]
     LocationMalformed,
     /// The grant is another account's.
-    #[error("the grant belongs to another account")]
+    #[error("the device authorization belongs to another account")]
     GrantOfAnotherAccount,
     /// A scope that this version does not know.
-    #[error("the grant's scope is unknown")]
+    #[error("the device authorization has an unknown scope")]
     UnknownScope,
     /// The grant ends before it begins.
-    #[error("the grant ends before it begins")]
+    #[error("the device authorization expires before it starts")]
     GrantReversed,
     /// The grant lasts longer than [`limits::GRANT_LIFE`].
-    #[error("the grant lasts longer than two years")]
+    #[error("the device authorization lasts longer than two years")]
     GrantTooLong,
     /// The record's epoch is not its grant's.
-    #[error("the record's epoch is not its grant's")]
+    #[error("the record's epoch does not match its device authorization")]
     EpochNotOfGrant,
     /// The record was signed before the grant began.
-    #[error("the record is older than its grant")]
+    #[error("the record predates its device authorization")]
     BeforeGrant,
     /// The record was signed after the grant ended.
-    #[error("the record is newer than its grant allows")]
+    #[error("the record was signed after its device authorization expired")]
     AfterGrant,
     /// The succession does not match the commitment of the account's grants.
     #[error("this is not the successor that the account named")]
     NotTheSuccessor,
     /// No address can be recovered from the grant's signature.
-    #[error("the grant's signature is malformed")]
+    #[error("the device authorization's signature is malformed")]
     GrantSignatureMalformed,
     /// Somebody else than the account signed the grant.
-    #[error("the grant is not signed by the account")]
+    #[error("the device authorization is not signed by the account")]
     GrantNotSignedByAccount,
     /// No address can be recovered from the signature.
     #[error("the signature is malformed")]
     SignatureMalformed,
     /// Somebody else signed than the device (a record with a grant), the account (without)
     /// or the successor.
-    #[error("not signed by whom it names as its signer")]
+    #[error("the signature does not match the stated signer")]
     NotSignedBySigner,
     /// A higher epoch of the account is known: the signer's permission was revoked.
-    #[error("the permission of its device was taken back")]
+    #[error("the device's authorization was revoked")]
     EpochSuperseded,
     /// More than [`limits::CLOCK_SKEW`] ahead of the reader's clock: hold or ignore it.
-    #[error("dated more than five minutes ahead of the clock here")]
+    #[error("dated more than five minutes ahead of this computer's clock")]
     FromTheFuture,
 }
 

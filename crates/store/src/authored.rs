@@ -116,5 +116,5 @@ impl Writer<'_> {
 }
 
 fn damaged(error: &serde_json::Error) -> StoreError {
-    StoreError::damaged(format!("what was authored here ({error})"))
+    StoreError::damaged(format!("local publishing history ({error})"))
 }

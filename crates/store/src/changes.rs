@@ -28,7 +28,7 @@ impl FileChanges {
         }
         for volume in self.gone {
             if let Err(error) = volumes.remove(volume) {
-                tracing::warn!(%error, "left until the next start");
+                tracing::warn!(%error, "could not remove an unused file; will retry at next startup");
             }
         }
     }

@@ -59,7 +59,7 @@ pub(crate) fn settle(
             Ok(()) => conn.execute_batch("RELEASE compact")?,
             // Room is made of what was dropped when there is some for a copy, or the damaged file is added again.
             Err(error @ (StoreError::DamagedBlock(_) | StoreError::Full)) if !purged => {
-                tracing::warn!(%error, "a pack was not compacted");
+                tracing::warn!(%error, "could not compact a pack file");
                 conn.execute_batch("ROLLBACK TO compact; RELEASE compact")?;
                 if let Some(mut staged) = files.staged.pop() {
                     staged.undo(volumes);

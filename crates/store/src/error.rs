@@ -15,7 +15,7 @@ use rusqlite::ErrorCode;
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// Another process writes to this home.
-    #[error("the home {home} is in use by another OurSpace ({holder}); stop it, or let it do the work", home = .home.display())]
+    #[error("the data directory {home} is in use by another OurSpace process ({holder}); stop it, or make the change through it", home = .home.display())]
     InUse {
         /// The home.
         home: PathBuf,
@@ -23,26 +23,28 @@ pub enum StoreError {
         holder: String,
     },
     /// There is no store in this home.
-    #[error("there is no OurSpace in {home}; `ourspace init` makes one", home = .0.display())]
+    #[error("no OurSpace account in {home}; run `ourspace init` to create one", home = .0.display())]
     Absent(PathBuf),
     /// The home, or the disk that holds it, does not take writes.
     #[error(
-        "the home is read-only; make it writable for this user, or use another with --home (nothing was changed)"
+        "the data directory is read-only; make it writable for this user, or choose another with \
+         --home (nothing was changed)"
     )]
     ReadOnly,
     /// The store was opened for reading only.
-    #[error("this store was opened for reading only")]
+    #[error("this store was opened read-only")]
     ReadersOnly,
     /// A stage was given to a store that did not make it.
     #[error("the staged files belong to another store")]
     OtherStore,
     /// The disk is full.
     #[error(
-        "the disk that holds the home is full; free some space and try again (nothing was changed)"
+        "the disk with the data directory is full; free up disk space and try again (nothing was \
+         changed)"
     )]
     Full,
     /// The database is no database, or its pages contradict each other.
-    #[error("the database {path} is damaged ({what}); nothing was changed: restore the home from a backup", path = .path.display())]
+    #[error("the database {path} is damaged ({what}); restore the data directory from a backup (nothing was changed)", path = .path.display())]
     Corrupt {
         /// The database.
         path: PathBuf,
@@ -51,7 +53,8 @@ pub enum StoreError {
     },
     /// The home was written by a newer program.
     #[error(
-        "the home was written by a newer OurSpace (layout {found}, this program knows up to {known}); update the program"
+        "the data directory was written by a newer version of OurSpace (schema {found}; this \
+         version supports up to {known}); update OurSpace"
     )]
     Newer {
         /// Layout of the home.
@@ -61,7 +64,9 @@ pub enum StoreError {
     },
     /// The home was written by an older program, and only read.
     #[error(
-        "the home was written by an older OurSpace (layout {found}; this program has {known}): open it once with a command that may write to it, such as `ourspace status`"
+        "the data directory was written by an older version of OurSpace (schema {found}; this \
+         version uses {known}); upgrade it by running a command with write access, such as \
+         `ourspace status`"
     )]
     Older {
         /// Layout of the home.
@@ -70,13 +75,13 @@ pub enum StoreError {
         known: i64,
     },
     /// A stored value is not what was stored.
-    #[error("the store holds a damaged {what}; restore the home from a backup")]
+    #[error("the store contains a damaged {what}; restore the data directory from a backup")]
     Damaged {
         /// What it was.
         what: String,
     },
     /// A block's bytes are not those that its CID names.
-    #[error("the bytes of block {0} are damaged on disk; fetch or add the file again")]
+    #[error("block {0} is damaged on disk; download or add the file again")]
     DamagedBlock(Cid),
     /// An instant that does not fit: the caller must check items before storing them.
     #[error("the date {0} is out of range")]
@@ -92,13 +97,13 @@ pub enum StoreError {
         source: io::Error,
     },
     /// The bytes that were to be kept could not be read.
-    #[error("could not read what was to be kept: {0}")]
+    #[error("could not read the data to store: {0}")]
     Input(#[source] io::Error),
     /// The tree's blocks contradict each other.
     #[error(transparent)]
     Dag(#[from] DagError),
     /// Anything else that the database says.
-    #[error("the database failed: {0}")]
+    #[error("database error: {0}")]
     Database(#[source] rusqlite::Error),
 }
 

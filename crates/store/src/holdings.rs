@@ -67,14 +67,14 @@ impl Reader<'_> {
         let conn = self.conn()?;
         let sql = "SELECT cid, size FROM volume WHERE cid IS NOT NULL";
         every(conn, sql, |cid, size| {
-            let cid = Cid::from_bytes(cid).map_err(|_| StoreError::damaged("name of a file"))?;
+            let cid = Cid::from_bytes(cid).map_err(|_| StoreError::damaged("file name"))?;
             each(cid, size)
         })?;
         let sql = "SELECT digest, length FROM block JOIN volume ON number = volume
                    WHERE cid IS NULL";
         every(conn, sql, |digest, size| {
             let digest = digest.try_into();
-            let digest = digest.map_err(|_| StoreError::damaged("name of a file"))?;
+            let digest = digest.map_err(|_| StoreError::damaged("file name"))?;
             each(Cid::from_digest(Codec::Raw, digest), size)
         })
     }

@@ -88,7 +88,7 @@ impl Drop for Incoming<'_> {
         if !self.given
             && let Err(error) = self.volumes.remove(self.volume)
         {
-            tracing::warn!(%error, "left until the next start");
+            tracing::warn!(%error, "could not remove an unused file; will retry at next startup");
         }
     }
 }

@@ -196,7 +196,7 @@ fn pieces(
         }
     }
     if pieces.len() != wanted {
-        return Err(StoreError::damaged("size of a kept file"));
+        return Err(StoreError::damaged("stored file size"));
     }
     Ok(pieces)
 }

@@ -61,7 +61,7 @@ impl HomeLock {
         // Who holds it is only for people to read: a failure to say so harms nothing, and
         // a full disk must not keep anybody from freeing space.
         if let Err(error) = sign(&mut file) {
-            tracing::debug!(%error, "could not note who holds the lock");
+            tracing::debug!(%error, "could not record the lock owner");
         }
         Ok(Self { _file: file })
     }
@@ -161,7 +161,7 @@ fn lock(file: &File, wait: Duration) -> Result<(), Errno> {
 fn holder(file: &mut File) -> String {
     match noted(file) {
         Some(pid) => format!("process {pid}"),
-        None => "process unknown".to_owned(),
+        None => "unknown process".to_owned(),
     }
 }
 

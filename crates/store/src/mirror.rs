@@ -48,7 +48,7 @@ impl TreeState {
 
     fn of(number: i64) -> Result<Self, StoreError> {
         let known = Self::ALL.into_iter().find(|state| state.number() == number);
-        known.ok_or_else(|| StoreError::damaged("state of a tree"))
+        known.ok_or_else(|| StoreError::damaged("tree state"))
     }
 }
 

@@ -52,7 +52,7 @@ impl NetworkStore {
         let path = home.join("network.db");
         let opened = open(&path).or_else(|error| match error {
             StoreError::Damaged { .. } => {
-                tracing::warn!(%error, "what is known of the network is damaged and begun anew");
+                tracing::warn!(%error, "the network cache is damaged; resetting it");
                 for ending in ["", "-wal", "-shm"] {
                     let mut name = path.as_os_str().to_owned();
                     name.push(ending);
@@ -247,19 +247,19 @@ impl NetworkStore {
 impl RowShelf for NetworkStore {
     fn put(&self, key: &[u8; 32], value: &[u8]) {
         if let Err(error) = self.put_row(key, value) {
-            tracing::warn!(%error, "a row of the DHT is not remembered");
+            tracing::warn!(%error, "could not save a DHT entry");
         }
     }
 
     fn remove(&self, key: &[u8; 32]) {
         if let Err(error) = self.remove_row(key) {
-            tracing::warn!(%error, "a row of the DHT is not forgotten");
+            tracing::warn!(%error, "could not delete a DHT entry");
         }
     }
 
     fn load(&self) -> Vec<([u8; 32], Vec<u8>)> {
         self.rows().unwrap_or_else(|error| {
-            tracing::warn!(%error, "the rows of the DHT are not remembered");
+            tracing::warn!(%error, "could not load saved DHT entries");
             Vec::new()
         })
     }
@@ -268,7 +268,7 @@ impl RowShelf for NetworkStore {
 fn open(path: &Path) -> Result<Connection, StoreError> {
     let mut options = OpenOptions::new();
     let made = options.write(true).create(true).truncate(false).mode(0o600);
-    drop(made.open(path).map_err(StoreError::file("make", path))?);
+    drop(made.open(path).map_err(StoreError::file("create", path))?);
     let conn = Connection::open(path)?;
     conn.execute_batch(
         "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -1024;

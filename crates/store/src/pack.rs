@@ -153,7 +153,9 @@ impl PackWriter {
             };
             match undone {
                 Ok(()) => volumes.give_back(number, kept),
-                Err(error) => tracing::warn!(%error, "left until the next start"),
+                Err(error) => {
+                    tracing::warn!(%error, "could not roll back a pack file; will retry at next startup")
+                }
             }
         }
     }

@@ -48,7 +48,9 @@ fn heads(conn: &Connection, account: Account, known: &mut Known) -> Result<Heads
         let bytes = row.get_ref(0)?.as_blob().unwrap_or_default();
         let record = known.record(bytes).map_err(damaged("record"))?;
         if record.record().account != account {
-            return Err(StoreError::damaged("record (it is another account's)"));
+            return Err(StoreError::damaged(
+                "record (it belongs to another account)",
+            ));
         }
         heads.insert(record);
     }
@@ -70,7 +72,9 @@ fn grants(
         let bytes = row.get_ref(0)?.as_blob().unwrap_or_default();
         let grant = verify_grant(bytes, &mut known.grants).map_err(damaged("grant"))?;
         if grant.get().grant.account != account {
-            return Err(StoreError::damaged("grant (it is another account's)"));
+            return Err(StoreError::damaged(
+                "device authorization (it belongs to another account)",
+            ));
         }
         grants.push(grant);
     }

@@ -85,7 +85,7 @@ fn make_private(path: &Path) -> Result<(), StoreError> {
         .open(path);
     made.map(drop).map_err(|error| match error.kind() {
         std::io::ErrorKind::PermissionDenied => StoreError::ReadOnly,
-        _ => StoreError::file("make", path)(error),
+        _ => StoreError::file("create", path)(error),
     })
 }
 
@@ -199,7 +199,7 @@ fn check_layout(conn: &Connection, path: &Path) -> Result<i64, StoreError> {
     // The first migration brings tables and layout at once.
     let of_others = application != APPLICATION && (found > 0 || tables > 0);
     if found < 0 || of_others {
-        return Err(corrupt("it is another program's database".to_owned()));
+        return Err(corrupt("it belongs to another program".to_owned()));
     }
     Ok(found)
 }

@@ -42,7 +42,7 @@ impl Reader<'_> {
         let mut rows = files.query([file_prefix(cid.digest())])?;
         while let Some(row) = rows.next()? {
             let place = Place::from_bytes(row.get_ref(1)?.as_blob().unwrap_or_default());
-            let place = place.ok_or_else(|| StoreError::damaged("place of a file"))?;
+            let place = place.ok_or_else(|| StoreError::damaged("file location"))?;
             found.push((Account(row.get(0)?), place));
         }
         let (bits, _) = cut(conn)?;
@@ -108,7 +108,7 @@ impl Reader<'_> {
         )?;
         for file in files {
             let whole = file.map(|bytes| Cid::from_bytes(&bytes)).transpose();
-            let whole = whole.map_err(|_| StoreError::damaged("name of a file"))?;
+            let whole = whole.map_err(|_| StoreError::damaged("file name"))?;
             let digest = *whole.as_ref().unwrap_or(cid).digest();
             if used.exists(params![digest, own.0])? {
                 return Ok(true);

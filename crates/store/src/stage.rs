@@ -42,7 +42,7 @@ impl Staged {
         self.packs.undo(volumes);
         for file in self.large.drain(..) {
             if let Err(error) = volumes.remove(whole::volume(file.number)) {
-                tracing::warn!(%error, "left until the next start");
+                tracing::warn!(%error, "could not remove an unused file; will retry at next startup");
             }
         }
     }

@@ -168,7 +168,7 @@ impl Store {
             })
         });
         if let Err(error) = freed {
-            tracing::warn!(%error, "what was dropped still takes room");
+            tracing::warn!(%error, "could not reclaim disk space from deleted data");
         }
         Ok(store)
     }
@@ -379,7 +379,7 @@ fn guest(home: &Path) -> Result<Folder, StoreError> {
     match schema::open_reader(&shared::database(home)) {
         Err(StoreError::Older { .. }) => Err(StoreError::InUse {
             home: home.to_owned(),
-            holder: "a node of an older version, which has to be started anew".to_owned(),
+            holder: "a node running an older version, which must be restarted".to_owned(),
         }),
         _ => Ok(Folder::Guests),
     }
@@ -395,7 +395,7 @@ fn make_folder(path: &Path) -> Result<(), StoreError> {
         .create(path);
     made.map_err(|error| match error.kind() {
         std::io::ErrorKind::PermissionDenied => StoreError::ReadOnly,
-        _ => StoreError::file("make", path)(error),
+        _ => StoreError::file("create", path)(error),
     })?;
     // Its own name must be as durable as what will be in it.
     match path.parent() {

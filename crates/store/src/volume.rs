@@ -200,7 +200,7 @@ impl Volumes {
         };
         let path = self.path(volume);
         let found = fs::metadata(&path)
-            .map_err(StoreError::file("look at", &path))?
+            .map_err(StoreError::file("read the metadata of", &path))?
             .len();
         if found > size {
             let file = self.reopen(volume)?;
@@ -234,7 +234,7 @@ impl Volumes {
             options.read(true).write(true).create_new(true).mode(0o600);
             match options.open(&path) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-                Err(error) => return Err(StoreError::file("make", &path)(error)),
+                Err(error) => return Err(StoreError::file("create", &path)(error)),
                 Ok(file) => return Ok((volume, file)),
             }
         }
@@ -330,7 +330,7 @@ impl Volumes {
     ) -> Result<(), StoreError> {
         self.observer.reached(Step::Shortening);
         file.set_len(kept)
-            .map_err(StoreError::file("shorten", &self.path(volume)))
+            .map_err(StoreError::file("truncate", &self.path(volume)))
     }
 
     /// Makes the names of new volumes durable.
@@ -354,7 +354,7 @@ fn make(folder: &Path, home: &Path) -> Result<(), StoreError> {
     match fs::DirBuilder::new().mode(0o700).create(folder) {
         Ok(()) => sync_folder(home),
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
-        Err(error) => Err(StoreError::file("make", folder)(error)),
+        Err(error) => Err(StoreError::file("create", folder)(error)),
     }
 }
 

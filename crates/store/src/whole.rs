@@ -54,7 +54,7 @@ pub(crate) fn write(
     if written.is_err()
         && let Err(error) = volumes.remove(volume)
     {
-        tracing::warn!(%error, "left until the next start");
+        tracing::warn!(%error, "could not remove an unused file; will retry at next startup");
     }
     written
 }
@@ -108,7 +108,7 @@ fn write_to(
 }
 
 fn stopped() -> io::Error {
-    io::Error::other("a thread that was needed has stopped")
+    io::Error::other("a worker thread stopped unexpectedly")
 }
 
 /// A piece and its place in the file.

@@ -76,7 +76,7 @@ impl Lookup {
             let mut sieve = Sieve::new(self.private);
             let looked = time::timeout(LONGEST, self.look(&keys, &mut sieve, &tell)).await;
             if looked.is_err() {
-                tracing::debug!("a lookup in the DHT took too long and was ended");
+                tracing::debug!("DHT lookup timed out");
             }
             add(&self.counters.refused, sieve.refused());
         });
@@ -90,7 +90,7 @@ impl Lookup {
         let dht = match self.client.dht().await {
             Ok(dht) => dht,
             Err(error) => {
-                tracing::warn!(%error, "the DHT cannot be asked");
+                tracing::warn!(%error, "could not query the DHT");
                 return;
             }
         };

@@ -57,13 +57,13 @@ pub struct Announced {
 #[derive(Debug, thiserror::Error)]
 pub enum RendezvousError {
     /// The DHT is switched off.
-    #[error("rendezvous on the Mainline DHT is switched off")]
+    #[error("rendezvous on the Mainline DHT is turned off")]
     Off,
     /// The client could not begin.
-    #[error("the Mainline DHT cannot be asked: {0}")]
+    #[error("could not query the Mainline DHT: {0}")]
     Start(#[from] std::io::Error),
     /// No node of the DHT took the announcement.
-    #[error("no node of the Mainline DHT took the announcement: {0}")]
+    #[error("no Mainline DHT node accepted the announcement: {0}")]
     NotTaken(String),
 }
 
@@ -247,7 +247,7 @@ impl Rendezvous {
             }
         };
         if time::timeout(PATIENCE, counted).await.is_err() {
-            tracing::debug!("counting who else announces took too long");
+            tracing::debug!("timed out counting other announcing peers");
         }
         sieve.strangers()
     }
@@ -268,7 +268,7 @@ impl Rendezvous {
         let failed = match put {
             Ok(Ok(_)) => None,
             Ok(Err(error)) => Some(error.to_string()),
-            Err(_) => Some("it took too long".to_owned()),
+            Err(_) => Some("it timed out".to_owned()),
         };
         match failed {
             None => add(&counters.announced, 1),

@@ -51,25 +51,27 @@ pub enum BackupError {
     #[error("this is not an OurSpace backup")]
     NotABackup,
     /// A newer program wrote it.
-    #[error("the backup has version {0}; this program reads version {VERSION}: update it")]
+    #[error(
+        "the backup uses format version {0}, but this version of OurSpace reads version {VERSION}; update OurSpace"
+    )]
     Newer(u8),
     /// The password does not fit. (An altered header cannot be told from it.)
-    #[error("wrong password (or the beginning of the backup is damaged)")]
+    #[error("wrong password (or the start of the backup is damaged)")]
     WrongPassword,
     /// A chunk was changed, swapped, left out or cut short.
-    #[error("the backup is damaged or cut off in the 64 KiB from byte {at} of its content on")]
+    #[error("the backup is damaged or truncated in the 64 KiB starting at content byte {at}")]
     Damaged {
         /// Where the damaged chunk's content begins.
         at: u64,
     },
     /// The end is missing.
-    #[error("the backup is incomplete: it ends after {at} bytes of its content; copy it again")]
+    #[error("the backup is incomplete: it ends after {at} bytes of content; copy it again")]
     Truncated {
         /// How much content is there.
         at: u64,
     },
     /// Something was written after the end.
-    #[error("the backup has something after its end, which is byte {at} of its content")]
+    #[error("the backup has extra data after its end (content byte {at})")]
     Trailing {
         /// Where the content ends.
         at: u64,

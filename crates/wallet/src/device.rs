@@ -26,8 +26,8 @@ const DEVICE_BYTES: u64 = 4096;
 pub enum DeviceError {
     /// Others than the owner may read or write the file.
     #[error(
-        "{path} can be used by others (permissions {mode:03o}): run `chmod 600 {path}`, and \
-         if somebody may have read it, revoke this device",
+        "{path} is accessible to other users (permissions {mode:03o}); run `chmod 600 {path}`, \
+         and revoke this device if anyone else may have read the file",
         path = path.display()
     )]
     Permissions {
@@ -38,7 +38,8 @@ pub enum DeviceError {
     },
     /// Not a device key, or a changed one.
     #[error(
-        "{} is damaged ({what}): restore it from a backup, or move it away and add this device again",
+        "{} is damaged ({what}); restore it from a backup, or move it elsewhere and link this \
+         device again",
         path.display()
     )]
     Damaged {
@@ -48,7 +49,7 @@ pub enum DeviceError {
         what: &'static str,
     },
     /// A newer program wrote it.
-    #[error("{} was written by a newer version of this program", path.display())]
+    #[error("{} was written by a newer version of OurSpace; update OurSpace", path.display())]
     Newer {
         /// The file.
         path: PathBuf,
@@ -116,14 +117,15 @@ pub fn load(path: &Path) -> Result<SecretKey, DeviceError> {
     let mut secret = Zeroizing::new([0; 32]);
     match HEXLOWER.decode_len(contents.secret.len()) {
         Ok(32) => {}
-        _ => return Err(damaged("the secret has a wrong length")),
+        _ => return Err(damaged("the secret has the wrong length")),
     }
     HEXLOWER
         .decode_mut(contents.secret.as_bytes(), secret.as_mut_slice())
         .map_err(|_| damaged("the secret is not hexadecimal"))?;
-    let key = SecretKey::from_bytes(&secret).map_err(|_| damaged("the secret is no key"))?;
+    let key =
+        SecretKey::from_bytes(&secret).map_err(|_| damaged("the secret is not a valid key"))?;
     if key.address() != contents.address {
-        return Err(damaged("the secret does not belong to the address"));
+        return Err(damaged("the secret does not match the address"));
     }
     Ok(key)
 }

@@ -17,29 +17,30 @@ use secp256k1::ecdsa;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ElsewhereError {
     /// Not hexadecimal.
-    #[error("a signature is 0x and 128 or 130 hexadecimal digits; this is something else")]
+    #[error("not a signature: expected 0x followed by 128 or 130 hexadecimal digits")]
     NotHex,
     /// Hexadecimal, but of a length that no key's signature has.
     #[error(
-        "a signature has 64 or 65 bytes, this has {bytes}; contract wallets (Safe and others) \
-         cannot own an account here, because nobody can check them offline"
+        "a signature must be 64 or 65 bytes, but this one is {bytes}; contract wallets (such as \
+         Safe) are not supported because their signatures cannot be verified offline"
     )]
     Length {
         /// How many bytes it has.
         bytes: usize,
     },
     /// The last of 65 bytes is none of 0, 1, 27 and 28.
-    #[error("the signature ends in {v}, but it must be 0, 1, 27 or 28: it is not of a message")]
+    #[error("not a message signature: its last byte is {v}, but must be 0, 1, 27 or 28")]
     RecoveryByte {
         /// The byte.
         v: u8,
     },
     /// `r` or `s` is zero or not below the order of the group.
-    #[error("the signature's numbers are out of range; copy it again")]
+    #[error("the signature's values are out of range; copy it again")]
     OutOfRange,
     /// A good signature of somebody else, or of another text.
     #[error(
-        "signed by {signer}, not by {expected}: choose that account in the wallet and sign again"
+        "signed by {signer} instead of {expected}; select that account in your wallet and sign \
+         again"
     )]
     OtherSigner {
         /// Who signed, if what was signed is the typed data.

@@ -20,7 +20,7 @@ pub enum FileError {
         source: io::Error,
     },
     /// The file is complete, but the folder that names it could not be flushed.
-    #[error("{} was written, but may not survive a loss of power: {source}", path.display())]
+    #[error("{} was written, but may not survive a power failure: {source}", path.display())]
     NotDurable {
         /// The file.
         path: PathBuf,
@@ -36,13 +36,13 @@ pub enum FileError {
         source: io::Error,
     },
     /// A key is never written over another.
-    #[error("{} exists already and is not overwritten: move it away first", path.display())]
+    #[error("{} already exists and will not be overwritten; move it elsewhere first", path.display())]
     Exists {
         /// The file.
         path: PathBuf,
     },
     /// Not one of our files: they are small.
-    #[error("{} is larger than {limit} bytes: this is some other file", path.display())]
+    #[error("{} is larger than {limit} bytes; check that it is the right file", path.display())]
     TooLarge {
         /// The file.
         path: PathBuf,
@@ -50,7 +50,7 @@ pub enum FileError {
         limit: u64,
     },
     /// A folder, a device or a pipe.
-    #[error("{} is no ordinary file", path.display())]
+    #[error("{} is not a regular file", path.display())]
     NotAFile {
         /// What it is called.
         path: PathBuf,

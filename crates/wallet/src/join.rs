@@ -26,9 +26,9 @@ use crate::{
 };
 
 /// What the new device shows, in error texts.
-const REQUEST: &str = "join code";
+const REQUEST: &str = "link code";
 /// What the first device answers, in error texts.
-const ANSWER: &str = "answer of `device add` or `device renew`";
+const ANSWER: &str = "confirmation code";
 /// How a request begins.
 pub const REQUEST_PREFIX: &str = "ourspace-join:1:";
 /// How an answer begins.
@@ -54,7 +54,7 @@ pub struct Request {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum JoinError {
     /// It begins with something else.
-    #[error("this is no {what}: it must begin with \"{expected}\"")]
+    #[error("not a {what}: it must start with \"{expected}\"")]
     Prefix {
         /// What was to be read.
         what: &'static str,
@@ -62,13 +62,13 @@ pub enum JoinError {
         expected: &'static str,
     },
     /// Wrong characters or a wrong length.
-    #[error("the {0} is incomplete or has a typing error; copy it again")]
+    #[error("the {0} is incomplete or has a typo; copy it again")]
     Malformed(&'static str),
     /// The proof does not belong to the address.
-    #[error("the join code has a typing error, or its device does not hold its key")]
+    #[error("the link code has a typo, or was not signed by its device's key; copy it again")]
     Proof,
     /// A grant for some other device.
-    #[error("this grant is for the device {granted}, not for this one ({device})")]
+    #[error("this authorization is for device {granted}, not this device ({device})")]
     OtherDevice {
         /// The device in the grant.
         granted: Account,
@@ -76,7 +76,7 @@ pub enum JoinError {
         device: Account,
     },
     /// A grant that nobody would believe.
-    #[error("the grant is not valid: {0}")]
+    #[error("invalid device authorization: {0}")]
     Refused(#[from] Refusal),
     /// See [`RandomError`].
     #[error(transparent)]

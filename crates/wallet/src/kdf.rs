@@ -16,12 +16,12 @@ const PBKDF2_ROUNDS: u64 = 10_000_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KdfError {
     /// Outside of the function's definition: zero, or an N that is no power of two.
-    #[error("the file's password parameters are impossible")]
+    #[error("the file's key derivation parameters are invalid")]
     Impossible,
     /// It would take more than 1 GiB of memory or far longer than any honest file.
     #[error(
-        "the file's password parameters would take too much memory or time \
-         (limits: 1 GiB, N*r*p 2^25, ten million rounds)"
+        "the file's key derivation parameters need too much memory or time (limits: 1 GiB, N*r*p \
+         2^25, ten million rounds)"
     )]
     TooCostly,
 }

@@ -24,7 +24,7 @@ pub struct SecretKey {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// Zero, or not below the order of the group (SEC 2).
-    #[error("the bytes are no secp256k1 key: zero or too large")]
+    #[error("not a valid secp256k1 key: zero or too large")]
     OutOfRange,
     /// See [`RandomError`].
     #[error(transparent)]

@@ -46,7 +46,7 @@ pub struct Mnemonic {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum MnemonicError {
     /// Not 12, 15, 18, 21 or 24 words.
-    #[error("{found} words, but a word list has 12 (or 15, 18, 21 or 24)")]
+    #[error("found {found} words, but a recovery phrase has 12 (or 15, 18, 21 or 24)")]
     Count {
         /// How many there are.
         found: usize,
@@ -55,7 +55,7 @@ pub enum MnemonicError {
     ///
     /// The one error with a hint of a secret: the nearest word of the list, because the
     /// person who mistyped it sits in front of it. It must not be logged.
-    #[error("word {position} is not in the BIP-39 list{}", hint(*.suggestion))]
+    #[error("word {position} is not in the BIP-39 word list{}", hint(*.suggestion))]
     UnknownWord {
         /// Which word, counted from 1.
         position: usize,
@@ -63,10 +63,10 @@ pub enum MnemonicError {
         suggestion: Option<&'static str>,
     },
     /// All words exist, but they do not belong together.
-    #[error("the words do not fit together (checksum): one is wrong, or two have changed places")]
+    #[error("the phrase's checksum does not match; check for a wrong word or words out of order")]
     Checksum,
     /// The words stand for no key (one in 2^127): make others.
-    #[error("these words stand for no valid key")]
+    #[error("this phrase does not produce a valid key")]
     NoKey,
     /// See [`RandomError`].
     #[error(transparent)]
@@ -388,7 +388,7 @@ mod tests {
         let error = |text: &str| Mnemonic::parse(text).unwrap_err().to_string();
         assert_eq!(
             error("legal winner thank"),
-            "3 words, but a word list has 12 (or 15, 18, 21 or 24)"
+            "found 3 words, but a recovery phrase has 12 (or 15, 18, 21 or 24)"
         );
         for (typed, meant) in [
             ("sausag", "sausage"),
@@ -405,16 +405,18 @@ mod tests {
                 + 1;
             assert_eq!(
                 error(&text),
-                format!("word {position} is not in the BIP-39 list (did you mean \"{meant}\"?)")
+                format!(
+                    "word {position} is not in the BIP-39 word list (did you mean \"{meant}\"?)"
+                )
             );
         }
         assert_eq!(
             error(&VECTORS[1].1.replacen("wave", "correcthorsebattery", 1)),
-            "word 5 is not in the BIP-39 list (did you mean \"correct\"?)"
+            "word 5 is not in the BIP-39 word list (did you mean \"correct\"?)"
         );
         assert_eq!(
             error(&VECTORS[1].1.replacen("wave", "\u{1f980}qqqqq", 1)),
-            "word 5 is not in the BIP-39 list"
+            "word 5 is not in the BIP-39 word list"
         );
         let swapped = VECTORS[1].1.replacen("legal winner", "winner legal", 1);
         assert_eq!(

@@ -4,7 +4,7 @@ use zeroize::Zeroizing;
 
 /// The operating system gave no randomness.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the operating system gave no randomness; nothing was made")]
+#[error("could not get random bytes from the operating system; nothing was created")]
 pub struct RandomError;
 
 /// `N` unpredictable bytes, wiped when dropped.

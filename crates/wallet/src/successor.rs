@@ -43,7 +43,7 @@ pub struct Successor {
 #[derive(Debug, thiserror::Error)]
 pub enum SuccessorError {
     /// Not a successor file, or a changed one; the second word list makes it anew.
-    #[error("{} is damaged: make it anew from the second word list", path.display())]
+    #[error("{} is damaged; recreate it from your successor phrase", path.display())]
     Damaged {
         /// The file.
         path: PathBuf,

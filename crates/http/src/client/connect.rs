@@ -140,7 +140,7 @@ where
     })?;
     let task = tokio::spawn(async move {
         if let Err(error) = connection.await {
-            tracing::trace!(%error, "a connection to a web host ended");
+            tracing::trace!(%error, "connection to a web host closed");
         }
     });
     Ok(Connection { sender, task })

@@ -47,7 +47,7 @@ impl Write for Basin {
             Some(left) => self.left = left,
             None => {
                 self.full = true;
-                return Err(io::Error::other("more than was allowed"));
+                return Err(io::Error::other("size limit exceeded"));
             }
         }
         self.bytes.extend_from_slice(bytes);

@@ -109,7 +109,7 @@ impl Client {
         }
         Err(HttpError::Redirect {
             host: url.host_str().unwrap_or_default().to_owned(),
-            why: "too many times",
+            why: "too many redirects",
         })
     }
 
@@ -206,6 +206,6 @@ fn question(ask: &Ask<'_>, url: &Url, origin: &Origin) -> Result<Question, HttpE
         .body(Default::default())
         .map_err(|_| HttpError::Url {
             url: url.as_str().chars().take(200).collect(),
-            why: "it cannot be written as a question",
+            why: "it does not form a valid HTTP request",
         })
 }

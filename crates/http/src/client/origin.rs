@@ -40,19 +40,19 @@ impl Origin {
         let secure = match url.scheme() {
             "http" => false,
             "https" => true,
-            _ => return Err(refused("only http and https are")),
+            _ => return Err(refused("only http and https are supported")),
         };
         if !url.username().is_empty() || url.password().is_some() {
-            return Err(refused("it has a user name or a password"));
+            return Err(refused("it contains a username or password"));
         }
         if url.as_str().len() > URL_BYTES {
             return Err(refused("it is too long"));
         }
         let (Some(host), Some(port)) = (url.host_str(), url.port_or_known_default()) else {
-            return Err(refused("it names no host"));
+            return Err(refused("it has no host"));
         };
         if BAD_PORTS.contains(&port) {
-            return Err(refused("no web server listens at that port"));
+            return Err(refused("its port is reserved for another protocol"));
         }
         Ok(Self {
             secure,
@@ -87,15 +87,15 @@ pub(super) fn target(url: &Url) -> &str {
 /// could read and change what was safe before.
 pub(super) fn redirected(from: &Url, to: Option<&[u8]>) -> Result<Url, &'static str> {
     let to = to.map(<[u8]>::trim_ascii).filter(|to| !to.is_empty());
-    let to = to.ok_or("it does not say where")?;
+    let to = to.ok_or("the redirect has no location")?;
     if to.len() > LOCATION_BYTES {
-        return Err("the new address is longer than 8 KiB");
+        return Err("the new URL is longer than 8 KiB");
     }
-    let to = str::from_utf8(to).map_err(|_| "that is no address")?;
-    let mut url = from.join(to).map_err(|_| "that is no address")?;
+    let to = str::from_utf8(to).map_err(|_| "invalid URL")?;
+    let mut url = from.join(to).map_err(|_| "invalid URL")?;
     url.set_fragment(None);
     if from.scheme() == "https" && url.scheme() != "https" {
-        return Err("from a safe connection to an open one");
+        return Err("it downgrades from HTTPS to HTTP");
     }
     Ok(url)
 }

@@ -133,7 +133,7 @@ pub(super) async fn read(door: &Door, url: &Url, line: &Line, tell: impl Fn(Cid,
     let rest = match pieces(door, url, line, &tell).await {
         Ok(fate) => fate,
         Err(error) => {
-            tracing::debug!(%url, %error, "a file could not be read to its end");
+            tracing::debug!(%url, %error, "could not read a complete file");
             fate_of(&error)
         }
     };
@@ -208,7 +208,7 @@ pub(super) async fn block(door: &Door, url: &Url, accept: &str, cid: Cid) -> Pie
         Ok(Ok(bytes)) => Block::check(cid, bytes).map_err(|_| Fate::Wrong),
         Ok(Err(fate)) => Err(fate),
         Err(error) => {
-            tracing::debug!(%url, %error, "a block did not come");
+            tracing::debug!(%url, %error, "could not download a block");
             Err(fate_of(&error))
         }
     }

@@ -67,11 +67,12 @@ async fn record(door: &Door, url: Url) -> Asked {
             from: url.into(),
         }),
         Ok(Err(404)) => Err(format!(
-            "{url}: it answers 404; a feed that `ourspace export` made has a record there, but \
-             some hosts and upload tools skip folders whose name starts with a dot"
+            "{url} returned 404; `ourspace export` writes a signed record there, but some hosts \
+             and upload tools skip folders whose names start with a dot"
         )),
         Ok(Err(status)) => Err(format!(
-            "{url}: it answers {status}; a feed that `ourspace export` made has a record there"
+            "{url} returned {status}; expected the signed record that `ourspace export` writes \
+             there"
         )),
         Err(error) => Err(format!("{url}: {error}")),
     }

@@ -177,13 +177,15 @@ impl WebSession {
         match verdict {
             Verdict::Stays => {}
             Verdict::Retired => {
-                tracing::debug!(host, "a host fails too often and is not asked any more");
+                tracing::debug!(host, "dropping a host after too many failures");
             }
             Verdict::Altered => {
                 self.counters.altered();
                 let host = host.unwrap_or("a host");
-                self.trouble = Some(format!("{host}: gives other bytes than were signed"));
-                tracing::warn!(host, cid = %news.cid, "a host gives other bytes than were signed");
+                self.trouble = Some(format!(
+                    "{host}: served data that does not match the signed record"
+                ));
+                tracing::warn!(host, cid = %news.cid, "a host served data that does not match the signed record");
             }
         }
         let block = news.piece.ok().filter(|_| wanted)?;

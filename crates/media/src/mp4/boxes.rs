@@ -7,8 +7,8 @@ use crate::{
 
 /// A file of which only the rest is in fragments.
 pub(crate) const MIXED: MediaError = MediaError::NotTaken {
-    found: "an MP4 that is fragmented from its middle on",
-    advice: "export it as an ordinary MP4 (\"ffmpeg -i in.mp4 -c copy out.mp4\") or as WebM",
+    found: "a partly fragmented MP4",
+    advice: "export it as a regular MP4 (\"ffmpeg -i in.mp4 -c copy out.mp4\") or as WebM",
 };
 
 /// The most boxes side by side. Real files have a few dozen.
@@ -35,9 +35,7 @@ pub(crate) fn children(data: &[u8]) -> Result<Vec<Part<'_>>, MediaError> {
     let mut rest = data;
     while rest.len() >= 8 {
         if parts.len() >= PARTS {
-            return Err(damaged(
-                "a part of its index has more boxes than any real one",
-            ));
+            return Err(damaged("its index has too many boxes"));
         }
         let kind = [rest[4], rest[5], rest[6], rest[7]];
         let (header, size) = match be32(rest, 0).unwrap_or_default() {
@@ -53,7 +51,7 @@ pub(crate) fn children(data: &[u8]) -> Result<Vec<Part<'_>>, MediaError> {
             size => (8, size as usize),
         };
         let Some(data) = rest.get(header..size) else {
-            return Err(damaged("a box in the index is larger than what holds it"));
+            return Err(damaged("a box in the index is larger than its parent"));
         };
         parts.push(Part { kind, data });
         rest = &rest[size..];
@@ -71,7 +69,7 @@ pub(crate) fn find<'a>(parts: &[Part<'a>], kind: &[u8; 4]) -> Option<&'a [u8]> {
 
 /// The contents of a box that must be there.
 pub(crate) fn need<'a>(parts: &[Part<'a>], kind: &[u8; 4]) -> Result<&'a [u8], MediaError> {
-    find(parts, kind).ok_or_else(|| damaged("its index lacks a box that must be there"))
+    find(parts, kind).ok_or_else(|| damaged("its index is missing a required box"))
 }
 
 /// Appends a box; `fill` writes its contents.

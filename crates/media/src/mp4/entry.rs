@@ -7,8 +7,8 @@ use crate::{
 };
 
 const ENCRYPTED: MediaError = MediaError::NotTaken {
-    found: "an encrypted video or sound (bought, or protected by its maker)",
-    advice: "only files that everybody can play can be published",
+    found: "encrypted (DRM-protected) video or audio",
+    advice: "use an unencrypted copy",
 };
 
 /// Boxes in a sample's description that a decoder or a screen needs.
@@ -34,12 +34,12 @@ pub(crate) struct Entries {
 
 /// Cleans the contents of `stsd`.
 pub(crate) fn clean(data: &[u8], picture: bool) -> Result<Entries, MediaError> {
-    let short = || damaged("its description of samples is too short");
+    let short = || damaged("its sample description is too short");
     let head = data.get(..8).ok_or_else(short)?;
     let quick_time = head[0] == 0;
     let entries = children(&data[8..])?;
     if entries.is_empty() || entries.len() > 64 || be32(head, 4) != Some(entries.len() as u32) {
-        return Err(damaged("its description of samples is wrong"));
+        return Err(damaged("its sample description is invalid"));
     }
     let mut clean = Entries {
         data: head.to_vec(),
@@ -89,7 +89,7 @@ fn sound_header(data: &[u8], quick_time: bool) -> Result<usize, MediaError> {
         Some(1) if quick_time => Ok(44),
         Some(1) => Ok(28),
         Some(2) if quick_time => Ok(64),
-        _ => Err(damaged("its description of sound is unknown here")),
+        _ => Err(damaged("its audio description has an unknown format")),
     }
 }
 

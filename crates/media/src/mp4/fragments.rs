@@ -103,7 +103,7 @@ fn of_track(
     };
     let flags = fields.word()?;
     let track = tracks.get_mut(&fields.word()?);
-    let track = track.ok_or_else(|| damaged("a fragment is of an unknown track"))?;
+    let track = track.ok_or_else(|| damaged("a fragment refers to an unknown track"))?;
     let base = match (flags & 1 != 0, flags & 0x2_0000 != 0) {
         (true, _) => fields.long()?,
         (false, true) => moof,
@@ -145,12 +145,12 @@ fn run(
     let flags = fields.word()?;
     let count = fields.word()?;
     let enough = left.checked_sub(count as usize);
-    *left = enough.ok_or_else(|| damaged("it has more samples than a film of hours"))?;
+    *left = enough.ok_or_else(|| damaged("it has too many samples"))?;
     let at = match flags & 1 != 0 {
         true => base.checked_add_signed(i64::from(fields.signed()?)),
         false => Some(next),
     };
-    let at = at.ok_or_else(|| damaged("a fragment's data lies before the file"))?;
+    let at = at.ok_or_else(|| damaged("a fragment's data offset is out of range"))?;
     let first = match flags & 4 != 0 {
         true => Some(fields.word()?),
         false => None,
@@ -167,7 +167,7 @@ fn run(
         let sample = given(0x400, otherwise)?;
         let shift = given(0x800, 0)? as i32;
         if flags >> 24 == 0 && shift < 0 {
-            return Err(damaged("a sample is shown impossibly late"));
+            return Err(damaged("a sample's presentation time is out of range"));
         }
         len += u64::from(size);
         track.sizes.push(size);

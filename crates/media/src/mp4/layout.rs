@@ -31,7 +31,7 @@ impl Layout {
     pub(crate) fn new(tracks: &[Track<'_>], len: u64) -> Result<Self, MediaError> {
         let counts: Vec<usize> = tracks.iter().map(|track| track.chunks.len()).collect();
         if counts.iter().sum::<usize>() > CHUNKS {
-            return Err(damaged("it has more chunks than a film of days"));
+            return Err(damaged("it has too many chunks"));
         }
         let mut places = Vec::with_capacity(counts.iter().sum());
         for (track, number) in tracks.iter().zip(0..) {

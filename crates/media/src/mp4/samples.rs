@@ -37,7 +37,7 @@ impl Sizes<'_> {
                 let now = samples.min(*left);
                 *left -= now;
                 now.checked_mul(*size)
-                    .ok_or_else(|| damaged("a chunk is impossibly large"))
+                    .ok_or_else(|| damaged("a chunk is too large"))
             }
             Self::Each {
                 bits,
@@ -56,7 +56,7 @@ impl Sizes<'_> {
                 };
                 let total = (*next..end).map(size).sum::<Option<u64>>();
                 *next = end;
-                total.ok_or_else(|| damaged("its table of sizes is too short"))
+                total.ok_or_else(|| damaged("its sample size table is too short"))
             }
         }
     }
@@ -74,12 +74,12 @@ pub(crate) fn chunks(table: &[Part<'_>], frame: Option<u64>) -> Result<Vec<Chunk
     let count = be32(offsets, 4).ok_or_else(|| damaged("a table is empty"))? as usize;
     let places = offsets.get(8..).unwrap_or_default();
     if count > CHUNKS || places.len() / width < count {
-        return Err(damaged("its table of chunks is too long or too short"));
+        return Err(damaged("its chunk table has the wrong length"));
     }
     let runs = need(table, b"stsc")?;
     let entries = be32(runs, 4).unwrap_or_default() as usize;
     let runs = runs.get(8..).filter(|runs| runs.len() / 12 >= entries);
-    let runs = runs.ok_or_else(|| damaged("its table of runs is too short"))?;
+    let runs = runs.ok_or_else(|| damaged("its sample-to-chunk table is too short"))?;
     let run = |index: usize| (index < entries).then(|| be32(runs, index * 12)).flatten();
     let mut current = 0;
     let mut chunks = Vec::with_capacity(count);
@@ -103,7 +103,7 @@ pub(crate) fn chunks(table: &[Part<'_>], frame: Option<u64>) -> Result<Vec<Chunk
 }
 
 fn sizes<'a>(table: &[Part<'a>], frame: Option<u64>) -> Result<Sizes<'a>, MediaError> {
-    let short = || damaged("its table of sizes is too short");
+    let short = || damaged("its sample size table is too short");
     let (data, compact) = match find(table, b"stsz") {
         Some(data) => (data, false),
         None => (need(table, b"stz2")?, true),
@@ -123,7 +123,7 @@ fn sizes<'a>(table: &[Part<'a>], frame: Option<u64>) -> Result<Sizes<'a>, MediaE
     let bits = match (compact, size & 0xFF) {
         (false, _) => 32,
         (true, bits @ (4 | 8 | 16)) => bits as usize,
-        _ => return Err(damaged("its table of sizes is unknown here")),
+        _ => return Err(damaged("its sample size table has an unknown format")),
     };
     let table = data.get(12..).unwrap_or_default();
     if table.len() < (count * bits).div_ceil(8) {

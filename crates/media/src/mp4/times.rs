@@ -22,7 +22,7 @@ pub(crate) struct Times {
 impl Times {
     /// The next sample is decoded at this time: the one before it lasts until then.
     pub(crate) fn jump(&mut self, at: u64) -> Result<(), MediaError> {
-        let wrong = || damaged("its fragments contradict each other about time");
+        let wrong = || damaged("its fragments have inconsistent timestamps");
         let Some([count, duration]) = self.durations.last_mut() else {
             (self.start, self.end) = (Some(at), at);
             return Ok(());
@@ -124,7 +124,7 @@ pub(crate) fn edits(
 
 /// Length, beginning and rate of each edit.
 fn entries(data: &[u8]) -> Result<Vec<(u64, i64, u32)>, MediaError> {
-    let short = || damaged("its list of edits is too short");
+    let short = || damaged("its edit list is too short");
     let wide = data.first() == Some(&1);
     let count = be32(data, 4).ok_or_else(short)? as usize;
     let size = if wide { 20 } else { 12 };

@@ -268,8 +268,8 @@ fn inside(information: &[Part<'_>]) -> Result<(), MediaError> {
         Ok(())
     } else {
         Err(MediaError::NotTaken {
-            found: "a film whose pictures or sound lie in another file",
-            advice: "export it as one self-contained file",
+            found: "a video with tracks stored in another file",
+            advice: "export it as a single self-contained file",
         })
     }
 }

@@ -46,7 +46,7 @@ fn read(file: &Stripped, mut decoder: impl ImageDecoder) -> Result<Pixels, Media
     let size = decoder.total_bytes();
     if (width, height) != (file.width, file.height) || size > ALLOCATION {
         return Err(MediaError::Decode(
-            "its size is told in two ways".to_owned(),
+            "its dimensions are inconsistent".to_owned(),
         ));
     }
     let (channels, wide) = match decoder.color_type() {
@@ -60,7 +60,7 @@ fn read(file: &Stripped, mut decoder: impl ImageDecoder) -> Result<Pixels, Media
         ColorType::Rgba16 => (4, true),
         _ => {
             return Err(MediaError::Decode(
-                "its kind of colours is unknown".to_owned(),
+                "its color type is not supported".to_owned(),
             ));
         }
     };

@@ -67,7 +67,7 @@ pub(crate) fn thumbhash(pixels: &Pixels) -> Result<Vec<u8>, MediaError> {
 
 /// The colours of a thumbhash as a PNG of at most 32 pixels a side.
 pub(crate) fn preview(hash: &[u8]) -> Result<Vec<u8>, MediaError> {
-    let wrong = |_| MediaError::Decode("this is no thumbhash".to_owned());
+    let wrong = |_| MediaError::Decode("invalid thumbhash".to_owned());
     let (width, height, data) = thumbhash::thumb_hash_to_rgba(hash).map_err(wrong)?;
     let [width, height] = [width, height].map(|side| u32::try_from(side).unwrap_or(0));
     let picture = image::RgbaImage::from_raw(width, height, data);

@@ -36,7 +36,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
                 kept.push((kind & !LAST, source.part(start, len, BLOCK)?));
             }
             COMMENT => title = comment::title(&source.part(start, len, BLOCK)?),
-            127 => return Err(source.damaged("a block of an impossible kind")),
+            127 => return Err(source.damaged("a block has an invalid type")),
             _ => {}
         }
         at = start + len;

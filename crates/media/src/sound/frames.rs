@@ -101,7 +101,7 @@ pub(crate) fn copy<R: Read + Seek, W: Write>(
         }
     }
     if copied.first.is_none() {
-        return Err(source.damaged("no sound was found in it"));
+        return Err(source.damaged("it contains no audio"));
     }
     source.copy(run.start, run.end - run.start, out)?;
     Ok(copied)

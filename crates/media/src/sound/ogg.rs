@@ -70,11 +70,11 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
         at = next;
         if page.flags & FIRST != 0 {
             if stream.as_ref().is_some_and(|stream| !stream.ended) {
-                return Err(source.damaged("it holds several streams side by side"));
+                return Err(source.damaged("it contains multiplexed streams"));
             }
             duration += stream.as_ref().map_or(0, Stream::duration);
             let begun =
-                Stream::begin(page).ok_or_else(|| source.damaged("its first header is wrong"))?;
+                Stream::begin(page).ok_or_else(|| source.damaged("its first header is invalid"))?;
             if begun.1.codec == Codec::Opus {
                 clean.media = Type::OPUS;
             }
@@ -83,9 +83,9 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
         } else {
             let stream = stream
                 .as_mut()
-                .ok_or_else(|| source.damaged("it does not begin with a stream's start"))?;
+                .ok_or_else(|| source.damaged("its first page does not start a stream"))?;
             if page.serial != stream.serial || stream.ended {
-                return Err(source.damaged("a page belongs to no stream"));
+                return Err(source.damaged("a page does not belong to any stream"));
             }
             stream.page(&page, out, &mut clean.title)?;
         }
@@ -101,7 +101,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
 
 const DAMAGED: MediaError = MediaError::Damaged {
     what: "OGG file",
-    detail: "its headers are wrong",
+    detail: "its headers are invalid",
 };
 
 impl Stream {

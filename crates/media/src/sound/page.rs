@@ -37,7 +37,7 @@ impl Page {
     ) -> Result<(Self, u64), MediaError> {
         let head: [u8; 27] = source.array(at)?;
         if !head.starts_with(b"OggS\0") {
-            return Err(source.damaged("a page does not begin where it should"));
+            return Err(source.damaged("a page does not start at the expected offset"));
         }
         let lacing = source.part(at + 27, u64::from(head[26]), 255)?;
         let len: u64 = lacing.iter().map(|segment| u64::from(*segment)).sum();
@@ -55,7 +55,7 @@ impl Page {
         };
         let number = le32(&head, 18).unwrap_or_default();
         if page.bytes(number)[22..26] != head[22..26] {
-            return Err(source.damaged("a page's checksum is wrong"));
+            return Err(source.damaged("a page's checksum does not match"));
         }
         Ok((page, start + len))
     }

@@ -27,7 +27,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
     let chunks = walk(source)?;
     let format = chunks
         .format
-        .ok_or_else(|| source.damaged("it does not say its format"))?;
+        .ok_or_else(|| source.damaged("its format chunk is missing"))?;
     let (at, len) = chunks.data.ok_or_else(|| source.cut_off())?;
     let fact = chunks.fact.unwrap_or_default();
     let parts = [(b"fmt ", &format), (b"fact", &fact)];
@@ -87,7 +87,7 @@ fn walk<R: Read + Seek>(source: &mut Source<R>) -> Result<Chunks, MediaError> {
             b"fmt " if (16..=64).contains(&len) && len % 2 == 0 => {
                 chunks.format = Some(source.part(start, len, 64)?);
             }
-            b"fmt " => return Err(source.damaged("its format is told in a way unknown here")),
+            b"fmt " => return Err(source.damaged("its format chunk is not recognized")),
             b"fact" if len >= 4 => chunks.fact = Some(source.part(start, 4, 4)?),
             b"LIST" if chunks.title.is_none() => {
                 chunks.title = name(&source.head(start, len.min(64 * 1024))?);

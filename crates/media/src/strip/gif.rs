@@ -7,7 +7,7 @@
 use super::parts::Stripped;
 use crate::{MediaError, Type, source::le16};
 
-const WHAT: &str = "GIF picture";
+const WHAT: &str = "GIF image";
 const CUT: MediaError = MediaError::CutOff { what: WHAT };
 
 /// See [`super::strip`].
@@ -50,7 +50,7 @@ pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
     if frames == 0 {
         return Err(MediaError::Damaged {
             what: WHAT,
-            detail: "it holds no picture",
+            detail: "it contains no image",
         });
     }
     Ok(Stripped {

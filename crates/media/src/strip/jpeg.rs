@@ -7,7 +7,7 @@
 use super::parts::{Stripped, anonymous, only_orientation, orientation};
 use crate::{MediaError, Type, source::be16};
 
-const WHAT: &str = "JPEG picture";
+const WHAT: &str = "JPEG image";
 const ICC: &[u8] = b"ICC_PROFILE\0";
 
 struct Walk<'a> {
@@ -38,7 +38,7 @@ pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
     walk.out.extend_from_slice(&[0xFF, 0xD8]);
     walk.head()?;
     while walk.segment()? {}
-    let frame = walk.frame.ok_or(damaged("it holds no picture"))?;
+    let frame = walk.frame.ok_or(damaged("it contains no image"))?;
     walk.icc.sort_by_key(|(number, _)| *number);
     let icc: Vec<u8> = walk.icc.into_iter().flat_map(|(_, part)| part).collect();
     Ok(Stripped {
@@ -151,7 +151,7 @@ impl Walk<'_> {
                 self.out.extend_from_slice(&[0xFF, 0xD9]);
                 return Ok(false);
             }
-            0xD8 => return Err(damaged("a second picture begins inside the first")),
+            0xD8 => return Err(damaged("a second image starts inside the first")),
             0x01 | 0xD0..=0xD7 => {} // stray markers without payload
             0xE2 if payload.starts_with(ICC) && payload.len() > 14 => self.profile(payload),
             0xEE if payload.starts_with(b"Adobe") => {
@@ -164,7 +164,7 @@ impl Walk<'_> {
             }
             0xC0..=0xC3 | 0xC5..=0xC7 | 0xC9..=0xCB | 0xCD..=0xCF => {
                 if self.frame.replace(Frame::parse(marker, payload)?).is_some() {
-                    return Err(damaged("it holds two frames"));
+                    return Err(damaged("it contains two frames"));
                 }
                 self.put(marker, payload);
             }

@@ -10,7 +10,7 @@ use flate2::{Compression, read::ZlibDecoder, write::ZlibEncoder};
 use super::parts::{Stripped, anonymous, only_orientation, orientation};
 use crate::{MediaError, Type, source::be32};
 
-const WHAT: &str = "PNG picture";
+const WHAT: &str = "PNG image";
 const CUT: MediaError = MediaError::CutOff { what: WHAT };
 /// The largest colour profile that is unpacked. Usual ones are below 4 kB, printers' below
 /// 3 MB.
@@ -77,7 +77,7 @@ fn chunk_at(bytes: &[u8], at: usize) -> Result<Chunk<'_>, MediaError> {
     let kind = [whole[4], whole[5], whole[6], whole[7]];
     let data = &whole[8..8 + len];
     if be32(whole, 8 + len) != Some(checksum(&whole[4..8 + len])) {
-        return Err(damaged("a chunk's checksum is wrong"));
+        return Err(damaged("a chunk's checksum does not match"));
     }
     Ok(Chunk {
         kind,

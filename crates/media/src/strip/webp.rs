@@ -9,7 +9,7 @@ use crate::{
     source::{le16, le32},
 };
 
-const WHAT: &str = "WebP picture";
+const WHAT: &str = "WebP image";
 const CUT: MediaError = MediaError::CutOff { what: WHAT };
 
 const HAS_ICC: u8 = 0x20;
@@ -35,7 +35,7 @@ pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
         take(&mut found, kind, data)?;
     }
     if found.frames == 0 {
-        return Err(damaged("it holds no picture"));
+        return Err(damaged("it contains no image"));
     }
     finish(&mut found);
     // Bytes a pixel that the decoder was measured to take, and the canvas of an animation.

@@ -56,14 +56,14 @@ impl Element {
         let end = end.min(source.len());
         let head = source.head(at, 12.min(end.saturating_sub(at)))?;
         let (id, size, used) = header(&head).ok_or_else(|| match head.len() {
-            12 => source.damaged("an element's header is wrong"),
+            12 => source.damaged("an element's header is invalid"),
             _ => source.cut_off(),
         })?;
         let data = at + used as u64;
         if size.is_some_and(|size| size > end - data) {
             return Err(match end == source.len() {
                 true => source.cut_off(),
-                false => source.damaged("an element is larger than what holds it"),
+                false => source.damaged("an element is larger than its parent"),
             });
         }
         Ok(Self { id, at, data, size })

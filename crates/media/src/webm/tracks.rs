@@ -73,7 +73,7 @@ fn damaged(detail: &'static str) -> MediaError {
 
 /// The elements in a range of `bytes`.
 fn children(bytes: &[u8], range: Range<usize>) -> Result<Vec<Part>, MediaError> {
-    let wrong = || damaged("an element is larger than what holds it");
+    let wrong = || damaged("an element is larger than its parent");
     let mut parts = Vec::new();
     let mut at = range.start;
     while at < range.end {
@@ -145,7 +145,7 @@ pub(crate) fn tracks(bytes: &mut [u8]) -> Result<Tracks, MediaError> {
         }
     }
     if found.kept.is_empty() {
-        return Err(damaged("it holds neither pictures nor sound"));
+        return Err(damaged("it has no video or audio track"));
     }
     Ok(found)
 }
@@ -191,8 +191,8 @@ fn encodings(bytes: &[u8], range: Range<usize>) -> Result<(), MediaError> {
                 .any(|part| part.id == ENCRYPTION);
         if encrypted {
             return Err(MediaError::NotTaken {
-                found: "an encrypted video or sound",
-                advice: "only files that everybody can play can be published",
+                found: "encrypted video or audio",
+                advice: "use an unencrypted copy",
             });
         }
     }
@@ -218,7 +218,7 @@ fn pixels(bytes: &[u8], range: Range<usize>) -> Result<(u32, u32), MediaError> {
 /// Vorbis' three header packets lie here; the middle one holds comments. It becomes an empty
 /// list of them after a maker's name of zeros that fills the room.
 fn comments(private: &mut [u8]) -> Result<(), MediaError> {
-    let wrong = || damaged("its Vorbis headers are wrong");
+    let wrong = || damaged("its Vorbis headers are invalid");
     let mut at = 1;
     let mut length = || {
         let mut total = 0;

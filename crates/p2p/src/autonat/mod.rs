@@ -173,7 +173,7 @@ impl NetworkBehaviour for Client {
             Either::Right(told) => {
                 let right = self.candidates.dialled_back(told.nonce);
                 if told.right.send(right).is_err() {
-                    tracing::debug!(%peer, "who dialled back has gone");
+                    tracing::debug!(%peer, "the dial-back peer disconnected");
                 }
             }
         }

@@ -222,7 +222,7 @@ impl Handler {
                 Poll::Ready(FromHandler::Left(blocks, wire))
             }
             Poll::Ready(Err(error)) => {
-                tracing::debug!("a bitswap stream broke: {error}");
+                tracing::debug!("bitswap stream failed: {error}");
                 self.broke();
                 Poll::Pending
             }

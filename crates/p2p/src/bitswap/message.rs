@@ -26,16 +26,16 @@ pub const CID_BYTES: usize = 128;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
     /// Longer than any message may be.
-    #[error("a bitswap message of {0} bytes is refused: at most {MESSAGE_BYTES} are read")]
+    #[error("bitswap message too large: {0} bytes, the limit is {MESSAGE_BYTES}")]
     TooLong(usize),
     /// More wants, presences or blocks than allowed.
-    #[error("a bitswap message with {0} parts of one kind is refused")]
+    #[error("bitswap message has too many entries of one kind ({0})")]
     TooMany(usize),
     /// Not the protobuf of a message.
     #[error("not a bitswap message")]
     Malformed,
     /// A CID that is empty or too long.
-    #[error("a bitswap message with a CID of {0} bytes is refused: 1 to {CID_BYTES} are read")]
+    #[error("bitswap message has a CID of {0} bytes; expected 1 to {CID_BYTES}")]
     Cid(usize),
 }
 

@@ -72,7 +72,7 @@ impl RowStore {
         for (key, value) in shelf.iter().flat_map(|shelf| shelf.load()) {
             // What lies on the disk is believed no more than what a stranger sends.
             if let Err(why) = store.take(key, &value) {
-                tracing::debug!(%why, "a kept row is left out");
+                tracing::debug!(%why, "skipping a saved DHT entry");
             }
         }
         store.shelf = shelf;

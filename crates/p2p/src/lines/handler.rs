@@ -139,7 +139,7 @@ impl Handler {
                 Poll::Ready(Err(error)) => {
                     drop(self.inbound.remove(at));
                     if error.kind() == std::io::ErrorKind::InvalidData {
-                        return Some(Told::Fault("a frame that is too long"));
+                        return Some(Told::Fault("frame too long"));
                     }
                 }
                 Poll::Pending => at += 1,
@@ -183,14 +183,14 @@ impl ConnectionHandler for Handler {
             Outbound::Open(writer) => {
                 writer.push(&frame);
                 if writer.waiting() > WAITING {
-                    self.fault("it does not read what is sent to it");
+                    self.fault("peer is not reading its stream");
                 }
             }
             Outbound::Wanted | Outbound::Opening => {
                 self.early.push_back(frame);
                 let waiting: usize = self.early.iter().map(|frame| frame.len()).sum();
                 if waiting > WAITING {
-                    self.fault("it opens no stream for what is sent to it");
+                    self.fault("peer did not accept a stream");
                 }
             }
             Outbound::Refused | Outbound::Closed => {}

@@ -220,7 +220,7 @@ impl Task {
                 .extend_addresses_through_behaviour()
                 .build();
             if let Err(error) = self.swarm.dial(opts) {
-                tracing::debug!(%peer, %error, "not dialled again");
+                tracing::debug!(%peer, %error, "could not redial peer");
             }
         }
     }

@@ -236,7 +236,7 @@ impl Task {
         let (due, held) = match checked {
             Ok(checked) => checked,
             Err(error) => {
-                tracing::warn!(%error, "it is not known whether a feed is here");
+                tracing::warn!(%error, "could not check whether a feed is mirrored");
                 return;
             }
         };
@@ -379,7 +379,7 @@ impl Task {
         };
         let mut names = ipfs.protocol_names().iter();
         if !names.any(|name| info.protocols.contains(name)) {
-            let why = "it answers, but is not a server of the IPFS DHT";
+            let why = "it responds, but is not an IPFS DHT server";
             return self.ipfs.bootstrap.dial_failed(connection, why, now);
         }
         let listed = info.listen_addrs.iter();

@@ -141,7 +141,7 @@ impl Task {
         for addresses in relayed.chain([direct]).filter(|some| !some.is_empty()) {
             let dial = DialOpts::peer_id(peer).condition(PeerCondition::Always);
             if let Err(error) = self.swarm.dial(dial.addresses(addresses).build()) {
-                tracing::debug!(%peer, %error, "no better route was dialled");
+                tracing::debug!(%peer, %error, "could not dial a better route");
             }
         }
     }

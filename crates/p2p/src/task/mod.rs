@@ -418,7 +418,7 @@ impl Task {
     }
 
     fn fault(&mut self, peer: PeerId, what: &'static str) {
-        tracing::debug!(%peer, what, "a peer has misbehaved");
+        tracing::debug!(%peer, what, "peer misbehaved");
         self.count(what, 1);
         let now = self.now();
         if self.peers.fault(&peer, now) {
@@ -449,7 +449,7 @@ impl Task {
             return;
         }
         if let Err(error) = self.swarm.dial(address) {
-            tracing::debug!(%error, "not dialled");
+            tracing::debug!(%error, "could not dial peer");
         }
     }
 
@@ -460,7 +460,7 @@ impl Task {
             self.rows().add_address(&peer, address.clone());
         }
         if let Err(error) = self.swarm.dial(address) {
-            tracing::debug!(%error, "not dialled");
+            tracing::debug!(%error, "could not dial peer");
         }
     }
 }

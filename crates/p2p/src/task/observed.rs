@@ -115,7 +115,7 @@ impl Task {
         for (peer, address) in servers.into_iter().take(DIALS) {
             let dial = DialOpts::peer_id(peer).addresses(vec![address]).build();
             if let Err(error) = self.swarm.dial(dial) {
-                tracing::debug!(%peer, %error, "the public address was not checked");
+                tracing::debug!(%peer, %error, "could not check the public address");
             }
         }
     }

@@ -39,7 +39,7 @@ impl Task {
             }
             Post::Word(account, true) => {
                 if let Err(error) = self.rows().start_providing(inbox_key(account)) {
-                    tracing::debug!(%error, "no word is left");
+                    tracing::debug!(%error, "could not publish the inbox provider record");
                 }
             }
             Post::Word(account, false) => self.rows().stop_providing(&inbox_key(account)),

@@ -155,7 +155,7 @@ impl Task {
                 false => kad::Mode::Server,
             };
             self.rows().set_mode(Some(mode));
-            tracing::info!(reachable = !dht_client, "reachability has changed");
+            tracing::info!(reachable = !dht_client, "reachability changed");
         }
         if std::mem::replace(&mut self.desk.reach.roles.relay, direct) != direct
             && let Some(relay) = self.swarm.behaviour_mut().reach.relay.as_mut()
@@ -212,7 +212,7 @@ impl Task {
         let turn = untold.split_off(untold.len().saturating_sub(TOLD));
         for key in turn {
             if let Err(error) = self.rows().start_providing(key) {
-                tracing::debug!(%error, "provider record not published");
+                tracing::debug!(%error, "could not publish a provider record");
             }
         }
     }

@@ -147,7 +147,7 @@ impl Task {
                 // One that is being dialled already is asked when it speaks.
                 && !matches!(error, DialError::DialPeerConditionFalse(_))
             {
-                tracing::debug!(%peer, %error, "a node of a region is not dialled");
+                tracing::debug!(%peer, %error, "could not dial a peer in a DHT region");
                 continue;
             }
             if self.desk.unasked.len() < UNASKED {

@@ -121,7 +121,9 @@ impl Task {
                     let reservations = &mut self.desk.reach.relays.reservations;
                     reservations.insert(listener, reservation);
                 }
-                Err(error) => tracing::debug!(%relay, %error, "no reservation was requested"),
+                Err(error) => {
+                    tracing::debug!(%relay, %error, "could not request a relay reservation")
+                }
             }
         }
         self.reservations(ourspace).len()
@@ -194,7 +196,7 @@ impl Task {
         let pause = if refused { REFUSED } else { DROPPED };
         relays.paused.entry(relay).or_default().delay(now, pause);
         relays.error =
-            Some(error.unwrap_or_else(|| "the connection to the relay ended".to_owned()));
+            Some(error.unwrap_or_else(|| "the connection to the relay closed".to_owned()));
         if granted.is_some_and(|at| at + MINUTE < now) {
             relays.explore = Backoff::default();
         }

@@ -102,7 +102,7 @@ impl Task {
         if !self.swarm.is_connected(&peer)
             && let Err(error) = self.swarm.dial(peer)
         {
-            tracing::debug!(%peer, %error, "not dialled");
+            tracing::debug!(%peer, %error, "could not dial peer");
         }
     }
 }

@@ -62,7 +62,7 @@ impl Task {
                 error,
             } => {
                 let (why, now) = (cause(&error), self.now());
-                tracing::trace!(?peer_id, why, "a dial failed");
+                tracing::trace!(?peer_id, why, "dial failed");
                 self.ipfs.bootstrap.dial_failed(connection_id, &why, now);
                 self.ipfs.searches.dial_ended(connection_id, now);
             }
@@ -92,14 +92,14 @@ impl Task {
                 }
             }
             SwarmEvent::ExpiredListenAddr { address, .. } => {
-                tracing::info!(%address, "not listening any more");
+                tracing::info!(%address, "stopped listening");
                 self.address_gone(&address);
                 if !is_relayed(&address) {
                     self.add_configured_addresses();
                 }
             }
             SwarmEvent::ListenerError { error, .. } => {
-                tracing::debug!(%error, "nobody came in, and it is listened on");
+                tracing::debug!(%error, "listener error; still listening");
             }
             _ => {}
         }
@@ -193,7 +193,7 @@ impl Task {
                 self.carry_out(out);
             }
             lines::Event::Fault(peer, what) => {
-                tracing::debug!(%peer, what, "a line is closed");
+                tracing::debug!(%peer, what, "closing a faulty peer stream");
                 self.count("lines_faulty", 1);
                 self.swarm.behaviour_mut().lines.hang_up(peer);
             }
@@ -332,7 +332,7 @@ impl Task {
                 && !self.swarm.is_connected(&peer)
                 && let Err(error) = self.swarm.dial(peer)
             {
-                tracing::debug!(%peer, %error, "not dialled");
+                tracing::debug!(%peer, %error, "could not dial peer");
             }
         }
     }
@@ -341,7 +341,7 @@ impl Task {
         match event {
             ReachEvent::Autonat(tried) => {
                 let works = tried.works;
-                tracing::debug!(address = %tried.address, works, "an address was tried");
+                tracing::debug!(address = %tried.address, works, "address probe finished");
                 self.tried(&tried);
                 self.count(if works { "reachable" } else { "unreachable" }, 1);
             }

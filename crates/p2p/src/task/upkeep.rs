@@ -81,7 +81,7 @@ impl Task {
             }
             upkeep::Task::Provide(account) => {
                 if let Err(error) = rows.start_providing(row_key(account)) {
-                    tracing::debug!(%error, "not announced as a keeper");
+                    tracing::debug!(%error, "could not announce as a provider");
                 }
             }
         }

@@ -10,16 +10,16 @@ use crate::limits::{BLOCK_BYTES, DIRECTORY_ENTRIES, NAME_BYTES, PATH_DEPTH, TSIZ
 #[derive(Debug, thiserror::Error)]
 pub enum DagError {
     /// The source does not hold a block that is needed.
-    #[error("block {0} is not here; fetch it first")]
+    #[error("block {0} is missing; download it first")]
     Absent(Cid),
     /// The source gave other bytes than the CID names.
-    #[error("the bytes given for block {0} are not that block")]
+    #[error("the data for block {0} does not match its CID")]
     Corrupt(Cid),
     /// The source failed.
     #[error(transparent)]
     Source(#[from] SourceError),
     /// A block is not a node that the profile has.
-    #[error("block {cid} cannot be read: {error}")]
+    #[error("could not read block {cid}: {error}")]
     Node {
         /// The block.
         cid: Cid,
@@ -42,30 +42,30 @@ pub enum DagError {
     Limit(Cid, &'static str),
     /// A path with a name that cannot be, or too deep.
     #[error(
-        "path {0:?} is refused: names have 1 to {NAME_BYTES} bytes without NUL, \
-         are not \".\" or \"..\", and at most {PATH_DEPTH} of them make a path"
+        "invalid path {0:?}: it can have at most {PATH_DEPTH} segments, each 1 to {NAME_BYTES} \
+         bytes, without NUL, and not \".\" or \"..\""
     )]
     Path(String),
     /// Changes that are not sorted by path, or two of the same path.
-    #[error("changes must be sorted by path, each path once; {0:?} is not")]
+    #[error("changes must be sorted by path, without duplicates; {0:?} is out of order")]
     Unsorted(String),
     /// A change puts an entry below something that is a file.
-    #[error("{0:?} is a file and can have no entries; delete it in the same change")]
+    #[error("{0:?} is a file and cannot have entries; delete it in the same change")]
     BelowFile(String),
     /// More entries than a directory may have.
-    #[error("a directory of more than {DIRECTORY_ENTRIES} entries is refused")]
+    #[error("a directory cannot have more than {DIRECTORY_ENTRIES} entries")]
     TooManyEntries,
     /// Cumulative sizes beyond 2^53 - 1.
-    #[error("the sizes of all files add up to more than 2^53 - 1")]
+    #[error("the total file size exceeds 2^53 - 1 bytes")]
     TooLarge,
     /// Two names of one directory have the same 64-bit hash.
-    #[error("the name {0:?} collides with another name of the same directory; rename one")]
+    #[error("the name {0:?} collides with another name in the same directory; rename one of them")]
     Collision(String),
 }
 
 /// Why a store could not be asked.
 #[derive(Debug, thiserror::Error)]
-#[error("the block store failed: {0}")]
+#[error("block store error: {0}")]
 pub struct SourceError(#[source] Box<dyn std::error::Error + Send + Sync>);
 
 impl SourceError {

@@ -52,31 +52,31 @@ impl Codec {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CidError {
     /// Not 36 bytes.
-    #[error("a CID has {CID_BYTES} bytes, this has {0}")]
+    #[error("a CID must be {CID_BYTES} bytes, but this one is {0}")]
     Length(usize),
     /// Not CIDv1.
-    #[error("only CIDv1 is supported, this is version {0}")]
+    #[error("unsupported CID version {0}; only CIDv1 is supported")]
     Version(u8),
     /// A codec other than raw, dag-pb or DAG-CBOR.
     #[error("unknown codec {0:#04x} in a CID")]
     Codec(u8),
     /// A hash function other than SHA-256.
-    #[error("only sha2-256 CIDs are supported, this has hash function {0:#04x}")]
+    #[error("unsupported CID hash function {0:#04x}; only sha2-256 is supported")]
     Hash(u8),
     /// Not 59 characters.
-    #[error("a CID in text has {CID_CHARS} characters, this has {0}")]
+    #[error("a CID must be {CID_CHARS} characters, but this one is {0}")]
     TextLength(usize),
     /// A multibase other than lower-case base32.
-    #[error("a CID in text begins with \"b\" (base32, lower case)")]
+    #[error("a CID must start with \"b\" (lowercase base32)")]
     Multibase,
     /// A character outside of the alphabet.
-    #[error("character {0:?} does not belong in a CID")]
+    #[error("invalid character {0:?} in a CID")]
     Character(char),
     /// Unused bits at the end are set: a second spelling of the same CID.
     #[error("the CID is not in canonical form")]
     TrailingBits,
     /// Not a CIDv0.
-    #[error("not a CIDv0: that has 46 base58 characters and begins with \"Qm\"")]
+    #[error("not a CIDv0: expected 46 base58 characters starting with \"Qm\"")]
     NotV0,
 }
 

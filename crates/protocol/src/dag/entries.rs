@@ -259,7 +259,7 @@ impl<'a> Directory<'a> {
             UnixFs::File(_) => Err(DagError::Kind(cid, "directory")),
             UnixFs::Directory if place != Place::ROOT => Err(DagError::Shape {
                 cid,
-                what: "a shard is needed here, not a directory",
+                what: "expected a shard, found a directory",
             }),
             UnixFs::Directory => Ok(Self::Basic(read_entries(cid, &node)?)),
             UnixFs::Shard(taken) => Ok(Self::Shard(read_slots(cid, &node, taken, place)?)),
@@ -288,10 +288,10 @@ fn read_entries<'a>(cid: Cid, node: &PbNode<'a>) -> Result<Vec<Entry<'a>>, DagEr
     let mut entries: Vec<Entry<'a>> = Vec::with_capacity(node.links.len());
     for link in &node.links {
         if !is_name(link.name) {
-            return Err(shape("an entry's name is refused"));
+            return Err(shape("invalid entry name"));
         }
         if entries.last().is_some_and(|last| last.name == link.name) {
-            return Err(shape("a name is there twice"));
+            return Err(shape("duplicate entry name"));
         }
         entries.push(Entry {
             name: link.name,
@@ -312,26 +312,29 @@ fn read_slots<'a>(
 ) -> Result<Vec<Slot<'a>>, DagError> {
     let shape = |what| DagError::Shape { cid, what };
     if node.links.len() != taken.count() {
-        return Err(shape("a shard has not as many links as taken slots"));
+        return Err(shape(
+            "a shard's link count does not match its occupied slots",
+        ));
     }
     let mut slots: Vec<Slot<'a>> = Vec::with_capacity(node.links.len());
     for link in &node.links {
         let (digits, name) = link
             .name
             .split_at_checked(2)
-            .ok_or_else(|| shape("a shard's link does not begin with its slot"))?;
-        let index = hex(digits).ok_or_else(|| shape("a slot's number is two digits 0-9 A-F"))?;
+            .ok_or_else(|| shape("a shard's link does not start with its slot number"))?;
+        let index =
+            hex(digits).ok_or_else(|| shape("a slot number must be two digits (0-9, A-F)"))?;
         if !taken.has(index) || slots.last().is_some_and(|last| last.index >= index) {
-            return Err(shape("a shard's links are not those of its taken slots"));
+            return Err(shape("a shard's links do not match its occupied slots"));
         }
         if name.is_empty() {
             if place.below(index).is_none() {
-                return Err(shape("a shard is deeper than the hash is long"));
+                return Err(shape("a shard is nested deeper than the hash allows"));
             }
         } else if !is_name(name) {
-            return Err(shape("an entry's name is refused"));
+            return Err(shape("invalid entry name"));
         } else if !place.holds(index, murmur64(name.as_bytes())) {
-            return Err(shape("an entry lies where its name's hash does not put it"));
+            return Err(shape("an entry is in the wrong slot for its name's hash"));
         }
         slots.push(Slot {
             index,

@@ -165,7 +165,7 @@ impl Chunks<'_> {
             .ok_or(DagError::Limit(want.cid, "block count"))?;
         let part = Part::load(self.source, want.cid)?;
         if part.size() != want.size {
-            let what = "a piece of a file has another size than its parent says";
+            let what = "a file chunk's size does not match the size in its parent";
             return Err(DagError::Shape {
                 cid: want.cid,
                 what,
@@ -246,16 +246,16 @@ impl Part {
         };
         let shape = |what| Err(DagError::Shape { cid, what });
         if node.links.len() != file.blocks.len() {
-            return shape("a file has not as many sizes as pieces");
+            return shape("a file has different numbers of sizes and chunks");
         }
         if node.links.iter().any(|link| !link.name.is_empty()) {
-            return shape("a piece of a file has a name");
+            return shape("a file chunk has a name");
         }
         if file.blocks.is_empty() {
             return Ok(Self::Leaf(file.inline.to_vec()));
         }
         if !file.inline.is_empty() {
-            return shape("a file has bytes both inside and below");
+            return shape("a file has both inline data and chunks");
         }
         let cids = node.links.iter().map(|link| link.cid);
         Ok(Self::Node {

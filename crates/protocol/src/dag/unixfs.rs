@@ -94,7 +94,7 @@ impl<'a> FileData<'a> {
         if reader.take_key(DATA_KEY) {
             inline = reader.bytes()?;
             if inline.is_empty() {
-                return Err(PbError::UnixFs("empty data is left out, not written"));
+                return Err(PbError::UnixFs("empty data must be omitted"));
             }
         }
         if !reader.take_key(SIZE_KEY) {
@@ -106,11 +106,11 @@ impl<'a> FileData<'a> {
         while reader.take_key(BLOCK_KEY) {
             let block = reader.varint()?;
             if block == 0 {
-                return Err(PbError::UnixFs("a file links an empty piece"));
+                return Err(PbError::UnixFs("a file links to an empty chunk"));
             }
             sum = sum
                 .checked_add(block)
-                .ok_or(PbError::UnixFs("the file's size does not fit 64 bits"))?;
+                .ok_or(PbError::UnixFs("the file size does not fit in 64 bits"))?;
             if blocks.len() == BLOCK_LINKS {
                 return Err(PbError::TooManyLinks);
             }
@@ -118,7 +118,7 @@ impl<'a> FileData<'a> {
         }
         if sum != size {
             return Err(PbError::UnixFs(
-                "the sizes of a file's pieces do not add up",
+                "a file's chunk sizes do not add up to its size",
             ));
         }
         Ok(Self {
@@ -159,10 +159,12 @@ fn decode_shard(reader: &mut Reader<'_>) -> Result<Slots, PbError> {
     }
     let slots = Slots::decode(reader.bytes()?)?;
     if !reader.take_key(HASH_KEY) || reader.varint()? != MURMUR3 {
-        return Err(PbError::UnixFs("a shard's hash is murmur3-x64-64"));
+        return Err(PbError::UnixFs(
+            "a shard's hash function must be murmur3-x64-64",
+        ));
     }
     if !reader.take_key(FANOUT_KEY) || reader.varint()? != FANOUT {
-        return Err(PbError::UnixFs("a shard is 256 wide"));
+        return Err(PbError::UnixFs("a shard's fanout must be 256"));
     }
     Ok(slots)
 }

@@ -200,7 +200,7 @@ impl Walker<'_, '_> {
             self.tell(Visit::Node(&block))?;
             let part = Part::read(block)?;
             if part.size() != size {
-                let what = "a piece of a file has another size than its parent says";
+                let what = "a file chunk's size does not match the size in its parent";
                 return Err(DagError::Shape { cid, what }.into());
             }
             self.parts(part, depth + 1)?;

@@ -13,22 +13,22 @@ pub enum PbError {
     #[error("more than {BLOCK_LINKS} links in one block")]
     TooManyLinks,
     /// The bytes end inside of a field.
-    #[error("the block ends inside of a field")]
+    #[error("the block ends in the middle of a field")]
     Truncated,
     /// A number not in its shortest form, or larger than 64 bits.
     #[error("a number is not in its shortest form")]
     Number,
     /// A field that is unknown, out of order, twice, or of the wrong type.
-    #[error("field key {0:#04x} does not belong here")]
+    #[error("unexpected field key {0:#04x}")]
     Field(u8),
     /// A field that must be there is not.
     #[error("the {0} is missing")]
     Missing(&'static str),
     /// A link's hash is not a CID of ours.
-    #[error("a link names no block: {0}")]
+    #[error("a link has an invalid CID: {0}")]
     Cid(#[from] CidError),
     /// A link's name is not UTF-8.
-    #[error("a link's name is not UTF-8")]
+    #[error("a link's name is not valid UTF-8")]
     Name,
     /// Links are not sorted by the bytes of their names.
     #[error("links are not sorted by name")]

@@ -38,7 +38,7 @@ pub enum TreeError {
     #[error("the change touches more than {} pages of {} bytes", .0.pages, .0.page_bytes)]
     Budget(Budget),
     /// A kept file's path does not hold a CID.
-    #[error("the path {path} holds no CID")]
+    #[error("the path {path} does not contain a CID")]
     Path {
         /// The path.
         path: String,

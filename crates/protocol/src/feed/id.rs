@@ -15,7 +15,7 @@ pub struct ItemId(pub [u8; 10]);
 
 /// A text is no item id.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("not an item id: expected 16 characters out of a-z and 2-7")]
+#[error("not an item ID: expected 16 characters from a-z and 2-7")]
 pub struct ItemIdError;
 
 impl ItemId {
@@ -91,7 +91,7 @@ impl ItemKey {
 
 /// A text is no page name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("not the name of a page")]
+#[error("not a valid page name")]
 pub struct ItemKeyError;
 
 impl FromStr for ItemKey {
@@ -218,7 +218,7 @@ macro_rules! serde_by_text {
                 let value: Self = text.parse().map_err(serde::de::Error::custom)?;
                 // One value has one spelling, else two texts would be one source.
                 if value.to_string() != text {
-                    return Err(serde::de::Error::custom("not in its canonical spelling"));
+                    return Err(serde::de::Error::custom("not in canonical form"));
                 }
                 Ok(value)
             }

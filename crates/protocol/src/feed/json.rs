@@ -50,16 +50,16 @@ const DESCRIPTION: usize = 300;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum JsonError {
     /// More bytes than any such file has.
-    #[error("the file has {0} bytes, more than any file of a feed")]
+    #[error("the file is too large for a feed file ({0} bytes)")]
     TooLong(usize),
     /// Not JSON, or not of the file's shape.
-    #[error("not a file of a feed: {0}")]
+    #[error("not a valid feed file: {0}")]
     Form(String),
     /// Written by a renderer that this program does not know.
-    #[error("written by renderer {0}, which this program does not know: update it")]
+    #[error("written by renderer {0}, which this version does not support; update OurSpace")]
     Renderer(u32),
     /// A derived field contradicts the source.
-    #[error("`{0}` does not belong to the item or the feed it stands in")]
+    #[error("`{0}` does not match the item or feed that contains it")]
     Derived(&'static str),
     /// A date that is not in the one spelling that this program writes.
     #[error("`{0}` is not an RFC 3339 date in UTC with milliseconds")]
@@ -68,7 +68,7 @@ pub enum JsonError {
     #[error("the entries of {0} are not in order")]
     Order(&'static str),
     /// Not the canonical spelling (RFC 8785): one content, one file.
-    #[error("not canonical JSON: spaces, keys or escapes are others than they must be")]
+    #[error("not canonical JSON: whitespace, keys or escapes differ from the canonical form")]
     Spelling,
     /// An item, profile or follow breaks a rule.
     #[error("{what}: {error}")]

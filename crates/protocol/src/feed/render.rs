@@ -19,7 +19,7 @@ pub type Files = Vec<(String, Vec<u8>)>;
 /// A page was written by a renderer that this program does not know, so it can be
 /// fetched and shown but not computed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("renderer {0} is not known to this program: update it")]
+#[error("renderer {0} is not supported by this version; update OurSpace")]
 pub struct UnknownRenderer(pub u32);
 
 fn known(version: u32) -> Result<(), UnknownRenderer> {

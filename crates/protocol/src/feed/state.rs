@@ -15,7 +15,7 @@ use super::{
 
 /// The keeper failed; what it says is passed on.
 #[derive(Debug, thiserror::Error)]
-#[error("the feed's store failed: {0}")]
+#[error("feed storage error: {0}")]
 pub struct StateError(#[source] pub Box<dyn std::error::Error + Send + Sync>);
 
 /// Keys from `after` (exclusive) to `until` (inclusive); `None` is open.

@@ -57,25 +57,25 @@ pub fn decode(value: &[u8]) -> Result<Vec<&[u8]>, CborError> {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RowRefusal {
     /// It is none.
-    #[error("the bytes are no row: {0}")]
+    #[error("malformed DHT entry: {0}")]
     Malformed(#[from] CborError),
     /// It holds no record, or more bytes than [`limits::ROW_BYTES`].
-    #[error("the row is empty or too large")]
+    #[error("the DHT entry is empty or too large")]
     Size,
     /// A record in it is not believed.
     #[error(transparent)]
     Record(#[from] Refusal),
     /// It belongs to another key.
-    #[error("a record in the row is of another account")]
+    #[error("a record in the DHT entry belongs to another account")]
     AnotherAccount,
     /// A newer one is here.
-    #[error("the row is older than what is known here")]
+    #[error("the DHT entry is older than the one already known")]
     Older,
     /// Enough nodes are nearer to it.
-    #[error("the row is far from this node")]
+    #[error("the DHT entry's key is too far from this node")]
     Far,
     /// There is no room for it.
-    #[error("there is no room for the row here")]
+    #[error("the DHT store is full")]
     Full,
 }
 

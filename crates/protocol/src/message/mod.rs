@@ -178,12 +178,12 @@ pub enum Answer {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
     /// More than [`limits::FRAME_BYTES`].
-    #[error("a message of more than {} bytes", limits::FRAME_BYTES)]
+    #[error("message larger than {} bytes", limits::FRAME_BYTES)]
     TooLarge,
     /// Of a kind that this version does not know: ignore it.
-    #[error("a message of the unknown kind {0}")]
+    #[error("unknown message kind {0}")]
     Unknown(u64),
     /// Not the deterministic encoding.
-    #[error("a malformed message: {0}")]
+    #[error("malformed message: {0}")]
     Malformed(#[from] CborError),
 }

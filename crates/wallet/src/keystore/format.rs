@@ -65,13 +65,13 @@ impl Contents {
         let file: File = serde_json::from_slice(json).map_err(|error| explain(&error))?;
         if file.version != 3 {
             return Err(KeystoreError::Unsupported {
-                what: "version (only 3 is)",
+                what: "version (expected 3)",
             });
         }
         let crypto = file.crypto;
         if crypto.cipher != "aes-128-ctr" {
             return Err(KeystoreError::Unsupported {
-                what: "cipher (only aes-128-ctr is)",
+                what: "cipher (expected aes-128-ctr)",
             });
         }
         let salt = hex(&crypto.kdfparams.salt, "kdfparams.salt")?;
@@ -140,7 +140,7 @@ impl KdfParams {
         };
         if !(32..=128).contains(&self.dklen) {
             return Err(KeystoreError::Unsupported {
-                what: "kdfparams.dklen (32 is)",
+                what: "kdfparams.dklen (expected 32 to 128)",
             });
         }
         match name {
@@ -152,10 +152,10 @@ impl KdfParams {
                 Ok(Kdf::pbkdf2(need(self.c, "c")?)?)
             }
             "pbkdf2" => Err(KeystoreError::Unsupported {
-                what: "prf (only hmac-sha256 is)",
+                what: "prf (expected hmac-sha256)",
             }),
             _ => Err(KeystoreError::Unsupported {
-                what: "kdf (scrypt and pbkdf2 are)",
+                what: "kdf (expected scrypt or pbkdf2)",
             }),
         }
     }
@@ -170,9 +170,9 @@ fn explain(error: &serde_json::Error) -> KeystoreError {
     let (line, column) = (error.line(), error.column());
     malformed(match error.classify() {
         serde_json::error::Category::Data => {
-            format!("a field is missing or of the wrong kind near line {line}, column {column}")
+            format!("a field is missing or has the wrong type near line {line}, column {column}")
         }
-        _ => format!("no valid JSON at line {line}, column {column}"),
+        _ => format!("invalid JSON at line {line}, column {column}"),
     })
 }
 
@@ -186,7 +186,7 @@ fn hex(text: &str, name: &str) -> Result<Vec<u8>, KeystoreError> {
 fn bytes<const N: usize>(text: &str, name: &str) -> Result<[u8; N], KeystoreError> {
     hex(text, name)?
         .try_into()
-        .map_err(|_| malformed(format!("{name} must have {N} bytes")))
+        .map_err(|_| malformed(format!("{name} must be {N} bytes")))
 }
 
 fn uuid(id: &[u8; 16]) -> String {

@@ -32,16 +32,16 @@ pub const KEYSTORE_BYTES: u64 = 64 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum KeystoreError {
     /// The password does not fit. (An altered file cannot be told from a wrong password.)
-    #[error("wrong password (or the key store was altered)")]
+    #[error("wrong password (or the keystore was modified)")]
     WrongPassword,
     /// Not JSON, or a field is missing or of the wrong kind.
-    #[error("the key store is damaged or no Web3 Secret Storage file: {what}")]
+    #[error("the keystore is damaged or is not a Web3 Secret Storage file: {what}")]
     Malformed {
         /// What was expected; never what was found.
         what: String,
     },
     /// A version, cipher or key derivation that this program does not know.
-    #[error("the key store's {what} is not supported")]
+    #[error("unsupported keystore {what}")]
     Unsupported {
         /// What is not.
         what: &'static str,
@@ -50,7 +50,7 @@ pub enum KeystoreError {
     #[error(transparent)]
     Parameters(#[from] KdfError),
     /// The password fits, but the key is not that of the address in the file.
-    #[error("the key store is damaged: its key belongs to {found}, not to {stated}")]
+    #[error("the keystore is damaged: its key belongs to {found}, not {stated}")]
     AddressDiffers {
         /// The address in the file.
         stated: Account,
@@ -58,7 +58,7 @@ pub enum KeystoreError {
         found: Account,
     },
     /// What was sealed is no key.
-    #[error("the key store is damaged: {0}")]
+    #[error("the keystore is damaged: {0}")]
     Key(#[from] KeyError),
     /// See [`RandomError`].
     #[error(transparent)]

@@ -240,7 +240,7 @@ impl NetworkBehaviour for Behaviour {
         while let Poll::Ready(Some(done)) = self.reads.poll_next_unpin(cx) {
             match done {
                 Ok(done) => self.tell_server(server::Input::Read(done)),
-                Err(error) => tracing::error!("reading blocks for a peer failed: {error}"),
+                Err(error) => tracing::error!("could not read blocks for a peer: {error}"),
             }
         }
         if let Some(tick) = &mut self.clock.tick

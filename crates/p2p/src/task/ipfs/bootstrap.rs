@@ -85,7 +85,7 @@ impl Bootstrap {
         let mut errors: Vec<String> = listed.collect();
         errors.dedup();
         if !others.is_empty() {
-            errors.push(format!("remembered peers: {} did not answer", others.len()));
+            errors.push(format!("saved peers: {} did not respond", others.len()));
         }
         errors
     }
@@ -198,10 +198,10 @@ impl Task {
 /// Why a dial failed, in a few words.
 pub(in crate::task) fn cause(error: &DialError) -> String {
     match error {
-        DialError::WrongPeerId { .. } => "a different peer answers at this address".to_owned(),
+        DialError::WrongPeerId { .. } => "a different peer responded at this address".to_owned(),
         DialError::Transport(errors) => match errors.first() {
             Some((_, TransportError::Other(error))) => root_cause(error),
-            _ => "this node does not dial such an address".to_owned(),
+            _ => "this node does not dial this kind of address".to_owned(),
         },
         other => root_cause(other),
     }
@@ -216,7 +216,7 @@ pub(in crate::task) fn root_cause(mut error: &dyn Error) -> String {
     let lower = text.to_lowercase();
     let timed_out = lower.contains("timeout") || lower.contains("timed out");
     match timed_out && !text.starts_with("DNS") {
-        true => "no answer".to_owned(),
+        true => "no response".to_owned(),
         false => text,
     }
 }
@@ -256,11 +256,11 @@ mod tests {
         while let Some(now) = bootstrap.wake().filter(|at| *at < 3_600_000) {
             let due = bootstrap.due(now).remove(0);
             bootstrap.dials.insert(dial, due);
-            bootstrap.dial_failed(dial, "no answer", now);
+            bootstrap.dial_failed(dial, "no response", now);
             rounds += 1;
         }
         assert!((12..=20).contains(&rounds), "{rounds}");
         assert_eq!(bootstrap.state(), IpfsState::Failed);
-        assert_eq!(bootstrap.errors(), ["/ip4/11.0.0.1/tcp/4001: no answer"]);
+        assert_eq!(bootstrap.errors(), ["/ip4/11.0.0.1/tcp/4001: no response"]);
     }
 }

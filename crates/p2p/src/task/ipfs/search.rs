@@ -294,7 +294,7 @@ impl Task {
         match self.swarm.dial(dial) {
             Ok(()) => provider.dial = Some(id),
             Err(error) => {
-                tracing::debug!(%peer, %error, "a provider was not dialled");
+                tracing::debug!(%peer, %error, "could not dial provider");
                 provider.pause = now + PAUSE;
             }
         }
@@ -336,7 +336,7 @@ fn report(waiter: Waiter, searched: Option<Searched>) {
     if let Waiter::Report(caller) = waiter
         && caller.send(searched).is_err()
     {
-        tracing::debug!("the caller of a search has gone");
+        tracing::debug!("search was canceled by its caller");
     }
 }
 

@@ -103,7 +103,7 @@ impl Queries {
     ) {
         // Here as well, if this node is among the nearest.
         if let Err(why) = rows.store_mut().take(putting.key, &putting.row) {
-            tracing::debug!(%why, "the row is not kept here");
+            tracing::debug!(%why, "DHT entry not stored locally");
         }
         putting.asked.extend(peers);
         let lacking = &putting.asked - &putting.holders;
@@ -138,7 +138,7 @@ impl Queries {
                     asked: putting.asked.len(),
                 };
                 if caller.send(stored).is_err() {
-                    tracing::debug!("whoever asked for a put has gone");
+                    tracing::debug!("DHT put was canceled by its caller");
                 }
             }
             Tell::Lookup(lookup) => {

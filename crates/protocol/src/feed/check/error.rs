@@ -20,14 +20,14 @@ pub enum ItemError {
         limit: usize,
     },
     /// A string that must not be empty is.
-    #[error("{field} is empty: leave it out instead")]
+    #[error("{field} is empty; omit it instead")]
     Empty {
         /// Which string.
         field: &'static str,
     },
     /// A character that no text may hold: control characters but line feed and tab, and
     /// what XML cannot express; in a line or tag also what turns the direction of writing.
-    #[error("{field} holds the character {character:?}, which no feed can hold")]
+    #[error("{field} contains the character {character:?}, which is not allowed in a feed")]
     Character {
         /// Which string.
         field: &'static str,
@@ -35,13 +35,13 @@ pub enum ItemError {
         character: char,
     },
     /// A line feed or tab in a string that is one line.
-    #[error("{field} must be one line")]
+    #[error("{field} must be a single line")]
     NotOneLine {
         /// Which string.
         field: &'static str,
     },
     /// An instant after the last one that the protocol can name.
-    #[error("{field} is not a date up to the year 9998")]
+    #[error("{field} must be a date no later than the year 9998")]
     Date {
         /// Which instant.
         field: &'static str,
@@ -53,80 +53,83 @@ pub enum ItemError {
         field: &'static str,
     },
     /// Two entries of a list are alike.
-    #[error("two {field} are alike")]
+    #[error("duplicate {field}")]
     Duplicate {
         /// Which list.
         field: &'static str,
     },
     /// A value that says what its absence says already, so one item had two spellings.
-    #[error("{field} repeats what is known without it: leave it out")]
+    #[error("{field} is redundant; omit it")]
     Redundant {
         /// Which value.
         field: &'static str,
     },
     /// Not a web address.
     #[error(
-        "{field} is not a web address: http or https, ASCII, without spaces and without a name before the host"
+        "{field} is not a valid URL: it must be http or https, in ASCII, with no spaces and no \
+         username"
     )]
     Url {
         /// Which string.
         field: &'static str,
     },
     /// Not a language tag.
-    #[error("not a language tag (BCP 47), for example en or pt-BR")]
+    #[error("not a language tag: expected BCP 47, such as en or pt-BR")]
     Language,
     /// Not a tag.
-    #[error("not a tag: no #, no spaces")]
+    #[error("not a tag: it must not contain # or spaces")]
     Tag,
     /// Not the path of a media file.
     #[error("not a media path: expected media/YYYY/MM/CID.ext")]
     MediaPath,
     /// Not a media type.
-    #[error("not a media type, for example image/webp")]
+    #[error("not a media type: expected a type such as image/webp")]
     MediaType,
     /// The path ends as files of another media type do.
     #[error(
-        "the ending of the path does not belong to the media type (image/webp: .webp, a type that pages do not show: .bin)"
+        "the file extension does not match the media type (.webp for image/webp, .bin for types \
+         that pages do not display)"
     )]
     Ending,
     /// A picture is needed and the file is none.
-    #[error("{field} must be a picture")]
+    #[error("{field} must be an image")]
     NotPicture {
         /// Which file.
         field: &'static str,
     },
     /// One path is given two sizes, types or measures.
-    #[error("one file is described in two ways")]
+    #[error("the same file has two conflicting descriptions")]
     FileConflict,
     /// The CID in the path is not one of a file with this size.
     #[error(
-        "the size does not belong to the CID: a file of at most {} bytes has the codec raw, a larger one dag-pb",
+        "the size does not match the CID: files up to {} bytes use the raw codec, larger ones \
+         dag-pb",
         crate::limits::CHUNK_BYTES
     )]
     Codec,
     /// Something in a record's feed is dated after the record.
-    #[error("{field} is after the record that it comes with, so a clock is wrong somewhere")]
+    #[error("{field} is dated later than its signed record; a device's clock is wrong")]
     AheadOfRecord {
         /// What is dated.
         field: &'static str,
     },
     /// Not a thumbhash.
-    #[error("not a thumbhash: 5 to 48 bytes in base64")]
+    #[error("not a thumbhash: expected 5 to 48 bytes in base64")]
     Thumbhash,
     /// An item of this kind says what it is about.
-    #[error("a {0} must say what it is about")]
+    #[error("a {0} must have a target")]
     AboutMissing(&'static str),
     /// A post is about nothing.
-    #[error("a post is not about another item: make it a reply or a quote")]
+    #[error("a post cannot have a target; make it a reply or a quote")]
     AboutUnexpected,
     /// A vote names its choice.
-    #[error("a vote must say what it chooses")]
+    #[error("a vote must have a choice")]
     ValueMissing,
     /// Only likes and votes have a value.
-    #[error("only likes and votes have a value")]
+    #[error("only likes and votes can have a value")]
     ValueUnexpected,
     /// An item of this kind has no text, title, attachments.
-    #[error("a {kind} has no {field}")]
+    #[error("a {kind} must have no {field}")]
     Content {
         /// Its kind.
         kind: &'static str,
@@ -134,25 +137,27 @@ pub enum ItemError {
         field: &'static str,
     },
     /// A renderer that this program does not know: its rules may be others.
-    #[error("written for renderer {0}, which this program does not know: update it")]
+    #[error("written for renderer {0}, which this version does not support; update OurSpace")]
     Renderer(u32),
     /// Not a Tox ID, or one with a typing error.
-    #[error("not a Tox ID: expected 76 hexadecimal digits in upper case with a right checksum")]
+    #[error("not a Tox ID: expected 76 uppercase hexadecimal digits with a valid checksum")]
     Tox,
     /// Not an e-mail address.
-    #[error("not an e-mail address")]
+    #[error("not an email address")]
     Email,
     /// Not the kind of a payment.
-    #[error("not a currency or network: expected up to 32 of a-z, 0-9 and -")]
+    #[error("not a currency or network: expected up to 32 characters from a-z, 0-9 and -")]
     PaymentKind,
     /// Not a payment address.
-    #[error("not a payment address: printable ASCII without spaces")]
+    #[error("not a payment address: expected printable ASCII without spaces")]
     PaymentAddress,
     /// Not the name of a further text.
-    #[error("not a name for a further text: expected 1 to 64 of a-z, 0-9, -, _ and .")]
+    #[error(
+        "not a valid name for an extra field: expected 1 to 64 characters from a-z, 0-9, -, _ and ."
+    )]
     MoreName,
     /// Not a domain or ENS name.
-    #[error("not a name: expected a domain or ENS name in lower case")]
+    #[error("not a name: expected a lowercase domain or ENS name")]
     Name,
 }
 

@@ -87,7 +87,7 @@ pub fn read_page(bytes: &[u8]) -> Result<Page, JsonError> {
         .as_str()
         .and_then(|url| place.previous(url).ok());
     let Value::Array(list) = feed["items"].take() else {
-        return Err(JsonError::Form("`items` is no list".to_owned()));
+        return Err(JsonError::Form("`items` is not an array".to_owned()));
     };
     let own = account.to_string();
     let mut items: Vec<Item> = list
