@@ -61,7 +61,7 @@ pub(crate) fn put_aside(
         return Ok(());
     }
     let failed = |source| StoreError::File {
-        doing: "write into",
+        doing: "write to",
         path: home.path().to_owned(),
         source,
     };
@@ -75,7 +75,7 @@ pub(crate) fn put_aside(
         for file in item.attachments.iter().flat_map(|one| one.files()) {
             // Nobody waits for a picture that a full disk has no room for: the words count.
             if let Err(error) = copy(&reader, &file.path, folder.path()) {
-                tracing::warn!(%error, path = file.path, "a file of a post that is not kept is lost");
+                tracing::warn!(%error, path = file.path, "could not save an attachment of a post removed by a revocation");
             }
         }
     }

@@ -32,10 +32,10 @@ pub const HEAD: u64 = 8 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum AttachError {
     /// There is no such file.
-    #[error("there is no file {}", .0.display())]
+    #[error("file not found: {}", .0.display())]
     Absent(PathBuf),
     /// A folder, a device, a pipe.
-    #[error("{} is {what}, not a file: name the file itself", path.display())]
+    #[error("{} is {what}, not a file; give the path of a file", path.display())]
     NotAFile {
         /// What was named.
         path: PathBuf,
@@ -43,7 +43,7 @@ pub enum AttachError {
         what: &'static str,
     },
     /// It cannot be opened or read.
-    #[error("{} cannot be read: {source}", path.display())]
+    #[error("could not read {}: {source}", path.display())]
     Read {
         /// The file.
         path: PathBuf,
@@ -54,7 +54,7 @@ pub enum AttachError {
     #[error(transparent)]
     Media(MediaError),
     /// A description that is too long.
-    #[error("the description has {0} bytes, but may have at most {max}: shorten it", max = limits::ALT_BYTES)]
+    #[error("the alt text is too long ({0} bytes, limit {max}); shorten it", max = limits::ALT_BYTES)]
     Alt(usize),
     /// It cannot be stored.
     #[error(transparent)]

@@ -35,10 +35,10 @@ pub enum FollowError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The own account.
-    #[error("that is your own account: its posts are shown without a follow")]
+    #[error("you cannot follow your own account; your posts are already shown")]
     Own,
     /// It is on the deny-list.
-    #[error("{0} is on the deny-list of this home; `ourspace purge {0} --undo` takes it off")]
+    #[error("{0} is blocked; run `ourspace purge {0} --undo` to unblock it")]
     Denied(Account),
     /// There is no such follow.
     #[error("you do not follow {0}")]

@@ -35,12 +35,12 @@ pub enum HomeError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// There is a home, but no account in it.
-    #[error("there is no account in {home} yet; `ourspace init` makes one", home = .0.display())]
+    #[error("there is no account in {home} yet; run `ourspace init` to create one", home = .0.display())]
     NoAccount(PathBuf),
     /// The keys of a home without its database: the database is made before any key, so it
     /// was lost.
     #[error(
-        "the database of this home, {}, is damaged or gone, while its keys are there (nothing was changed): restore a backup into a new home (`ourspace --home NEW restore FILE`), or make a new home with the account's words (`ourspace --home NEW init --mnemonic -`) and import your exported site there",
+        "the database {} is damaged or missing, but your keys are still there (nothing was changed); restore a backup into a new data directory (`ourspace --home NEW restore FILE`), or create one from your recovery phrase (`ourspace --home NEW init --mnemonic -`) and import your exported site into it",
         .0.join(DATABASE).display()
     )]
     Lost(PathBuf),
@@ -65,7 +65,7 @@ impl Home {
         check_lost(path)?;
         let begin = Instant::now();
         let store = Store::open_waiting(path, PATIENCE)?;
-        tracing::debug!(home = %path.display(), took = ?begin.elapsed(), "opened the home to write");
+        tracing::debug!(home = %path.display(), took = ?begin.elapsed(), "opened the data directory for writing");
         Ok(Self::of_store(store))
     }
 
@@ -87,7 +87,7 @@ impl Home {
     pub fn open_resident(path: &Path) -> Result<Self, HomeError> {
         drop(Self::open_reader(path)?);
         let store = Store::open_resident(path, PATIENCE)?;
-        tracing::debug!(home = %path.display(), "opened the home to reside in");
+        tracing::debug!(home = %path.display(), "opened the data directory for a running node");
         Ok(Self::of_store(store))
     }
 
@@ -100,7 +100,7 @@ impl Home {
         check_lost(path)?;
         let home = Self::of_store(Store::open_reader(path)?);
         let account = home.account()?;
-        tracing::debug!(home = %path.display(), %account, "opened the home to read");
+        tracing::debug!(home = %path.display(), %account, "opened the data directory for reading");
         Ok(home)
     }
 

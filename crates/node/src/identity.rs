@@ -22,13 +22,13 @@ pub enum IdentityError {
     Device(#[from] device::DeviceError),
     /// The device key is gone.
     #[error(
-        "this home's device key, {}, is missing, so nothing can be published here: bring it back from a backup (`ourspace --home DIR restore FILE`), or make another home of the account, with its words (`ourspace --home DIR init --mnemonic -`) or through another device (`ourspace --home DIR device join`)",
+        "cannot publish because the device key {} is missing; restore a backup (`ourspace --home DIR restore FILE`), or set up a new data directory with your recovery phrase (`ourspace --home DIR init --mnemonic -`) or by linking it from another device (`ourspace --home DIR device join`)",
         .0.display()
     )]
     NoDeviceKey(PathBuf),
     /// The wallet has not allowed this device yet.
     #[error(
-        "this device may not publish yet: its wallet has not signed the grant; `ourspace status` says what is missing"
+        "this device cannot publish yet because the wallet has not signed its authorization; run `ourspace status` to see what is missing"
     )]
     NoGrant,
 }

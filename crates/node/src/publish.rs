@@ -56,13 +56,13 @@ pub enum PublishError {
     Tree(#[from] TreeError),
     /// The grant's time is over.
     #[error(
-        "this device's permission to publish ended on {}; renew it with `ourspace device renew`",
+        "this device's authorization expired on {}; renew it with `ourspace device renew`",
         rfc3339(*.0)
     )]
     Expired(Millis),
     /// The clock shows a time before the grant, or before something that it publishes.
     #[error(
-        "the clock of this machine says {}, but this feed was last changed, or this device allowed, at {}: set the clock right and try again",
+        "this computer's clock says {}, but the feed was last changed or this device was authorized at {}; correct the clock and try again",
         rfc3339(*.now), rfc3339(*.last)
     )]
     ClockBehind {
@@ -73,7 +73,7 @@ pub enum PublishError {
     },
     /// The device has signed under a clock that was ahead, or the clock is behind now.
     #[error(
-        "this device signed on {}, a time that the clock of this machine ({}) has not reached. If that is wrong, set the clock right and try again. If it was wrong then, this device can publish again from that time on; to publish before, make another home, which gets a device key of its own (`ourspace --home DIR device join`), and allow it from here (`ourspace device add CODE`)",
+        "this device last signed on {}, which is ahead of this computer's clock ({}). If it is wrong now, correct the clock and try again. If it was wrong then, this device cannot publish until that time; to publish sooner, create another data directory with its own device key (`ourspace --home DIR device join`) and authorize it from here (`ourspace device add CODE`)",
         rfc3339(*.last), rfc3339(*.now)
     )]
     SignedAhead {
@@ -84,12 +84,12 @@ pub enum PublishError {
     },
     /// A revocation has ended what is here, and what it keeps is still to come.
     #[error(
-        "a device of this account was taken back elsewhere, and the feed that is kept is not here yet: your node fetches it while it runs (`ourspace`); then try again"
+        "a device on this account was revoked from another device, and the updated feed has not synced yet; leave your node running (`ourspace`), then try again"
     )]
     Outdated,
     /// The home was restored, with the device key of the backup.
     #[error(
-        "this home was restored from a backup, and your node is still looking for what you have published after that, so that nothing of it is lost. It does so while it runs (`ourspace`) and reaches others, mostly within a minute; then try again. Where there is nothing newer, `ourspace publish --as-here` says so"
+        "this data directory was restored from a backup, and your node is still checking for newer posts so that none are lost. Leave it running (`ourspace`) and online, then try again; this usually takes under a minute. If you are sure there are none, run `ourspace publish --as-here`"
     )]
     Behind,
     /// The key did not sign.
@@ -211,7 +211,7 @@ pub(crate) fn publish_as(
         items = changes.items.len(),
         tombstones = changes.tombstones.len(),
         files = paths.len(),
-        "rendered what changed"
+        "rendered the changes"
     );
     let root = writer.update_tree(identity.account, &paths)?;
     release(writer, &paths)?;
@@ -398,7 +398,7 @@ impl Work<'_> {
             Ok(bytes) => Some(bytes),
             Err(DeltaError::TooLarge) => None,
             Err(error) => {
-                tracing::warn!(%error, "a change has no delta; followers fetch it");
+                tracing::warn!(%error, "no delta for this change; followers will download it instead");
                 None
             }
         }

@@ -27,10 +27,10 @@ const SUCCESSION: &str = "node.succession";
 #[derive(Debug, thiserror::Error)]
 pub enum RecoverError {
     /// The record that was given cannot be believed.
-    #[error("the record of the lost account is not valid: {0}")]
+    #[error("the lost account's signed record is not valid: {0}")]
     Record(Refusal),
     /// The record is another account's.
-    #[error("this is a record of {found}, not of the lost account {lost}")]
+    #[error("this record belongs to {found}, not to the lost account {lost}")]
     OtherAccount {
         /// Whose record it is.
         found: Account,
@@ -39,24 +39,24 @@ pub enum RecoverError {
     },
     /// The wallet signed the record itself, so it carries no commitment.
     #[error(
-        "this record was signed by the wallet itself and says nothing of a successor: give one that a device signed"
+        "this record was signed directly by the wallet and does not name a successor; use a record signed by a device"
     )]
     NoGrant,
     /// The account named nobody.
-    #[error("the lost account named no successor, so nobody can continue it")]
+    #[error("the lost account did not set a successor, so it cannot be recovered")]
     NoSuccessor,
     /// The words are not the successor's.
     #[error(
-        "these words are not those of the successor that {0} named: is it the second list, and of this account?"
+        "this is not the successor phrase of {0}; check that you entered the successor phrase, and that it is for this account"
     )]
     NotTheSuccessor(Account),
     /// The lost account is the successor itself.
     #[error(
-        "these are the words of {0} itself, so it is not lost: `ourspace init --mnemonic -` uses them"
+        "this is the recovery phrase of {0}, so the account is not lost; use it with `ourspace init --mnemonic -`"
     )]
     NotLost(Account),
     /// A statement of another account.
-    #[error("the statement is of {found}, not of this feed's account {expected}")]
+    #[error("the succession statement is for {found}, not for this feed's account {expected}")]
     OtherSuccessor {
         /// Who signs it.
         found: Account,
@@ -64,10 +64,10 @@ pub enum RecoverError {
         expected: Account,
     },
     /// What lies beside a feed is no valid statement.
-    #[error("it is no valid statement that the account continues another one: {0}")]
+    #[error("the claim to continue another account is not valid: {0}")]
     Claim(Refusal),
     /// Nobody would believe the statement.
-    #[error("the statement is not valid ({0}): is the clock of this machine right?")]
+    #[error("the succession statement is not valid ({0}); check this computer's clock")]
     Statement(Refusal),
 }
 

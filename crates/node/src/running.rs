@@ -28,10 +28,10 @@ const ENDING: Duration = Duration::from_secs(1);
 #[derive(Debug, thiserror::Error)]
 pub enum RunningError {
     /// Another one is.
-    #[error("this home is served already, at {0}; stop that one first, or use it")]
+    #[error("a node is already running for this data directory at {0}; use it or stop it first")]
     Already(String),
     /// The lock cannot be taken.
-    #[error("cannot write {path}: {source}", path = .path.display())]
+    #[error("could not write {path}: {source}", path = .path.display())]
     File {
         /// The lock.
         path: PathBuf,
@@ -85,7 +85,7 @@ impl Running {
                 let read = (&mut file).take(MOST).read_to_string(&mut address);
                 read.map_err(fail)?;
                 let address = match address.trim() {
-                    "" => "an address that it has not told yet".to_owned(),
+                    "" => "an address that is not known yet".to_owned(),
                     address => address.chars().filter(|c| !c.is_control()).collect(),
                 };
                 return Err(RunningError::Already(address));
@@ -122,7 +122,7 @@ impl Drop for Running {
     fn drop(&mut self) {
         // The lock goes with the process; an address that leads nowhere should go too.
         if let Err(error) = self.write("") {
-            tracing::debug!(%error, "left");
+            tracing::debug!(%error, "could not clear the saved node address");
         }
     }
 }

@@ -107,7 +107,7 @@ pub fn status(home: &Home, now: Millis) -> Result<Status, IdentityError> {
     let grant = grant_status(home, own, now, &mut warnings)?;
     if let Some(last) = timestamp.filter(|last| *last > now.saturating_add(limits::CLOCK_SKEW)) {
         warnings.push(format!(
-            "the clock says {}, but the newest record was signed at {}: set the clock right",
+            "the clock says {}, but the newest record was signed at {}; correct the clock",
             rfc3339(now),
             rfc3339(last)
         ));
@@ -155,12 +155,12 @@ fn grant_status(
     let state = state(grant, epoch, now);
     match (state, grant) {
         (GrantState::Missing, _) => warnings.push(
-            "the wallet has not allowed this device to publish yet: sign the grant that \
-             `ourspace init --wallet` or `ourspace device add` printed"
+            "the wallet has not authorized this device yet; sign the device authorization printed \
+             by `ourspace init --wallet` or `ourspace device add`"
                 .to_owned(),
         ),
         (GrantState::NotYet, Some(grant)) => warnings.push(format!(
-            "the clock says {}, but this device was allowed to publish at {}: set the clock right",
+            "the clock says {}, but this device was authorized at {}; correct the clock",
             rfc3339(now),
             rfc3339(grant.issued_at)
         )),

@@ -31,11 +31,11 @@ pub enum WhichError {
     State(#[from] StateError),
     /// Not the form of a name.
     #[error(
-        "\"{0}\" names no item: give its id or at least {SHORTEST} characters of its beginning, ourspace:ADDRESS/ID, or the address of its page"
+        "\"{0}\" does not identify a post; use its ID (at least the first {SHORTEST} characters), ourspace:ADDRESS/ID, or the URL of its page"
     )]
     Form(String),
     /// There is none.
-    #[error("there is no item {0} here; `ourspace timeline` lists what there is")]
+    #[error("post {0} was not found; run `ourspace timeline` to list posts")]
     Unknown(String),
     /// It was deleted.
     #[error("{id} was deleted on {}", rfc3339(*.date))]
@@ -46,7 +46,7 @@ pub enum WhichError {
         date: Millis,
     },
     /// More than one id begins like this.
-    #[error("{begin} is the beginning of more than one id ({}): give more of it", list(.ids))]
+    #[error("{begin} matches more than one ID ({}); enter more characters", list(.ids))]
     Ambiguous {
         /// What was given.
         begin: String,
@@ -54,7 +54,7 @@ pub enum WhichError {
         ids: Vec<ItemId>,
     },
     /// An item of another account, where only one's own can be meant.
-    #[error("{0} is not in your own feed: only its author can change it")]
+    #[error("{0} is not in your feed; only its author can change it")]
     NotOwn(String),
 }
 

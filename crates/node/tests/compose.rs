@@ -147,7 +147,7 @@ fn a_reply_knows_its_thread() {
     let error = refused(&place, |p| {
         post_text(&p.home, NOW + 8, about(Relation::Reply(own(gone)), "x"))
     });
-    assert_eq!(error, format!("there is no {gone} in your feed"));
+    assert_eq!(error, format!("{gone} was not found in your feed"));
     let counts = status::status(&place.home, NOW).unwrap().holdings;
     assert_eq!((counts.posts, counts.reactions), (7, 1));
 }
@@ -198,7 +198,7 @@ fn what_is_no_post_is_refused_and_changes_nothing() {
     let place = Place::new();
     write(&place, NOW, text("there is something"));
     let try_post = |draft| refused(&place, |p| post_text(&p.home, NOW + 1, draft));
-    assert!(try_post(text(" \n ")).contains("nothing in it"));
+    assert!(try_post(text(" \n ")).contains("the post is empty"));
     let page = Target::Url("https://example.org/".to_owned());
     let quote = about(Relation::Quote(page.clone()), "");
     assert!(try_post(quote).contains("repost"));
@@ -250,7 +250,7 @@ fn dates_go_back_and_clocks_do_not() {
     let drift = post_text(&place.home, NOW - 60_000, text("drift")).unwrap();
     assert_eq!(drift.published.timestamp, NOW + 2);
     let error = refused(&place, |p| post_text(&p.home, NOW - DAY, text("wrong")));
-    assert!(error.contains("set the clock right"), "{error}");
+    assert!(error.contains("correct the clock"), "{error}");
     let report = status::status(&place.home, NOW - DAY).unwrap();
     assert!(report.warnings[0].contains("clock"), "{report:?}");
     let late = refused(&place, |p| {
@@ -307,7 +307,7 @@ fn an_edit_keeps_what_it_does_not_name() {
         text: Some(String::new()),
         ..Edit::default()
     };
-    assert!(refused(&place, |p| edit(&p.home, NOW + 11, id, empty)).contains("nothing in it"));
+    assert!(refused(&place, |p| edit(&p.home, NOW + 11, id, empty)).contains("the post is empty"));
     let alt = Edit {
         alts: vec![(1, "x".to_owned())],
         ..Edit::default()
@@ -325,7 +325,7 @@ fn what_is_deleted_stays_deleted() {
     let error = refused(&place, |p| {
         delete(&p.home, NOW + 1, &[one, ItemId([3; 10])])
     });
-    assert!(error.contains("there is no"), "{error}");
+    assert!(error.contains("was not found in your feed"), "{error}");
     delete(&place.home, NOW + 1, &[one, two, one]).unwrap();
     assert_eq!(read::timeline(&place.home, None, None, 9).unwrap(), []);
     let error = refused(&place, |p| edit(&p.home, NOW + 2, one, Edit::default()));

@@ -65,7 +65,7 @@ fn damage_of_the_database_is_found_wherever_it_is() {
         let said = &report.errors[0].error;
         assert!(
             said.starts_with("the database is damaged: ")
-                && said.ends_with("; restore the home from a backup")
+                && said.ends_with("; restore from a backup")
                 && said.len() < 2_000,
             "{said}"
         );
@@ -90,7 +90,7 @@ fn a_feed_without_a_record_is_an_error() {
             let found = report.errors.iter().find(|fault| fault.path == path);
             found.map(|fault| fault.error.as_str()).unwrap_or_default()
         };
-        assert!(said("records").contains("no record"), "{report:?}");
+        assert!(said("records").contains("no signed record"), "{report:?}");
     }
 }
 
@@ -105,7 +105,7 @@ fn a_record_from_the_future_is_an_error() {
     assert_eq!(report.errors.len(), 1, "{report:?}");
     let said = &report.errors[0].error;
     assert!(
-        said.contains("ahead of the clock here") && said.contains("`ourspace post`"),
+        said.contains("ahead of this computer's clock") && said.contains("`ourspace post`"),
         "{said}"
     );
 }

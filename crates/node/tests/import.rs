@@ -161,7 +161,10 @@ fn what_was_deleted_here_stays_deleted() {
     let report = desk.import_at(NOW + 2, &rss(TWO));
     assert_eq!(counts(&report), [2, 0, 0, 2]);
     assert!(
-        report.warnings.iter().any(|w| w.contains("stays deleted")),
+        report
+            .warnings
+            .iter()
+            .any(|w| w.contains("previously deleted")),
         "{report:?}"
     );
     assert!(desk.versions(id).is_empty());
@@ -295,18 +298,18 @@ fn what_is_no_feed_changes_nothing() {
     let desk = Desk::new();
     desk.import(&rss(TWO));
     for (what, says) in [
-        (b"".to_vec(), "it is empty"),
-        (b"{\"a\":1}".to_vec(), "this is JSON, but no JSON Feed"),
-        (b"{}".to_vec(), "this is JSON, but no JSON Feed"),
-        (b"[]".to_vec(), "this is no feed that is known"),
-        (b"[".repeat(200_000), "this is no feed that is known"),
-        (b"<html><body>x</body></html>".to_vec(), "this is XML or HTML, but no RSS"),
-        (b"\x00\x01\x02".to_vec(), "this is no feed that is known"),
-        (rss(TWO).into_bytes()[..200].to_vec(), "ends in its middle"),
-        (b"{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{".to_vec(), "ends in its middle"),
+        (b"".to_vec(), "the file is empty"),
+        (b"{\"a\":1}".to_vec(), "this is JSON, but not a JSON Feed"),
+        (b"{}".to_vec(), "this is JSON, but not a JSON Feed"),
+        (b"[]".to_vec(), "this is not a recognized feed format"),
+        (b"[".repeat(200_000), "this is not a recognized feed format"),
+        (b"<html><body>x</body></html>".to_vec(), "this is XML or HTML, but not an RSS"),
+        (b"\x00\x01\x02".to_vec(), "this is not a recognized feed format"),
+        (rss(TWO).into_bytes()[..200].to_vec(), "the file is truncated"),
+        (b"{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{".to_vec(), "the file is truncated"),
         (b"{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{]}".to_vec(), "damaged near line 1"),
-        (format!("<rss>{}", "<x>".repeat(200_000)).into_bytes(), "nests deeper"),
-        (format!("{{\"items\":{}", "[".repeat(200_000)).into_bytes(), "nests deeper"),
+        (format!("<rss>{}", "<x>".repeat(200_000)).into_bytes(), "is nested more than"),
+        (format!("{{\"items\":{}", "[".repeat(200_000)).into_bytes(), "is nested more than"),
         (rss(&format!("<item><description>{}</description></item>", "x".repeat(100_000_000))).into_bytes(), "larger than 32 MiB"),
         (format!("{{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{{\"content_text\":\"{}\"}}]}}", "x".repeat(40_000_000)).into_bytes(), "larger than 32 MiB"),
     ] {
@@ -319,14 +322,11 @@ fn what_is_no_feed_changes_nothing() {
     fs::create_dir_all(folder.join("odd/feed.xml")).unwrap();
     std::os::unix::fs::symlink("loop", folder.join("loop")).unwrap();
     for (name, says) in [
-        ("missing", "there is no such file or folder"),
-        ("feed/x", "what stands before it in the path is a file"),
-        ("loop", "a link that leads back to itself"),
-        (
-            "empty",
-            "there is no feed in it: neither a file outbox.json",
-        ),
-        ("odd", "there is no feed in it: neither a file outbox.json"),
+        ("missing", "no such file or folder"),
+        ("feed/x", "part of the path is a file, not a folder"),
+        ("loop", "a symbolic link loop"),
+        ("empty", "no feed found (looked for outbox.json"),
+        ("odd", "no feed found (looked for outbox.json"),
     ] {
         let result = import(
             &desk.place.home,
@@ -393,8 +393,8 @@ fn cut_titles_and_tags_are_said() {
     let report = desk.import(&feed);
     assert_eq!(counts(&report), [4, 4, 0, 0], "{report:?}");
     for says in [
-        "1 post has a title or a warning that is too long",
-        "1 post has more than 64 tags",
+        "1 post had a title or content warning shortened",
+        "1 post had tags removed: the limit is 64 tags",
     ] {
         let found = report.warnings.iter().any(|text| text.starts_with(says));
         assert!(found, "{says}: {:?}", report.warnings);
@@ -428,6 +428,9 @@ fn an_endless_pipe_of_nothing_is_not_read_on() {
             &mut |_| {},
         );
         let said = result.unwrap_err().to_string();
-        assert!(said.contains("this is no feed that is known"), "{said}");
+        assert!(
+            said.contains("this is not a recognized feed format"),
+            "{said}"
+        );
     }
 }

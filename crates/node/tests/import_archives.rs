@@ -223,7 +223,7 @@ fn check_mastodon(place: &Place, path: &Path) {
         report
             .warnings
             .iter()
-            .any(|w| w.starts_with("3 posts: each is not public")),
+            .any(|w| w.starts_with("3 posts skipped: not public")),
         "{report:?}"
     );
     check_posts(place);
@@ -292,7 +292,10 @@ fn hostile_archives() {
         let mut files = archive_files();
         files.push((name.to_owned(), b"x".to_vec()));
         let said = refused(&place, &tarred(&files));
-        assert!(said.contains("leads out of it"), "{name}: {said}");
+        assert!(
+            said.contains("points outside the archive"),
+            "{name}: {said}"
+        );
         // A zip library may have cleaned or refused such a name before us.
         if !name.starts_with('/') {
             refused(&place, &zipped(&files));
@@ -301,7 +304,7 @@ fn hostile_archives() {
     let mut twice = archive_files();
     twice.push(("outbox.json".to_owned(), outbox()));
     assert!(refused(&place, &tarred(&twice)).contains("same name"));
-    assert!(refused(&place, &tarred(&[("x".into(), vec![])])).contains("there is no feed in it"));
+    assert!(refused(&place, &tarred(&[("x".into(), vec![])])).contains("no feed found"));
     let whole = tarred(&archive_files());
     refused(&place, &whole[..whole.len() / 2]);
     let whole = zipped(&archive_files());
@@ -326,13 +329,13 @@ fn links_and_devices_in_archives() {
         tar.append_link(&mut header, "outbox.json", "/etc/passwd")
             .unwrap();
         let said = refused(&place, &tar.into_inner().unwrap());
-        assert!(said.contains("links or devices"), "{said}");
+        assert!(said.contains("links or device files"), "{said}");
     }
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     zip.add_symlink("outbox.json", "/etc/passwd", SimpleFileOptions::default())
         .unwrap();
     let said = refused(&place, &zip.finish().unwrap().into_inner());
-    assert!(said.contains("holds links"), "{said}");
+    assert!(said.contains("contains links"), "{said}");
 }
 
 #[test]
@@ -344,11 +347,11 @@ fn bombs() {
     (0..150).for_each(|_| gzip.write_all(&blank).unwrap());
     let said = refused(&place, &gzip.finish().unwrap());
     assert!(
-        said.contains("a hundred times") || said.contains("damaged"),
+        said.contains("100 times") || said.contains("damaged"),
         "{said}"
     );
     let big = ("outbox.json".to_owned(), vec![b' '; 150 << 20]);
-    assert!(refused(&place, &zipped(&[big])).contains("a hundred times"));
+    assert!(refused(&place, &zipped(&[big])).contains("100 times"));
     // Archives in archives are only files that nobody opens.
     let mut inner = zipped(&[("0".into(), vec![0; 1 << 20])]);
     for _ in 0..5 {
@@ -357,7 +360,7 @@ fn bombs() {
             .collect();
         inner = zipped(&copies);
     }
-    assert!(refused(&place, &inner).contains("there is no feed in it"));
+    assert!(refused(&place, &inner).contains("no feed found"));
 }
 
 #[test]

@@ -211,7 +211,7 @@ fn dates_before_1970_are_said_to_be_changed() {
     let report = desk.import(NOW, &feed);
     assert_eq!(
         report.warnings,
-        ["2 posts: each has a date before 1970, which no feed can hold: it is set to 1970-01-01"]
+        ["2 posts had a date before 1970, which feeds do not support: changed to 1970-01-01"]
     );
     assert_eq!(desk.posts()[0].date, 0);
 }

@@ -31,7 +31,7 @@ fn check(export: &str, (public, private, other): (u64, u64, u64)) {
     assert_eq!((report.added, report.skipped), (public, private + other));
     let warnings = report.warnings.join("\n");
     let expected = [
-        format!("{private} posts: each is not public"),
+        format!("{private} posts skipped: not public"),
         format!("{other} entries are not posts"),
     ];
     for warning in expected {

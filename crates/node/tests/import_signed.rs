@@ -40,7 +40,7 @@ fn an_export_that_is_not_as_signed_is_not_imported() {
     fs::write(&page, text.replace("Post *number* 79", "Never said that")).unwrap();
     let said = run(&second, folder.path()).unwrap_err().to_string();
     assert!(
-        said.contains("(feed.json: it is not the file that was signed)"),
+        said.contains("(feed.json: it does not match the signed file)"),
         "{said}"
     );
     assert!(said.contains("`ourspace verify`"), "{said}");
@@ -60,7 +60,7 @@ fn an_export_that_is_not_as_signed_is_not_imported() {
     // The sample's sounds are none.
     assert_eq!(
         report.warnings,
-        ["4 posts: each names a file that is not there or cannot be kept"]
+        ["4 posts had a missing or unusable attachment"]
     );
 }
 
@@ -72,7 +72,7 @@ fn an_export_without_a_record_is_said_to_be_unsigned() {
     let report = run(&Place::new(), folder.path()).unwrap();
     let said = &report.warnings[0];
     assert!(
-        said.starts_with("there is no record in this copy"),
+        said.starts_with("this copy of the feed has no signed record"),
         "{said}"
     );
 }

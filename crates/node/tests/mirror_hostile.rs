@@ -181,12 +181,12 @@ const WRONG: &[Wrong] = &[
         let text = text.replace("\"renderer\":1", "\"renderer\":9");
         feed.put("feed.json", Some(text.as_bytes()));
     }),
-    ("too many files at the top", |feed| {
+    ("too many top-level files", |feed| {
         for n in 0..80 {
             feed.put(&format!("file{n}"), Some(b"x"));
         }
     }),
-    ("posts that no page names", |feed| {
+    ("posts are not listed on any page", |feed| {
         let link = link_of(b"x");
         for n in 5_000..5_100 {
             feed.link(&format!("posts/{}/index.html", id(n)), Some(link));
@@ -230,7 +230,7 @@ const WRONG: &[Wrong] = &[
         feed.link("archive", Some(link));
     }),
     // More than is mirrored, if its word is taken.
-    ("larger than is mirrored", |feed| {
+    ("too large to mirror", |feed| {
         let link = Link {
             cid: Cid::of(Codec::DagPb, b"endless"),
             tsize: tsize_of(1 << 40),

@@ -108,12 +108,12 @@ fn what_could_be_lost_stays() {
     let grant = account::draft_elsewhere(&waiting, wallet.address(), successor, NOW).unwrap();
     account::wait_elsewhere(&waiting, &grant, successor).unwrap();
     drop(waiting);
-    refused("waiting", "waits for its signature");
+    refused("waiting", "waiting for its signature");
 
     let joining = begin("joining");
     devices::ask_to_join(&joining).unwrap();
     drop(joining);
-    refused("joining", "waits for the answer");
+    refused("joining", "waiting for its confirmation code");
 
     refused("old", "is not empty");
     let other = folder.path().join("other");

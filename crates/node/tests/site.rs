@@ -261,7 +261,7 @@ fn hostile_folders_are_survived() {
         .collect();
     assert_eq!(said["profile.json"], "it is a symbolic link");
     assert_eq!(said["feed.js"], "it is not a regular file");
-    assert_eq!(said["index.html"], "it is not the file that was signed");
+    assert_eq!(said["index.html"], "it does not match the signed file");
     assert!(said.contains_key("a\nb") && said.contains_key("caf\u{fffd}"));
     assert!(said.contains_key("zz"));
     // The next export puts it right, and does not write through the link.
@@ -312,20 +312,20 @@ fn pages_that_the_sources_do_not_make_are_found_though_signed() {
 #[test]
 fn a_base_is_the_address_of_a_folder_on_the_web() {
     for (wrong, says) in [
-        ("example.org", "begin with https://"),
-        ("ftp://x.example/", "begin with https://"),
-        ("file:///var/www", "begin with https://"),
-        ("https://x.example/?a=b", "a query or a fragment"),
-        ("https://x.example/#a", "a query or a fragment"),
+        ("example.org", "start with https://"),
+        ("ftp://x.example/", "start with https://"),
+        ("file:///var/www", "start with https://"),
+        ("https://x.example/?a=b", "a query or fragment"),
+        ("https://x.example/#a", "a query or fragment"),
         (
             "https://ada:hunter2@x.example/",
-            "names a user or a password",
+            "contains a username or password",
         ),
-        ("https://ada@x.example/", "names a user or a password"),
+        ("https://ada@x.example/", "contains a username or password"),
         ("https://bücher.example/", "xn--"),
-        ("https://", "no address"),
-        ("https://[::1/", "no address"),
-        ("https://x .example/", "no address"),
+        ("https://", "not a valid URL"),
+        ("https://[::1/", "not a valid URL"),
+        ("https://x .example/", "not a valid URL"),
     ] {
         let said = BaseUrl::new(wrong).unwrap_err().to_string();
         assert!(said.contains(says), "{wrong}: {said}");

@@ -38,7 +38,10 @@ fn an_export_does_not_go_into_the_home_or_over_a_file() {
         folder.path().join("new/../way/site"),
     ] {
         let said = to(&place, &inside).unwrap_err().to_string();
-        assert!(said.contains("holds your keys"), "{inside:?}: {said}");
+        assert!(
+            said.contains("could expose your keys"),
+            "{inside:?}: {said}"
+        );
     }
     assert_eq!(files(home), before);
     let file = folder.path().join("notes.txt");
@@ -100,7 +103,7 @@ fn what_a_host_needs_for_itself_is_noted() {
     assert_eq!(
         report.notes,
         [
-            "not a part of the signed feed, but perhaps of the web host: \
+            "not part of the signed feed, but may belong to the web host: \
              .DS_Store, .git, .htaccess, CNAME, favicon.ico, robots.txt"
         ]
     );
@@ -112,7 +115,7 @@ fn what_a_host_needs_for_itself_is_noted() {
         "about.html",
     ] {
         fs::write(site.path().join(name), "x").unwrap();
-        let wrong = "it is not a part of the signed feed";
+        let wrong = "it is not part of the signed feed";
         assert_eq!(errors(site.path()), [(name.to_owned(), wrong.to_owned())]);
         fs::remove_file(site.path().join(name)).unwrap();
     }
@@ -138,7 +141,7 @@ fn a_record_for_ethereum_must_be_there_and_say_the_same() {
     assert!(missing[0].1.starts_with("it is missing"), "{missing:?}");
     for wrong in ["", "{}", "null", &text.replacen("0x", "0x0", 1)] {
         fs::write(&path, wrong).unwrap();
-        let says = "it does not say what record.cbor says".to_owned();
+        let says = "it does not match record.cbor".to_owned();
         assert_eq!(errors(site.path()), [(RECORD_JSON.to_owned(), says)]);
     }
     fs::remove_file(&path).unwrap();
@@ -161,7 +164,7 @@ fn an_altered_block_is_not_called_missing() {
             fs::write(&path, wrong).unwrap();
             let found = errors(site.path());
             let of_it = found.iter().find(|(path, _)| path == name).unwrap();
-            assert!(of_it.1.starts_with("the block is altered"), "{found:?}");
+            assert!(of_it.1.starts_with("the block was modified"), "{found:?}");
         }
         fs::remove_file(&path).unwrap();
         assert!(errors(site.path()).contains(&(name.clone(), "the block is missing".to_owned())));
@@ -213,7 +216,7 @@ fn what_is_no_site_is_called_what_it_is() {
     );
     let found = errors(place.home.path());
     assert!(
-        found[0].0 == "." && found[0].1.contains("this is a home"),
+        found[0].0 == "." && found[0].1.contains("this is a data directory"),
         "{found:?}"
     );
     let file = folder.path().join("file");
@@ -225,7 +228,7 @@ fn what_is_no_site_is_called_what_it_is() {
     );
     for (path, says) in [
         (file, "it is a file, not a folder"),
-        (folder.path().join("nowhere"), "there is no such folder"),
+        (folder.path().join("nowhere"), "no such folder"),
     ] {
         let said = verify::site(&path, None, NOW, &mut || {}).unwrap_err();
         assert!(said.to_string().contains(says), "{said}");
@@ -252,13 +255,15 @@ fn a_record_that_is_too_large_and_a_post_that_is_gone_are_named() {
     large.set_len(5 << 30).unwrap();
     let found = errors(site.path());
     assert!(
-        found[0].0 == RECORD && found[0].1.contains("too large to be a record"),
+        found[0].0 == RECORD && found[0].1.contains("too large to be a signed record"),
         "{found:?}"
     );
     let record = site.path().join(RECORD);
     let report = verify::site(site.path(), Some(&record), NOW + 100, &mut || {}).unwrap();
     assert!(
-        report.errors[0].error.contains("too large to be a record"),
+        report.errors[0]
+            .error
+            .contains("too large to be a signed record"),
         "{report:?}"
     );
 }

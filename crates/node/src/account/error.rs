@@ -14,7 +14,7 @@ use crate::{home::HomeError, publish::PublishError};
 #[derive(Debug, thiserror::Error)]
 pub enum InitError {
     /// There is one already.
-    #[error("{} has the account {account} already; `ourspace whoami` shows it, and --home DIR makes another home", home.display())]
+    #[error("{} already contains the account {account}; run `ourspace whoami` to see it, or use --home DIR to choose another data directory", home.display())]
     Exists {
         /// The home.
         home: PathBuf,
@@ -22,7 +22,7 @@ pub enum InitError {
         account: Account,
     },
     /// A folder with other things in it, or no folder at all.
-    #[error("{} {what}, so no home is made there: choose another with --home DIR, an empty folder or one that is not there yet", home.display())]
+    #[error("{} {what}, so it cannot be used as a data directory; choose an empty or new folder with --home DIR", home.display())]
     NotAHome {
         /// What was to become the home.
         home: PathBuf,
@@ -31,7 +31,7 @@ pub enum InitError {
     },
     /// The successor would be the account itself.
     #[error(
-        "the second word list is the same as the first: the successor must be another one, or whoever has the account's words has both"
+        "the successor phrase is the same as the recovery phrase; use a different one, or anyone with the recovery phrase has both"
     )]
     OwnSuccessor,
     /// See [`HomeError`].
@@ -55,13 +55,15 @@ pub enum InitError {
         source: io::Error,
     },
     /// Nobody would believe the grant.
-    #[error("the grant is not valid ({0}): is the clock of this machine right?")]
+    #[error("the device authorization is not valid ({0}); check this computer's clock")]
     Refused(#[from] Refusal),
     /// The wallet's answer does not fit.
     #[error(transparent)]
     Elsewhere(#[from] ElsewhereError),
     /// A signature came, but nothing waits for one.
-    #[error("no grant waits for a signature here; `ourspace init --wallet ADDRESS` makes one")]
+    #[error(
+        "no device authorization is waiting for a signature; run `ourspace init --wallet ADDRESS` to create one"
+    )]
     NothingPending,
     /// See [`PublishError`].
     #[error(transparent)]

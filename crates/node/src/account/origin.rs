@@ -46,16 +46,16 @@ pub fn way_to_renew(home: &Home, device: Account) -> Result<String, StoreError> 
     }
     Ok(match origin(home)? {
         Some(Origin::Joined) => format!(
-            "renew it where the account's key is: `ourspace device renew {device}` there, then \
-             `ourspace device join --answer ANSWER` here"
+            "renew it by running `ourspace device renew {device}` on the device that has the \
+             account key, then `ourspace device join --answer ANSWER` here"
         ),
         Some(Origin::Here) => format!(
-            "the account's key, {}, is missing: bring it back from a backup, then renew with \
-             `ourspace device renew`",
+            "restore the missing account key ({}) from a backup, then renew with `ourspace device \
+             renew`",
             home.keystore_path().display()
         ),
         Some(Origin::Elsewhere) | None => {
-            "renew it with `ourspace device renew`, which prints what your wallet is to sign"
+            "renew it with `ourspace device renew`, which prints the message for your wallet to sign"
                 .to_owned()
         }
     })

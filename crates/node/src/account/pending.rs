@@ -79,6 +79,6 @@ fn decode(texts: Vec<String>) -> Result<Vec<Grant>, StoreError> {
     };
     let grants: Option<Vec<Grant>> = texts.into_iter().map(grant).collect();
     grants.ok_or_else(|| StoreError::Damaged {
-        what: "grant that waits for its signature".to_owned(),
+        what: "pending device authorization".to_owned(),
     })
 }

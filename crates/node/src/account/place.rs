@@ -37,7 +37,7 @@ pub fn place(path: &Path) -> Result<Place, InitError> {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Place::Free),
         Err(error) if error.kind() == io::ErrorKind::NotADirectory => {
-            return Err(refused("is no folder"));
+            return Err(refused("is not a folder"));
         }
         Err(source) => {
             let path = path.to_owned();
@@ -61,7 +61,7 @@ pub fn place(path: &Path) -> Result<Place, InitError> {
     }
     if place == Place::Free {
         return match other {
-            true => Err(refused("has other files in it")),
+            true => Err(refused("contains other files")),
             false => Ok(place),
         };
     }
@@ -91,16 +91,18 @@ impl fmt::Display for Unfinished {
         match self {
             Self::Wallet(account) => write!(
                 f,
-                "the account {account} waits for its wallet to sign a grant: `ourspace init \
-                 --wallet {account}` prints it again, and with --signature 0x… takes the signature"
+                "the account {account} is waiting for its wallet to sign a device authorization; \
+                 run `ourspace init --wallet {account}` to print it again, then add --signature \
+                 0x… to finish"
             ),
             Self::Joining => f.write_str(
-                "this device waits to join an account: `ourspace device join` shows its code \
-                 again, and with --answer ANSWER takes what the first device answered",
+                "this device is waiting to be linked to an account; run `ourspace device join` to \
+                 show its link code again, then add --answer ANSWER with the confirmation code \
+                 from your other device",
             ),
-            Self::Key => f.write_str(
-                "the making of an account was interrupted here: `ourspace init` finishes it",
-            ),
+            Self::Key => {
+                f.write_str("account setup was interrupted; run `ourspace init` to finish it")
+            }
         }
     }
 }
@@ -134,17 +136,17 @@ pub(crate) fn worth_keeping(home: &Home) -> Result<Option<&'static str>, HomeErr
         Err(error) => return Err(error),
     }
     if home.keystore_path().exists() || kept_keys(home.path()) {
-        return Ok(Some("the key of an account whose making was interrupted"));
+        return Ok(Some("the account key from an interrupted setup"));
     }
     let reader = home.store().read()?;
     if !waiting(&reader)?.is_empty() {
-        return Ok(Some("a grant that waits for its signature"));
+        return Ok(Some("a device authorization waiting for its signature"));
     }
     if is_joining(&reader)? {
-        return Ok(Some("a device that waits for the answer to its code"));
+        return Ok(Some("a device link waiting for its confirmation code"));
     }
     if reader.kept()?.files > 0 {
-        return Ok(Some("kept files"));
+        return Ok(Some("stored files"));
     }
     Ok(None)
 }

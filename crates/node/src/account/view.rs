@@ -114,35 +114,38 @@ pub fn warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityError> 
     let way = way_to_renew(home, device)?;
     if now > grant.expires_at {
         warnings.push(format!(
-            "this device may not publish since {ends}; what it published stays valid. \
-             To go on, {way}"
+            "this device's authorization expired on {ends}; what it already published stays \
+             valid. To publish again, {way}"
         ));
     } else if GrantView::of(grant, now).renew_soon {
         let left = left(grant.expires_at - now);
         warnings.push(format!(
-            "in {left}, on {ends}, this device's permission to publish ends; {way}"
+            "this device's authorization expires in {left}, on {ends}; {way}"
         ));
     }
     let epoch = home.store().read()?.heads(account)?.epoch();
     if grant.epoch < epoch {
         warnings.push(format!(
-            "a device of this account was revoked. Where it was not this one, it publishes again with the \
-             answer that was shown there for it (`ourspace device join --answer ANSWER`); else {way}. What only \
-             it has stays here, and while there is such a post, it does not take what your other devices publish"
+            "a device on this account was revoked. If it was not this one, resume publishing with \
+             the confirmation code shown for this device during the revocation (`ourspace device \
+             join --answer ANSWER`); otherwise {way}. Posts that exist only on this device stay \
+             here, and while there are any, it does not sync from your other devices"
         ));
     }
     if behind(home)? == Some(Behind::Own) {
         warnings.push(
-            "this home was restored from a backup, and nothing is published here before your node has looked for what \
-             you published after it: let it run (`ourspace`). Where there is nothing newer, `ourspace publish --as-here` says so"
+            "this data directory was restored from a backup, so publishing is paused until your \
+             node has checked for newer posts; leave it running (`ourspace`). If you are sure \
+             there are none, run `ourspace publish --as-here`"
                 .to_owned(),
         );
     }
     for folder in left_out(home) {
         let folder = folder.display();
         warnings.push(format!(
-            "when a device was taken back, some posts that were here were not kept. They are in {folder}: \
-             `ourspace import {folder}` brings them back. Then, or if they are not yours, remove the folder"
+            "some posts were removed from your feed when a device was revoked. They are saved in \
+             {folder}; run `ourspace import {folder}` to restore them. Delete the folder \
+             afterward, or if they are not yours"
         ));
     }
     Ok(warnings)

@@ -72,17 +72,17 @@ pub enum BackupError {
         source: io::Error,
     },
     /// A backup is never written over another file.
-    #[error("{} exists already and is not overwritten: choose another name", .0.display())]
+    #[error("{} already exists and was not overwritten; choose another name", .0.display())]
     Exists(PathBuf),
     /// A home is restored only where there is none.
     #[error(
-        "{} is not empty: a home is restored into a new folder (--home DIR), so that nothing is overwritten",
+        "{} is not empty; restore into a new folder (--home DIR) so that nothing is overwritten",
         .0.display()
     )]
     NotEmpty(PathBuf),
     /// There is a home without an account, but with something to lose.
     #[error(
-        "{} has no account yet, but holds {what}: finish that first, move the folder away, or restore into another (--home DIR)",
+        "{} has no account yet, but contains {what}; finish that setup first, move the folder, or restore into another one (--home DIR)",
         home.display()
     )]
     Waits {
@@ -93,26 +93,26 @@ pub enum BackupError {
     },
     /// A file of the home is not what the database says.
     #[error(
-        "{} is shorter than the database says, so the home is damaged; `ourspace backup --no-media` leaves media out",
+        "the data directory is damaged: {} is shorter than the database says; run `ourspace backup --no-media` to back up without media",
         .0.display()
     )]
     Shortened(PathBuf),
     /// A backup opens with the password that the account's key has, not with a misspelt one.
     #[error(
-        "this is not the password of this account: a backup is sealed by the one that opens {}, so that nobody has to remember another (nothing was written)",
+        "wrong password for this account; backups are encrypted with the password that unlocks {} (nothing was written)",
         .0.display()
     )]
     WrongPassword(PathBuf),
     /// The account's key cannot be read, and would be as useless in the backup.
     #[error(
-        "{0}; nothing was written. Without that file a backup holds all but the account's key, which the words on paper bring back: to make such a one, move the file away"
+        "{0}; nothing was written. To back up everything except the account key, move that file away and try again; your recovery phrase can restore the key"
     )]
     Keystore(KeystoreError),
     /// What was sealed is not such an archive.
-    #[error("what the backup holds is no home ({0})")]
+    #[error("the backup does not contain a valid data directory ({0})")]
     Archive(String),
     /// A newer program wrote it.
-    #[error("the backup was written by a newer OurSpace; update the program")]
+    #[error("the backup was created by a newer version of OurSpace; update OurSpace to restore it")]
     Newer,
 }
 
@@ -235,7 +235,7 @@ fn check_password(home: &Home, password: &str) -> Result<(), BackupError> {
 /// The file that gets the backup's name when it is whole. It is removed when that fails; of a
 /// killed try the next one for the same name clears it away.
 fn unfinished(file: &Path, above: &Path) -> Result<tempfile::NamedTempFile, BackupError> {
-    let failed = || BackupError::file("write into", above);
+    let failed = || BackupError::file("write to", above);
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let prefix = format!(".{name}.");
     for entry in fs::read_dir(above).map_err(failed())?.flatten() {
@@ -280,7 +280,7 @@ impl Sources {
         let scratch = tempfile::Builder::new()
             .prefix(SCRATCH)
             .tempdir_in(home.path())
-            .map_err(BackupError::file("write into", home.path()))?;
+            .map_err(BackupError::file("write to", home.path()))?;
         let copy = scratch.path().join("store.db");
         let kept = home.store().snapshot(&copy, media)?;
         let mut files = vec![(entry("store.db", size(&copy)?), copy)];

@@ -66,7 +66,7 @@ pub fn restore_from(
     check_free(home)?;
     let above = home.parent().filter(|above| !above.as_os_str().is_empty());
     let above = above.unwrap_or(Path::new("."));
-    fs::create_dir_all(above).map_err(BackupError::file("make", above))?;
+    fs::create_dir_all(above).map_err(BackupError::file("create", above))?;
     let staging = staging(home, above)?;
     let place = staging.path().join("home");
     let manifest = pipe::through(
@@ -96,7 +96,7 @@ pub fn restore_from(
 /// The folder in which a home is restored. One that a killed try for the same home has left
 /// goes first: it holds keys.
 fn staging(home: &Path, above: &Path) -> Result<tempfile::TempDir, BackupError> {
-    let failed = || BackupError::file("write into", above);
+    let failed = || BackupError::file("write to", above);
     let name = home.file_name().unwrap_or_default().to_string_lossy();
     let prefix = format!(".{name}.restore-");
     for entry in fs::read_dir(above).map_err(failed())?.flatten() {
@@ -165,7 +165,7 @@ fn move_in(place: &Path, home: &Path, aside: &Path) -> Result<(), BackupError> {
         io::ErrorKind::DirectoryNotEmpty | io::ErrorKind::AlreadyExists => {
             BackupError::NotEmpty(home.to_owned())
         }
-        _ => BackupError::file("make", home)(error),
+        _ => BackupError::file("create", home)(error),
     })
 }
 
@@ -181,19 +181,19 @@ fn unpack(reader: impl Read, place: &Path) -> Result<Manifest, BackupError> {
     let manifest = read_manifest(first.map_err(broken)?)?;
     for folder in [place.to_owned(), place.join("keys"), place.join("files")] {
         let made = fs::DirBuilder::new().mode(0o700).create(&folder);
-        made.map_err(BackupError::file("make", &folder))?;
+        made.map_err(BackupError::file("create", &folder))?;
     }
     let mut expected = manifest.entries.iter();
     for entry in entries {
         let mut entry = entry.map_err(broken)?;
         let wanted = expected
             .next()
-            .ok_or_else(|| BackupError::Archive("an entry too many".to_owned()))?;
+            .ok_or_else(|| BackupError::Archive("it has an unexpected extra entry".to_owned()))?;
         let name = entry.path_bytes().into_owned();
         let regular = entry.header().entry_type().is_file();
         if !regular || name != wanted.name.as_bytes() || entry.size() != wanted.size {
             return Err(BackupError::Archive(format!(
-                "another entry where {:?} should be",
+                "expected {:?}, but found a different entry",
                 wanted.name
             )));
         }
@@ -211,7 +211,7 @@ fn unpack(reader: impl Read, place: &Path) -> Result<Manifest, BackupError> {
 fn read_manifest(entry: tar::Entry<'_, impl Read>) -> Result<Manifest, BackupError> {
     let broken = |what: &str| BackupError::Archive(what.to_owned());
     if !entry.header().entry_type().is_file() || *entry.path_bytes() != *b"manifest.json" {
-        return Err(broken("it does not begin with its manifest"));
+        return Err(broken("it does not start with a manifest"));
     }
     let mut bytes = Vec::new();
     entry
@@ -228,11 +228,11 @@ fn read_manifest(entry: tar::Entry<'_, impl Read>) -> Result<Manifest, BackupErr
     let mut seen = BTreeSet::new();
     for entry in &manifest.entries {
         if !is_name(entry) || !seen.insert(&entry.name) {
-            return Err(broken("its manifest names a file that no home has"));
+            return Err(broken("its manifest lists an unexpected file"));
         }
     }
     if manifest.entries.len() > ENTRIES || !seen.contains(&"store.db".to_owned()) {
-        return Err(broken("its manifest does not name a home's files"));
+        return Err(broken("its manifest lists too many files or no database"));
     }
     Ok(manifest)
 }
@@ -269,7 +269,7 @@ fn write(from: &mut impl Read, path: &Path, size: u64) -> Result<(), BackupError
         .map_err(failed())?;
     let written = io::copy(from, &mut file).map_err(failed())?;
     if written != size {
-        return Err(BackupError::Archive("an entry is cut off".to_owned()));
+        return Err(BackupError::Archive("an entry is truncated".to_owned()));
     }
     file.sync_all().map_err(failed())
 }
@@ -281,7 +281,7 @@ fn check(place: &Path, manifest: &Manifest) -> Result<Home, BackupError> {
     home.store().check()?;
     let account = home.account()?;
     if account != manifest.account {
-        return Err(wrong(&"the database is of another account"));
+        return Err(wrong(&"the database belongs to another account"));
     }
     let reader = home.store().read().map_err(HomeError::from)?;
     // Each record and grant is verified on its way out.
@@ -296,7 +296,7 @@ fn check(place: &Path, manifest: &Manifest) -> Result<Home, BackupError> {
         Ok(json) => {
             let stated = keystore::stated_address(&json).map_err(|error| wrong(&error))?;
             if stated.is_some_and(|stated| stated != account) {
-                return Err(wrong(&"the key store is of another account"));
+                return Err(wrong(&"the keystore belongs to another account"));
             }
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}

@@ -57,7 +57,7 @@ pub(super) fn newest(feed: &dyn FeedState, id: ItemId) -> Result<Item, PublishEr
     }
     Err(wish(match feed.tombstone(id)? {
         Some(tombstone) => format!("{id} was deleted on {}", rfc3339(tombstone.date)),
-        None => format!("there is no {id} in your feed"),
+        None => format!("{id} was not found in your feed"),
     }))
 }
 
@@ -116,9 +116,9 @@ fn describe(item: &mut Item, place: usize, alt: &str) -> Result<(), PublishError
         .checked_sub(1)
         .and_then(|at| item.attachments.get_mut(at))
         .ok_or_else(|| match count {
-            0 => wish("it has no attachment to describe"),
+            0 => wish("the post has no attachment to add alt text to"),
             _ => wish(format!(
-                "there is no attachment {place}: it has 1 to {count}"
+                "there is no attachment {place}; choose a number from 1 to {count}"
             )),
         })?;
     attachment.alt = ourspace_protocol::feed::clean::text(alt.trim());

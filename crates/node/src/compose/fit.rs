@@ -26,7 +26,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
     let text = &text[from..];
     if text.len() > limits::TEXT_BYTES {
         return Err(wish(format!(
-            "the text has {} bytes, but a post holds at most {}: publish it in parts",
+            "the text is too long ({} bytes, limit {}); split it into several posts",
             text.len(),
             limits::TEXT_BYTES
         )));
@@ -39,7 +39,7 @@ pub(super) fn line(what: &str, value: &str) -> Result<Option<String>, PublishErr
     let line = clean::line(value, usize::MAX);
     match line {
         Some(line) if line.len() > limits::LINE_BYTES => Err(wish(format!(
-            "the {what} has {} bytes, but may have at most {}: shorten it",
+            "the {what} is too long ({} bytes, limit {}); shorten it",
             line.len(),
             limits::LINE_BYTES
         ))),
@@ -53,7 +53,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
     for tag in tags {
         let clean = clean::tag(&tag).ok_or_else(|| {
             wish(format!(
-                "\"{}\" is no tag: one word of at most {} bytes",
+                "\"{}\" is not a valid tag; use one word of at most {} bytes",
                 tag.escape_debug(),
                 limits::TAG_BYTES
             ))
@@ -65,7 +65,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
     }
     if out.len() > limits::TAGS {
         return Err(wish(format!(
-            "{} tags are too many: a post has at most {}",
+            "the post has {} tags, but the limit is {}",
             out.len(),
             limits::TAGS
         )));
@@ -77,7 +77,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
 pub(super) fn date(date: Millis, now: Millis) -> Result<Millis, PublishError> {
     if date > now {
         return Err(wish(format!(
-            "the date {} is in the future; a post can be dated back, but not ahead",
+            "the date {} is in the future; posts can only be backdated",
             rfc3339(date)
         )));
     }
@@ -93,14 +93,14 @@ pub(super) fn after(last: Millis, now: Millis) -> Millis {
 pub(super) fn content(item: &Item) -> Result<(), PublishError> {
     let empty = item.text.is_empty() && item.title.is_none() && item.attachments.is_empty();
     match item.kind {
-        Kind::Post | Kind::Reply if empty => Err(wish(
-            "there is nothing in it: give a text, a title or a file",
-        )),
+        Kind::Post | Kind::Reply if empty => {
+            Err(wish("the post is empty; add text, a title or a file"))
+        }
         Kind::Quote if empty => Err(wish(
-            "a quote needs words of your own; to pass something on without any, repost it",
+            "a quote needs text; to share a post without comment, repost it",
         )),
         _ if item.attachments.len() > limits::ATTACHMENTS => Err(wish(format!(
-            "{} files are too many: a post has at most {}",
+            "the post has {} files, but the limit is {}",
             item.attachments.len(),
             limits::ATTACHMENTS
         ))),

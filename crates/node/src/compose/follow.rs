@@ -29,7 +29,7 @@ pub fn follow(
 ) -> Result<Published, PublishError> {
     let own = home.account().map_err(IdentityError::from)?;
     if *who == Followee::Account(own) {
-        return Err(wish("that is your own account"));
+        return Err(wish("you cannot follow your own account"));
     }
     publish(home, now, |feed| {
         let follows = feed.follows()?;

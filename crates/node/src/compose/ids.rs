@@ -12,7 +12,9 @@ pub fn fresh_id(feed: &dyn FeedState) -> Result<ItemId, PublishError> {
     loop {
         let mut id = ItemId([0; 10]);
         getrandom::fill(&mut id.0).map_err(|error| {
-            PublishError::Wish(format!("the system gives no random numbers ({error})"))
+            PublishError::Wish(format!(
+                "could not get random numbers from the operating system ({error})"
+            ))
         })?;
         if feed.versions(id)?.is_empty() && feed.tombstone(id)?.is_none() {
             return Ok(id);

@@ -21,7 +21,7 @@ pub fn lies_at(home: &Home, now: Millis, places: &[String]) -> Result<Published,
             .any(|place| place.len() > limits::LOCATION_BYTES)
     {
         return Err(PublishError::Wish(format!(
-            "a record names at most {} places of at most {} bytes each",
+            "a signed record can list at most {} locations of up to {} bytes each",
             limits::LOCATIONS,
             limits::LOCATION_BYTES
         )));

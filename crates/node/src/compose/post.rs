@@ -107,7 +107,7 @@ fn under(all: &Published, key: Option<Key>) -> Result<Option<ItemId>, PublishErr
     let found = key.and_then(|key| all.iter().find(|(known, _)| known.has_name_of(&key)));
     match found {
         Some((known, _)) if Some(*known) != key => Err(wish(
-            "something else was published under this key: choose a new one for each item",
+            "this key was already used to publish something else; use a new key for each item",
         )),
         found => Ok(found.map(|(_, id)| *id)),
     }
@@ -209,7 +209,7 @@ fn thread(home: &Home, own: Account, relation: &Relation) -> Result<Option<Targe
         }
         return Err(wish(match reader.feed(own)?.tombstone(*id)? {
             Some(_) => format!("{id} was deleted"),
-            None => format!("there is no {id} in your feed"),
+            None => format!("{id} was not found in your feed"),
         }));
     };
     if !matches!(relation, Relation::Reply(_)) || parent.kind != Kind::Reply {

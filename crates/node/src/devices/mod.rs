@@ -47,42 +47,42 @@ pub enum DevicesError {
     #[error(transparent)]
     Elsewhere(#[from] ElsewhereError),
     /// What was signed would not be believed.
-    #[error("what was signed is not valid ({0}): is the clock of this machine right?")]
+    #[error("the signed data is not valid ({0}); check this computer's clock")]
     Refused(#[from] Refusal),
     /// Readers keep no more devices.
     #[error(
-        "{} devices may publish for this account already, and readers keep no more: take one \
-         away first, with `ourspace device revoke ADDRESS`",
+        "this account already has the maximum of {} authorized devices; revoke one first with \
+         `ourspace device revoke ADDRESS`",
         limits::SIGNERS
     )]
     TooMany,
     /// An address that no grant names.
-    #[error("{0} is no device of this account that is known here; see `ourspace device list`")]
+    #[error("{0} is not a known device of this account; see `ourspace device list`")]
     Unknown(Account),
     /// It is revoked already.
-    #[error("{0} was revoked before")]
+    #[error("{0} is already revoked")]
     RevokedAlready(Account),
     /// A device does not revoke itself.
     #[error(
-        "{0} is this device itself: what it signed last would go with it. Revoke it from \
-         another device of the account; if this machine's key was copied, join with a new \
-         home first (`ourspace device join`)"
+        "{0} is this device, and revoking it here would discard what it last signed. Revoke it \
+         from another device on the account; if this device's key was copied, first link a new \
+         data directory (`ourspace device join`)"
     )]
     ThisDevice(Account),
     /// Here is nothing to be kept.
     #[error(
-        "this home has no feed of the account yet, so a revocation from here would say that \
-         nothing is to be kept: revoke on a device that has the posts"
+        "this device does not have the account's feed yet, so revoking from here would discard \
+         all posts; revoke from a device that has them"
     )]
     NoFeed,
     /// What is newest of the account is still on its way here.
     #[error(
-        "a revocation says which posts are kept, and the newest of this account may not be here yet: let your node run for some minutes (`ourspace`), then try again. Where nobody has them any more, `ourspace device revoke --as-here {0}` keeps what is here"
+        "revoking a device decides which posts remain, and your newest posts may not have synced yet; leave your node running for a few minutes (`ourspace`), then try again. If no one has them anymore, `ourspace device revoke --as-here {0}` keeps only the posts on this device"
     )]
     NotWhole(Account),
     /// The clock shows a time before the newest record.
     #[error(
-        "the clock of this machine says {}, but the newest record was signed on {}: if the clock is wrong now, set it right. If it was wrong then, revoke from another device of the account, or after that time",
+        "this computer's clock says {}, but the newest record was signed on {}. If the clock is wrong now, correct it. If it was wrong then, revoke from another device on the account, or wait until that time",
         rfc3339(*.now), rfc3339(*.newest)
     )]
     ClockBehind {
@@ -93,7 +93,7 @@ pub enum DevicesError {
     },
     /// The clock shows a time before the device was allowed, or before it signed last.
     #[error(
-        "the clock of this machine says {}, but the device {device} was allowed, or has signed, on {}: a permission that begins before that would be none. Set the clock right and try again (nothing was changed)",
+        "this computer's clock says {}, but device {device} was authorized or last signed on {}, and a new authorization cannot start before that; correct the clock and try again (nothing was changed)",
         rfc3339(*.now), rfc3339(*.last)
     )]
     ClockSetBack {
@@ -105,13 +105,13 @@ pub enum DevicesError {
         last: Millis,
     },
     /// A signature came for what was never asked for, or asked for before something else.
-    #[error("nothing waits for this signature: ask for it first, without --signature")]
+    #[error("nothing is waiting for this signature; run the command without --signature first")]
     NothingPending,
     /// Signatures are missing.
-    #[error("the wallet's signature of the {0} is missing, or it is of something else")]
+    #[error("the wallet's signature for the {0} is missing or does not match")]
     Missing(&'static str),
     /// An answer for another account than expected.
-    #[error("this answer is of the account {found}, not of {expected}")]
+    #[error("this confirmation code is for account {found}, not {expected}")]
     OtherAccount {
         /// The account of the answer.
         found: Account,
@@ -119,10 +119,10 @@ pub enum DevicesError {
         expected: Account,
     },
     /// An answer that is older than what is here.
-    #[error("this answer is older than the permission that this device has")]
+    #[error("this confirmation code is older than this device's current authorization")]
     OlderAnswer,
     /// An answer whose time is over.
-    #[error("this permission ended on {}: ask for a new one", rfc3339(*.0))]
+    #[error("this device authorization expired on {}; request a new one", rfc3339(*.0))]
     Ended(Millis),
 }
 
@@ -327,7 +327,9 @@ pub fn grant(
     let signed = match consent {
         Consent::Key(key) => sign_grant(grant, key)?,
         Consent::Signatures(texts) => {
-            let text = texts.first().ok_or(DevicesError::Missing("grant"))?;
+            let text = texts
+                .first()
+                .ok_or(DevicesError::Missing("device authorization"))?;
             check_grant(&elsewhere::sign_grant(grant, text)?)?
         }
     };

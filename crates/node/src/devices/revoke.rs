@@ -175,7 +175,7 @@ fn waiting(home: &Home, device: Account) -> Result<Option<Revocation>, DevicesEr
     let bytes = HEXLOWER.decode(hex.as_bytes()).ok();
     let record = bytes.and_then(|bytes| SignedRecord::from_bytes(&bytes).ok());
     let record = record.ok_or_else(|| StoreError::Damaged {
-        what: "revocation that waits for its signature".to_owned(),
+        what: "pending revocation".to_owned(),
     })?;
     let epoch = record.record.epoch;
     let grants = account::waiting(&reader)?.into_iter();
@@ -217,7 +217,7 @@ pub fn revoke(
     }
     let this = revocation.grants.first().map(|grant| grant.device);
     if grants.first().map(|grant| grant.get().grant.device) != this {
-        return Err(DevicesError::Missing("grant of this device"));
+        return Err(DevicesError::Missing("authorization of this device"));
     }
     home.store()
         .write(|writer| keep(writer, &record, &grants, revocation.device))?;

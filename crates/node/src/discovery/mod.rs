@@ -191,7 +191,7 @@ impl Discovery {
     fn fetch(&self, account: Account) {
         let find = Input::Find(account, Vec::new());
         if self.0.inputs.try_send(find).is_err() {
-            tracing::debug!(%account, "the runtime is busy and will fetch later");
+            tracing::debug!(%account, "runtime is busy; sync postponed");
         }
     }
 

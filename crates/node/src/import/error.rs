@@ -6,7 +6,7 @@ use crate::{attach::AttachError, home::HomeError, publish::PublishError, site::f
 use ourspace_store::StoreError;
 
 /// What can be imported, for those who gave something else.
-const TAKES: &str = "import takes an RSS, Atom or JSON feed, a Mastodon archive (as it came, or unpacked), or a folder that `ourspace export` made";
+const TAKES: &str = "you can import an RSS, Atom or JSON feed, a Mastodon archive (packed or unpacked), or a folder created by `ourspace export`";
 
 /// Nothing was imported; the home is as it was.
 #[derive(Debug, thiserror::Error)]
@@ -23,10 +23,10 @@ pub enum ImportError {
     #[error("could not read the file: {0}; nothing was imported")]
     Read(#[source] io::Error),
     /// A disk has no room for what must lie there while it is read.
-    #[error("the disk that holds {place} is full: what comes through a pipe or lies packed in an archive is put there while it is imported; free some space and try again (nothing was imported)", place = .0.display())]
+    #[error("the disk that holds {place} is full, and piped input and archives need temporary space there; free up disk space and try again (nothing was imported)", place = .0.display())]
     Full(PathBuf),
     /// What must lie on a disk while it is read cannot be put there.
-    #[error("could not put what is to be imported into {folder}: {source}; nothing was imported", folder = .folder.display())]
+    #[error("could not write temporary import files to {folder}: {source}; nothing was imported", folder = .folder.display())]
     Spool {
         /// The folder.
         folder: PathBuf,
@@ -35,12 +35,12 @@ pub enum ImportError {
     },
     /// There is no end to what comes through a pipe.
     #[error(
-        "more than {0} GiB came through the pipe; nothing was imported: save it as a file and import that"
+        "the piped input is larger than {0} GiB; nothing was imported: save it to a file and import that"
     )]
     Endless(u64),
     /// The file is damaged.
     #[error(
-        "the file is damaged near {at} ({what}); nothing was imported: get it anew, or repair it there"
+        "the file is damaged near {at} ({what}); nothing was imported: download it again or repair it"
     )]
     Syntax {
         /// How far it could be read.
@@ -49,11 +49,11 @@ pub enum ImportError {
         what: String,
     },
     /// The file ends where no feed ends.
-    #[error("the file ends in its middle; nothing was imported: get it anew")]
+    #[error("the file is truncated; nothing was imported: download it again")]
     Truncated,
     /// Things inside of things inside of things.
     #[error(
-        "the file nests deeper than {0} levels, which no feed does; nothing was imported: {TAKES}"
+        "the file is nested more than {0} levels deep, too deep for a feed; nothing was imported: {TAKES}"
     )]
     TooDeep(usize),
     /// Not a format that is known; what it is instead.
@@ -61,7 +61,7 @@ pub enum ImportError {
     NotAFeed(&'static str),
     /// An exported feed is not what its record says.
     #[error(
-        "the exported feed is not what its record says ({path}: {what}); nothing was imported: `ourspace verify` on the folder names all that is wrong, and a new `ourspace export` puts it right"
+        "the exported feed does not match its signed record ({path}: {what}); nothing was imported: run `ourspace verify` on the folder to list the problems, or `ourspace export` again to fix them"
     )]
     NotAsSigned {
         /// The first wrong file.
@@ -71,7 +71,7 @@ pub enum ImportError {
     },
     /// One file of an exported feed of the same account.
     #[error(
-        "this is one file of your own exported feed, and says less than your posts are; nothing was imported: give the whole folder that it lies in"
+        "this file is only part of your own exported feed and does not contain your full posts; nothing was imported: import the whole folder instead"
     )]
     OwnPart,
     /// An exported feed cannot be checked.
@@ -79,7 +79,7 @@ pub enum ImportError {
     Check(#[from] FileError),
     /// More posts or text than fit.
     #[error(
-        "there are more than {limit} {what} in it; nothing was imported: import it in parts, for example with --since DATE"
+        "the source has more than {limit} {what}; nothing was imported: import it in parts, for example with --since DATE"
     )]
     TooMuch {
         /// Of what.
@@ -88,7 +88,7 @@ pub enum ImportError {
         limit: u64,
     },
     /// An archive that is made to do harm, or damaged.
-    #[error("the archive is not one to unpack: {0}; nothing was imported")]
+    #[error("cannot unpack the archive: {0}; nothing was imported")]
     Archive(String),
     /// A file cannot be stored.
     #[error(transparent)]
@@ -110,11 +110,11 @@ impl From<StoreError> for ImportError {
 /// What the system says, in words that say what to do.
 fn why(error: &io::Error) -> String {
     match error.kind() {
-        io::ErrorKind::NotFound => "there is no such file or folder".to_owned(),
-        io::ErrorKind::PermissionDenied => "this user may not read it".to_owned(),
-        io::ErrorKind::NotADirectory => "what stands before it in the path is a file".to_owned(),
+        io::ErrorKind::NotFound => "no such file or folder".to_owned(),
+        io::ErrorKind::PermissionDenied => "permission denied".to_owned(),
+        io::ErrorKind::NotADirectory => "part of the path is a file, not a folder".to_owned(),
         _ if error.raw_os_error() == Some(rustix::io::Errno::LOOP.raw_os_error()) => {
-            "it is a link that leads back to itself".to_owned()
+            "it is a symbolic link loop".to_owned()
         }
         _ => error.to_string(),
     }

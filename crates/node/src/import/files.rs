@@ -70,11 +70,11 @@ impl<'h, 'v> Porter<'h, 'v> {
         for media in std::mem::take(&mut planned.media) {
             let name = media.local.as_deref().unwrap_or_default();
             if planned.item.attachments.len() >= limits::ATTACHMENTS {
-                self.lost(name, "a post holds at most 32 files");
+                self.lost(name, "a post can have at most 32 files");
                 continue;
             }
             let Some(file) = self.vault.open(name)? else {
-                self.lost(name, "it is not there");
+                self.lost(name, "file not found");
                 continue;
             };
             let mut alt = media.alt;

@@ -91,8 +91,10 @@ fn head(input: &mut dyn Read) -> Result<Vec<u8>, ImportError> {
 /// What a file that is no archive is.
 fn known(head: &[u8]) -> Result<Form, ImportError> {
     match form(head) {
-        Form::Other if head.is_empty() => Err(ImportError::NotAFeed("it is empty")),
-        Form::Other => Err(ImportError::NotAFeed("this is no feed that is known")),
+        Form::Other if head.is_empty() => Err(ImportError::NotAFeed("the file is empty")),
+        Form::Other => Err(ImportError::NotAFeed(
+            "this is not a recognized feed format",
+        )),
         form => Ok(form),
     }
 }
@@ -126,7 +128,9 @@ fn of_file(
             mastodon::read(input, meter, basket)?;
             mastodon::person(basket)
         }
-        Form::Other => Err(ImportError::NotAFeed("this is no feed that is known")),
+        Form::Other => Err(ImportError::NotAFeed(
+            "this is not a recognized feed format",
+        )),
     }
 }
 
@@ -160,6 +164,6 @@ fn of_vault(mut vault: Vault, meter: &Meter, basket: &mut Basket<'_>) -> Result<
         }
     }
     Err(ImportError::NotAFeed(
-        "there is no feed in it: neither a file outbox.json nor feed.json, feed.xml, rss.xml, atom.xml, index.xml or feed.rss",
+        "no feed found (looked for outbox.json, feed.json, feed.xml, rss.xml, atom.xml, index.xml and feed.rss)",
     ))
 }

@@ -40,10 +40,7 @@ impl Meter {
         if self.since.get() <= POST_BYTES {
             return Ok(());
         }
-        let text = format!(
-            "a single post in it is larger than {} MiB",
-            POST_BYTES >> 20
-        );
+        let text = format!("it contains a post larger than {} MiB", POST_BYTES >> 20);
         Err(io::Error::new(io::ErrorKind::FileTooLarge, text))
     }
 }

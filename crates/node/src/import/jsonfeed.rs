@@ -44,7 +44,7 @@ pub(super) fn read<R: BufRead>(
         });
     }
     Err(ImportError::NotAFeed(
-        "this is JSON, but no JSON Feed (which names its version) and no Mastodon outbox",
+        "this is JSON, but not a JSON Feed (no JSON Feed version) or a Mastodon outbox",
     ))
 }
 

@@ -65,7 +65,7 @@ pub(super) fn read<R: BufRead>(
         Ok(())
     } else {
         Err(ImportError::NotAFeed(
-            "this has posts like a Mastodon outbox, but is none",
+            "this looks like a Mastodon outbox, but is not a valid one",
         ))
     }
 }

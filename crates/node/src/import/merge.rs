@@ -238,7 +238,7 @@ fn root(parents: &HashMap<ItemId, ItemId>, id: ItemId) -> Option<ItemId> {
 /// What a post is called in a warning.
 fn name(item: &Item) -> String {
     let origin = item.origin.as_ref().or(item.title.as_ref());
-    origin.map_or_else(|| format!("a post of {}", item.date), Clone::clone)
+    origin.map_or_else(|| format!("post dated {}", item.date), Clone::clone)
 }
 
 /// A version to add, and what [`Planned::had`] says.

@@ -72,44 +72,44 @@ impl Tally {
         for (count, what) in [
             (
                 self.private,
-                "is not public and was left out: to publish it would show it to everyone",
+                "skipped: not public, and imported posts are visible to everyone",
             ),
-            (self.empty, "says nothing and was left out"),
+            (self.empty, "skipped: empty"),
             (
                 self.cut,
-                "is too long and was cut; it ends with a link to the whole text",
+                "shortened: too long; a link at the end leads to the full text",
             ),
             (
                 self.cut_titles,
-                "has a title or a warning that is too long and was cut to 512 bytes",
+                "had a title or content warning shortened to 512 bytes",
             ),
             (
                 self.cut_tags,
-                "has more than 64 tags, or one of more than 128 bytes; those were left out",
+                "had tags removed: the limit is 64 tags of up to 128 bytes each",
             ),
             (
                 self.undated,
-                "has no date that can be read: it got the date of the import, or kept the one it has here",
+                "had no readable date: used the import date, or kept the date already saved",
             ),
             (
                 self.early,
-                "has a date before 1970, which no feed can hold: it is set to 1970-01-01",
+                "had a date before 1970, which feeds do not support: changed to 1970-01-01",
             ),
             (
                 self.future,
-                "has a date that is yet to come: it got the date of the import, or kept the one it has here",
+                "had a date in the future: used the import date, or kept the date already saved",
             ),
-            (self.twice, "is in the source twice and was taken once"),
-            (self.deleted, "was deleted here before and stays deleted"),
-            (self.invalid, "cannot be kept in a feed and was left out"),
+            (
+                self.twice,
+                "appeared twice in the source: imported only once",
+            ),
+            (self.deleted, "skipped: previously deleted here"),
+            (self.invalid, "skipped: not valid in an OurSpace feed"),
             (
                 self.unknown_reply,
-                "answers something that cannot be named; it became a post of its own",
+                "imported as standalone: could not identify the post being replied to",
             ),
-            (
-                self.lost_media,
-                "names a file that is not there or cannot be kept",
-            ),
+            (self.lost_media, "had a missing or unusable attachment"),
         ] {
             warnings.extend(posts(count, what));
         }
@@ -146,7 +146,7 @@ fn posts(count: u64, what: &str) -> Option<String> {
     match count {
         0 => None,
         1 => Some(format!("1 post {what}")),
-        count => Some(format!("{count} posts: each {what}")),
+        count => Some(format!("{count} posts {what}")),
     }
 }
 
@@ -167,11 +167,11 @@ fn only_linked(count: u64) -> Option<String> {
     match count {
         0 => None,
         1 => Some(
-            "1 file is only linked in the source: the link was kept, nothing was fetched"
+            "1 file is only linked in the source: the link was kept, but the file was not downloaded"
                 .to_owned(),
         ),
         count => Some(format!(
-            "{count} files are only linked in the source: the links were kept, nothing was fetched"
+            "{count} files are only linked in the source: the links were kept, but the files were not downloaded"
         )),
     }
 }

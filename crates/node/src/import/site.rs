@@ -34,7 +34,7 @@ use crate::{
 };
 
 /// What is said of a copy that holds no record.
-const NO_RECORD: &str = "there is no record in this copy of a feed (.well-known/ourspace is missing), so nothing shows that its posts are what their author signed; they were taken as they stand";
+const NO_RECORD: &str = "this copy of the feed has no signed record (.well-known/ourspace is missing), so its posts were imported without verifying that their author signed them";
 
 /// Bytes by which a feed of ours is recognised.
 const HEAD: u64 = 4096;
@@ -63,7 +63,7 @@ fn check(
     let Some(path) = vault.path() else {
         basket.gathered.tally.unsigned = Some(match vault.has(RECORD) {
             true => {
-                "the record in the archive was not looked at, so nothing shows that the posts in it are what their author signed; unpacked and imported as a folder it is checked"
+                "the signed record in the archive was not checked, so its posts are unverified; to verify them, unpack the archive and import the folder"
             }
             false => NO_RECORD,
         });
@@ -137,7 +137,7 @@ pub(super) fn read(vault: Vault, basket: &mut Basket<'_>) -> Result<(), ImportEr
         if *author.get_or_insert(page.account) != page.account {
             return Err(ImportError::Syntax {
                 at: path,
-                what: "it is of another account than the rest".to_owned(),
+                what: "it belongs to a different account than the rest of the feed".to_owned(),
             });
         }
         for item in page.items {

@@ -230,9 +230,7 @@ fn unpack(input: &mut dyn Read, scratch: &Path, room: u64) -> Result<(File, u64)
     match spool.fill(input, room) {
         Ok(filled) => Ok(filled),
         Err(SpoolError::Input(error)) => Err(damaged(error)),
-        Err(SpoolError::TooMuch) => {
-            refuse("it grows to more than a hundred times its size when it is unpacked")
-        }
+        Err(SpoolError::TooMuch) => refuse("it unpacks to more than 100 times its size"),
         Err(SpoolError::Import(error)) => Err(error),
     }
 }
@@ -240,22 +238,22 @@ fn unpack(input: &mut dyn Read, scratch: &Path, room: u64) -> Result<(File, u64)
 fn zip(file: File) -> Result<Holder, ImportError> {
     let mut archive = ZipArchive::new(file).map_err(damaged)?;
     if archive.len() > FILES {
-        return refuse(format!("it holds more than {FILES} files"));
+        return refuse(format!("it contains more than {FILES} files"));
     }
     let mut names = HashMap::with_capacity(archive.len());
     for at in 0..archive.len() {
         let entry = archive.by_index_raw(at).map_err(damaged)?;
         if entry.is_symlink() {
-            return refuse("it holds links, which may lead out of it");
+            return refuse("it contains links, which could point outside the archive");
         }
         if entry.encrypted() {
-            return refuse("it is encrypted: unpack it first");
+            return refuse("it is encrypted, so unpack it yourself first");
         }
         if !entry.is_dir()
             && let Some(name) = sound(entry.name_raw())?
             && names.insert(name, at).is_some()
         {
-            return refuse("it holds two files of the same name");
+            return refuse("it contains two files with the same name");
         }
     }
     Ok(Holder::Zip {
@@ -274,16 +272,18 @@ fn tar(file: File) -> Result<Holder, ImportError> {
             continue;
         }
         if !kind.is_file() {
-            return refuse("it holds links or devices, which may lead out of it");
+            return refuse(
+                "it contains links or device files, which could point outside the archive",
+            );
         }
         if places.len() >= FILES {
-            return refuse(format!("it holds more than {FILES} files"));
+            return refuse(format!("it contains more than {FILES} files"));
         }
         let place = (entry.raw_file_position(), entry.size());
         if let Some(name) = sound(&entry.path_bytes())?
             && places.insert(name, place).is_some()
         {
-            return refuse("it holds two files of the same name");
+            return refuse("it contains two files with the same name");
         }
     }
     Ok(Holder::Tar { file, places })
@@ -302,7 +302,7 @@ fn sound(name: &[u8]) -> Result<Option<String>, ImportError> {
     if leads_out {
         let shown: String = name.escape_debug().take(80).collect();
         return refuse(format!(
-            "it holds a file named \"{shown}\", which leads out of it"
+            "it contains the path \"{shown}\", which points outside the archive"
         ));
     }
     Ok(Some(bare.to_owned()))

@@ -75,7 +75,9 @@ pub(crate) fn read(
         Form::Xml => xml::read(input, &meter, &mut |draft| basket.take(draft))?,
         Form::Json => jsonfeed::read(input, &meter, &mut |draft| basket.take(draft))?,
         Form::Outbox | Form::Other => {
-            return Err(ImportError::NotAFeed("this is no feed that is known"));
+            return Err(ImportError::NotAFeed(
+                "this is not a recognized feed format",
+            ));
         }
     };
     plan(basket.gathered, feed, (account, now)).map_err(of_state)

@@ -384,7 +384,7 @@ impl Walk {
     fn end(self) -> Result<Scope, ImportError> {
         if !self.is_feed {
             return Err(ImportError::NotAFeed(
-                "this is XML or HTML, but no RSS and no Atom",
+                "this is XML or HTML, but not an RSS or Atom feed",
             ));
         }
         // HTML in a feed is left open often, the feed itself only by an accident.

@@ -29,33 +29,35 @@ pub enum MirrorError {
     #[error(transparent)]
     Feed(#[from] TreeError),
     /// Nobody here follows the account.
-    #[error("{0} is not followed, so nothing of it is fetched")]
+    #[error("you do not follow {0}, so it is not synced")]
     NotFollowed(Account),
     /// The account is on the deny-list.
-    #[error("{0} is on the deny-list")]
+    #[error("{0} is blocked")]
     DeniedAccount(Account),
     /// It is the own account.
-    #[error("that is your own account; `ourspace delete` takes single posts back")]
+    #[error("that is your own account; use `ourspace delete` to delete individual posts")]
     Own,
     /// It is a file of the own feed.
     #[error(
-        "your own posts have this file; `ourspace delete` takes them back, and the file goes along"
+        "this file is attached to your own posts; delete them with `ourspace delete` to remove it"
     )]
     OwnFile,
     /// A block of the feed's text is on the deny-list.
-    #[error("block {0} is on the deny-list")]
+    #[error("data block {0} is blocked on this node")]
     Denied(Cid),
     /// The feed was forgotten or begun anew while it was fetched.
-    #[error("{0} has begun anew meanwhile, and is fetched again from the start")]
+    #[error(
+        "the feed of {0} was reset during the sync and will be downloaded again from the start"
+    )]
     Outdated(Account),
     /// A person has put media off.
-    #[error("media wait; `ourspace mirror --resume` goes on with them")]
+    #[error("media downloads are paused; run `ourspace mirror --resume` to resume them")]
     Paused,
     /// Nobody who was asked had a block.
-    #[error("nobody who was asked has block {0}; what came before it is kept")]
+    #[error("none of the sources asked has block {0}; everything downloaded so far was kept")]
     Missing(Cid),
     /// The bytes are not the delta that the record names: whoever gave them is to blame.
-    #[error("these bytes are not the delta that the record names")]
+    #[error("the received delta does not match the signed record")]
     NotTheDelta,
     /// The author signed a tree that is no feed.
     #[error("{path}: {what}")]

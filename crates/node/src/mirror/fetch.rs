@@ -226,7 +226,10 @@ impl<'h> Fetcher<'h> {
             return Ok(None);
         }
         if trees.iter().any(|tree| tree.root.cid == root) && !is_here(&trees, root) {
-            return Err(MirrorError::refused(".", "it was refused before"));
+            return Err(MirrorError::refused(
+                ".",
+                "this version was already rejected",
+            ));
         }
         let taking = match account == own || outdated {
             true => Taking::AtLast,
@@ -381,7 +384,7 @@ impl<'h> Fetcher<'h> {
         if top.len() > TOP_NAMES {
             return Err(MirrorError::refused(
                 ".",
-                "there are too many files at the top",
+                "there are too many top-level files",
             ));
         }
         let before = match self.old {
@@ -444,7 +447,7 @@ impl<'h> Fetcher<'h> {
         if self.spent.sources > SOURCE_BYTES {
             return Err(MirrorError::refused(
                 path,
-                "the feed is larger than is mirrored",
+                "the feed is too large to mirror",
             ));
         }
         plan.push_back(Job {

@@ -54,7 +54,7 @@ impl Feeds {
     /// Asks those that are due and not under way.
     pub(super) fn go(&self, parts: &Parts, now: Millis) {
         let due = webfeeds::due(&parts.home, now).unwrap_or_else(|error| {
-            tracing::warn!(%error, "it is not known which web feeds are due");
+            tracing::warn!(%error, "could not check which web feeds are due");
             Vec::new()
         });
         for account in due {
@@ -80,7 +80,7 @@ impl Turn {
     async fn take(mut self, parts: Parts) {
         let clock = Arc::clone(&parts.clock);
         if let Err(error) = self.poll(parts).await {
-            tracing::warn!(account = %self.account, %error, "a web feed is not read");
+            tracing::warn!(account = %self.account, %error, "could not refresh a web feed");
             self.until = clock() + LATER;
         }
     }

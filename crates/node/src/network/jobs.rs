@@ -174,10 +174,10 @@ impl Tools {
             // A person has thought better of it meanwhile.
             Ok(()) | Err(MirrorError::NotFollowed(_) | MirrorError::DeniedAccount(_)) => {}
             Err(error) if error.is_the_authors() => {
-                tracing::warn!(%account, %error, "a feed is not mirrored");
+                tracing::warn!(%account, %error, "could not mirror a feed");
             }
             Err(error) => {
-                tracing::debug!(%account, %error, "not all is here yet");
+                tracing::debug!(%account, %error, "sync is incomplete");
                 done.missing = true;
             }
         }
@@ -235,7 +235,9 @@ impl Tools {
             let mut session = self.session(account, Part::Trees, &[]);
             match mirror::fetch(&self.home, &record, &mut session, &mut |_| {}).await {
                 Ok(fetched) => return Ok(fetched != Fetched::Here),
-                Err(error) => tracing::debug!(%account, %error, "an older tree has not come"),
+                Err(error) => {
+                    tracing::debug!(%account, %error, "could not download an older version of a feed")
+                }
             }
         }
         Ok(false)
@@ -318,7 +320,7 @@ impl Tools {
             return Ok(());
         }
         let lacking = format!(
-            "{}: not all files of the feed are there",
+            "{}: some of the feed's files are missing",
             self.hints.join(", ")
         );
         let known = self.home.store().read()?.locations()?.remove(&account);

@@ -94,7 +94,7 @@ struct Judge {
 
 /// What is said of a way on which nothing came: of web hosts, which they were.
 fn silence(source: &str, locations: &str) -> String {
-    let silence = format!("nothing came for {} s", PATIENCE.as_secs());
+    let silence = format!("timed out after {} s without data", PATIENCE.as_secs());
     match source {
         "http" if !locations.is_empty() => format!("{locations}: {silence}"),
         _ => silence,
@@ -165,7 +165,9 @@ impl Judge {
             Err(refusal) => return Some(refused(refusal.to_string())),
         };
         if record.record().account != self.account {
-            return Some(refused("the record is another account's".to_owned()));
+            return Some(refused(
+                "the signed record belongs to another account".to_owned(),
+            ));
         }
         (self.heads.insert(record.clone()) == Insert::New).then(|| {
             Way::Found(Box::new(Found {

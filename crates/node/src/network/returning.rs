@@ -83,7 +83,7 @@ impl Returning {
                 over
             }
             Ok(Err(error)) => {
-                tracing::warn!(%error, "it is not known whether the restored home is up to date");
+                tracing::warn!(%error, "could not check whether the restored data directory is up to date");
                 false
             }
             Err(_) => false,

@@ -129,7 +129,7 @@ impl Rounds {
         let known = parts.home.store().read();
         let known = known.and_then(|reader| reader.heads(account));
         let known = known.unwrap_or_else(|error| {
-            tracing::warn!(%account, %error, "the known records are not read");
+            tracing::warn!(%account, %error, "could not read stored records");
             Heads::new()
         });
         let mut all = self.hints(account);
@@ -172,7 +172,7 @@ impl Rounds {
                 }
             };
             if tokio::time::timeout(LONGEST, listen).await.is_err() {
-                tracing::debug!(%account, "a lookup was ended");
+                tracing::debug!(%account, "lookup timed out");
             }
         });
     }
@@ -214,15 +214,15 @@ impl Rounds {
             if free_at.load(Ordering::Relaxed) <= now
                 && let Err(error) = home.store().free_space()
             {
-                tracing::warn!(%error, "what was dropped still takes room");
+                tracing::warn!(%error, "could not reclaim disk space");
                 free_at.store(now + EVICT_AGAIN, Ordering::Relaxed);
             }
             if let Err(error) = mirror::index_pages(&home, PAGES) {
-                tracing::warn!(%error, "pages are not put into the index");
+                tracing::warn!(%error, "could not index pages");
             }
             let most = Quotas::of(&home).unwrap_or_default().total;
             if evicts && let Err(error) = mirror::evict(&home, most, &*mirrors) {
-                tracing::warn!(%error, "no room is made");
+                tracing::warn!(%error, "could not evict mirrored data to free disk space");
             }
             match mirror::has_room_again(&home, kept.load(Ordering::Relaxed)) {
                 Ok((now, free)) => {
@@ -231,7 +231,7 @@ impl Rounds {
                         drop(inputs.blocking_send(Input::Again));
                     }
                 }
-                Err(error) => tracing::warn!(%error, "it is not known how much is kept"),
+                Err(error) => tracing::warn!(%error, "could not measure storage use"),
             }
             busy.store(false, Ordering::Release);
         });
@@ -243,7 +243,7 @@ fn note_trouble(home: Arc<Home>, account: Account, trouble: Option<String>) {
     tokio::task::spawn_blocking(move || {
         let note = |writer: &Writer<'_>| writer.locations_said(account, trouble.as_deref());
         if let Err::<(), StoreError>(error) = home.store().write(note) {
-            tracing::warn!(%account, %error, "a trouble is not noted");
+            tracing::warn!(%account, %error, "could not save a feed's sync status");
         }
     });
 }

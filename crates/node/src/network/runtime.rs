@@ -207,7 +207,7 @@ impl Runtime {
             }
             Ok(Applied::Nothing(_)) => return,
             Err(error) => {
-                tracing::warn!(%account, %error, "news was not taken");
+                tracing::warn!(%account, %error, "could not apply an announcement");
                 if let MirrorError::Store(_) = error {
                     let surplus = (self.unwritten.len() + 1).saturating_sub(UNWRITTEN);
                     self.unwritten.drain(..surplus);
@@ -260,7 +260,9 @@ impl Runtime {
         let reach = move || reached::look(&home, &*mirrors, now);
         match tokio::task::spawn_blocking(reach).await {
             Ok(Ok(true)) => self.happened.tell(Happened::Feed(self.own)),
-            Ok(Err(error)) => tracing::warn!(%error, "it is not noted who has the newest posts"),
+            Ok(Err(error)) => {
+                tracing::warn!(%error, "could not update which peers have your newest posts")
+            }
             _ => {}
         }
     }
@@ -370,14 +372,14 @@ impl Runtime {
         }
         match older::here(&self.parts.home, done.account) {
             Ok(record) => self.parts.push.offer_older(done.account, record).await,
-            Err(error) => tracing::warn!(%error, "an older tree is not offered"),
+            Err(error) => tracing::warn!(%error, "could not offer an older version of a feed"),
         }
     }
 }
 
 fn note(done: Result<(), HomeError>) {
     if let Err(error) = done {
-        tracing::warn!(%error, "the home is not read now; it is tried again");
+        tracing::warn!(%error, "could not read the data directory; will retry");
     }
 }
 
@@ -436,9 +438,9 @@ fn look(home: &Home, seen: Option<Cid>, now: Millis) -> Result<Looked, HomeError
 /// What cannot be followed is not: that is said, and keeps nobody from anything else.
 fn reconcile(home: &Home, now: Millis) {
     if let Err(error) = follows::reconcile(home) {
-        tracing::warn!(%error, "the public follows are not taken over");
+        tracing::warn!(%error, "could not apply your public follows");
     }
     if let Err(error) = webfeeds::reconcile(home, now) {
-        tracing::warn!(%error, "the public follows of web feeds are not taken over");
+        tracing::warn!(%error, "could not apply your public web feed follows");
     }
 }

@@ -149,7 +149,7 @@ impl Mailroom {
                 }
             };
             if let Err(error) = done {
-                tracing::warn!(%error, "notices wait");
+                tracing::warn!(%error, "could not process notifications");
             }
         }
     }

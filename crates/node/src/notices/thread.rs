@@ -66,7 +66,7 @@ pub enum ThreadError {
     Read(ReadError),
     /// Nothing is known of the item.
     #[error(
-        "there is no item {1} of {0} here, and no answer to it; `ourspace follow {0}` brings both"
+        "post {1} by {0} was not found here, nor any replies to it; run `ourspace follow {0}` to sync them"
     )]
     Unknown(Account, ItemId),
 }

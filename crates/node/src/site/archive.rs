@@ -23,7 +23,7 @@ use crate::home::Home;
 pub fn archive(home: &Home, scratch: &Path, watch: &mut Watch<'_>) -> Result<File, ExportError> {
     let failed = |source: io::Error| {
         ExportError::from(FileError {
-            doing: "pack the site in",
+            doing: "create the site archive in",
             path: scratch.to_owned(),
             source,
         })

@@ -38,7 +38,7 @@ pub enum ExportError {
     NotSigned,
     /// The folder is in the home.
     #[error(
-        "{folder} lies in the home {home}, which holds your keys: what is copied from there to a web host may show them to everyone; give a folder outside of it (nothing was changed)",
+        "{folder} is inside the data directory {home}, so uploading it to a web host could expose your keys; choose a folder outside it (nothing was changed)",
         folder = .folder.display(), home = .home.display()
     )]
     InHome {
@@ -49,13 +49,13 @@ pub enum ExportError {
     },
     /// The folder holds other things.
     #[error(
-        "{} is not empty and is no earlier export of this feed; give an empty folder or a new one (nothing was changed)",
+        "{} is not empty and is not a previous export of this feed; choose an empty or new folder (nothing was changed)",
         .0.display()
     )]
     NotOurs(PathBuf),
     /// The folder holds another feed.
     #[error(
-        "{folder} holds the feed of {owner}; give another folder (nothing was changed)",
+        "{folder} contains the feed of {owner}; choose another folder (nothing was changed)",
         folder = .folder.display()
     )]
     OtherAccount {
@@ -66,7 +66,7 @@ pub enum ExportError {
     },
     /// The folder holds a version of the feed that is after the one of this home.
     #[error(
-        "{folder} holds a newer version of your feed, signed at {}, than this home, {}: bring it in with `ourspace import {folder}` and export then, or give an empty folder (nothing was changed)",
+        "{folder} contains a newer version of your feed (signed at {}) than this data directory ({}); run `ourspace import {folder}` before exporting, or choose an empty folder (nothing was changed)",
         rfc3339(*.there), rfc3339(*.own), folder = .folder.display()
     )]
     Newer {
@@ -79,7 +79,7 @@ pub enum ExportError {
     },
     /// The folder holds something that this home does not have.
     #[error(
-        "{folder} holds what this home does not know and the export would take away ({what}): bring it in with `ourspace import {folder}` and export then, or give an empty folder (nothing was changed)",
+        "exporting would remove content in {folder} that this data directory does not have ({what}); run `ourspace import {folder}` before exporting, or choose an empty folder (nothing was changed)",
         folder = .folder.display()
     )]
     Unknown {
@@ -89,14 +89,14 @@ pub enum ExportError {
         what: Unknown,
     },
     /// Another export writes into the folder.
-    #[error("another export is writing into {}; wait for its end", .0.display())]
+    #[error("another export is writing to {}; wait for it to finish", .0.display())]
     Busy(PathBuf),
     /// A picture, sound or video is not in the store.
-    #[error("the file {0} of the feed is not kept here; restore the home from a backup")]
+    #[error("the feed's file {0} is missing from the data directory; restore from a backup")]
     Missing(String),
     /// The store's tree is not the one that its items make.
     #[error(
-        "the store's items do not make the tree that was signed; `ourspace verify` says more (the old export, if there was one, is still valid)"
+        "the stored items do not match the signed feed; run `ourspace verify` for details (any previous export is still valid)"
     )]
     Disagree,
     /// The caller asked to stop.
@@ -130,8 +130,8 @@ impl fmt::Display for Unknown {
             counted(self.items, "post", "posts"),
             counted(self.edits, "edit", "edits"),
             counted(self.deletions, "deletion", "deletions"),
-            self.profile.then(|| "a change of your profile".to_owned()),
-            self.follows.then(|| "a change of your follows".to_owned()),
+            self.profile.then(|| "a profile change".to_owned()),
+            self.follows.then(|| "a change to your follows".to_owned()),
         ];
         let parts: Vec<String> = parts.into_iter().flatten().collect();
         f.write_str(&parts.join(", "))
@@ -141,7 +141,7 @@ impl fmt::Display for Unknown {
 /// Why an address is no base of a feed. It is not repeated where it may hold a password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the base address {0}; give the address of the folder on the web, such as https://example.org/blog/"
+    "the base URL {0}; enter the URL where the folder will be hosted, such as https://example.org/blog/"
 )]
 pub struct BaseUrlError(&'static str);
 
@@ -176,20 +176,20 @@ fn unfit(text: &str) -> Option<&'static str> {
         .strip_prefix("https://")
         .or_else(|| text.strip_prefix("http://"));
     let Some(rest) = rest else {
-        return Some("does not begin with https:// or http://");
+        return Some("does not start with https:// or http://");
     };
     let host = rest.split(['/', '?', '#', '\\']).next().unwrap_or_default();
     if host.contains('@') {
-        return Some("names a user or a password, which the feed would show to everyone");
+        return Some("contains a username or password, which the feed would show to everyone");
     }
     if !host.is_ascii() {
         return Some(
-            "has letters in its name that are not of ASCII: write the name in its ASCII form, which begins with xn--",
+            "has non-ASCII characters in its host name: use the Punycode form, which starts with xn--",
         );
     }
     if rest.contains(['?', '#']) {
-        return Some("has a query or a fragment (? or #), so no file can lie below it");
+        return Some("has a query or fragment (? or #), so file paths cannot be added to it");
     }
     let good = check::forms::url("base URL", text).is_ok() && url::Url::parse(text).is_ok();
-    (!good).then_some("is no address of the web")
+    (!good).then_some("is not a valid URL")
 }

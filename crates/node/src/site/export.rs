@@ -97,7 +97,7 @@ pub fn export(
     place::admit(home, to)?;
     let made = fs::create_dir_all(to);
     made.map_err(|source| FileError {
-        doing: "make the folder",
+        doing: "create the folder",
         path: to.to_owned(),
         source,
     })?;

@@ -24,7 +24,7 @@ const FRESH: &str = ".well-known/ourspace/new";
 
 /// Something went wrong with a file of the folder.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot {doing} {}: {source}", path.display())]
+#[error("could not {doing} {}: {source}", path.display())]
 pub struct FileError {
     /// What was tried.
     pub doing: &'static str,
@@ -67,7 +67,7 @@ impl Folder {
             path: path.to_owned(),
             source: match errno {
                 Errno::NOTDIR => in_words(errno, "it is a file, not a folder"),
-                Errno::NOENT => in_words(errno, "there is no such folder"),
+                Errno::NOENT => in_words(errno, "no such folder"),
                 errno => errno.into(),
             },
         })?;
@@ -297,14 +297,14 @@ impl Folder {
             let words = match self.find(on_the_way) {
                 Ok(Found::Folder) => continue,
                 Ok(Found::File(..)) => {
-                    "there is a file where a folder has to be; remove it, or give another folder"
+                    "expected a folder but found a file; remove it or choose another folder"
                 }
                 Ok(Found::Other(_)) => {
-                    "it is a symbolic link or no folder, and nothing is written outside of the folder that was given; remove it, or give another folder"
+                    "it is a symbolic link or not a folder, and exports never write outside the chosen folder; remove it or choose another folder"
                 }
                 Ok(Found::Nothing) | Err(_) => break,
             };
-            return self.io("write into", on_the_way, in_words(errno, words));
+            return self.io("write to", on_the_way, in_words(errno, words));
         }
         self.failed("write", path, errno)
     }

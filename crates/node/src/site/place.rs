@@ -15,11 +15,11 @@ use crate::home::Home;
 pub(super) fn admit(home: &Home, to: &Path) -> Result<(), ExportError> {
     if to.exists() && !to.is_dir() {
         return Err(ExportError::File(FileError {
-            doing: "export into",
+            doing: "export to",
             path: to.to_owned(),
             source: io::Error::new(
                 io::ErrorKind::NotADirectory,
-                "it is a file; give a folder that is empty, new, or an earlier export",
+                "it is a file; choose an empty folder, a new one or a previous export",
             ),
         }));
     }

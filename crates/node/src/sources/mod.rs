@@ -63,7 +63,7 @@ pub enum SourceError {
     #[error("it is missing or too large")]
     Missing,
     /// It names another account than the feed's.
-    #[error("it says that it is another account's")]
+    #[error("it belongs to another account")]
     OtherAccount,
     /// It is no such file, or holds what no feed can.
     #[error(transparent)]

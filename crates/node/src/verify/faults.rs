@@ -93,7 +93,7 @@ fn insert(paths: &mut BTreeSet<String>, path: &str) {
 }
 
 /// What is said of a file with other bytes than those signed.
-pub(super) const CHANGED: &str = "it is not the file that was signed";
+pub(super) const CHANGED: &str = "it does not match the signed file";
 
 impl Faults {
     pub(super) fn add(&mut self, path: &str, error: &str) {
@@ -135,12 +135,12 @@ impl Faults {
     pub(super) fn unfinished(&mut self, others: Others) {
         self.add(
             NEW_LIST,
-            "an export or upload was interrupted, or is under way: run it to its end",
+            "an export or upload was interrupted or is still running; run it again or let it finish",
         );
         for path in others.replaced.into_iter().chain(others.added) {
             self.add(
                 &path,
-                "it belongs to another version than the one signed here",
+                "it belongs to a different version than the one signed here",
             );
         }
     }
@@ -151,12 +151,12 @@ impl Faults {
         state: State,
     ) -> Report {
         for path in std::mem::take(&mut self.extra) {
-            self.add(&path, "it is not a part of the signed feed");
+            self.add(&path, "it is not part of the signed feed");
         }
         if !self.of_host.is_empty() {
             let names: Vec<String> = std::mem::take(&mut self.of_host).into_iter().collect();
             self.note(format!(
-                "not a part of the signed feed, but perhaps of the web host: {}",
+                "not part of the signed feed, but may belong to the web host: {}",
                 names.join(", ")
             ));
         }

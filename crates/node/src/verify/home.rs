@@ -65,7 +65,7 @@ pub fn home(
         let found = damage.join("; ");
         faults.add(
             DATABASE,
-            &format!("the database is damaged: {found}; restore the home from a backup"),
+            &format!("the database is damaged: {found}; restore from a backup"),
         );
         let mut report = faults.report(None, State::Damaged);
         report.account = home.account().ok();
@@ -87,9 +87,12 @@ pub fn home(
         .filter(|head| root.is_some_and(|root| head.record().root == root.cid))
         .max_by_key(|head| head.order());
     if heads.is_empty() && reader.holds_feed(account)? {
-        faults.add("records", "there is a feed here, but no record that it was signed; restore the home from a backup");
+        faults.add(
+            "records",
+            "the feed has no signed record; restore from a backup",
+        );
     } else if root.is_some() && newest.is_none() {
-        faults.add("feed", "no record names the newest version of the feed; publish it again, for example with `ourspace profile`");
+        faults.add("feed", "the newest version of the feed has no signed record; publish it again, for example with `ourspace profile`");
     }
     let state = if faults.is_empty() {
         State::Complete
@@ -104,7 +107,7 @@ pub fn home(
 /// What is said of a record that no reader accepts yet.
 fn from_the_future(at: Millis, now: Millis) -> String {
     format!(
-        "the newest record was signed for {}, more than five minutes ahead of the clock here ({}), so nobody accepts it before then: if this clock is wrong, set it right and verify again; if it was wrong when that was signed, the next `ourspace post` says the ways out",
+        "the newest record is dated {}, more than five minutes ahead of this computer's clock ({}), so peers will reject it until then. If the clock is wrong now, correct it and verify again; if it was wrong when the record was signed, the next `ourspace post` explains your options",
         rfc3339(at),
         rfc3339(now)
     )
@@ -141,7 +144,7 @@ impl Check<'_> {
             Ok(sums) if sums.agree() => {}
             Ok(_) => self.faults.add(
                 "feed",
-                "the items do not make the tree that was signed; restore the home from a backup",
+                "the stored items do not match the signed feed; restore from a backup",
             ),
             Err(error) => self.faults.add("feed", &error.to_string()),
         }
@@ -160,7 +163,7 @@ impl Check<'_> {
                     if !reader.has_file(link.cid)? {
                         faults.add(
                             path,
-                            "the file is not kept; add it again or restore the home from a backup",
+                            "the file is not stored here; add it again or restore from a backup",
                         );
                     }
                 }
@@ -194,7 +197,7 @@ impl Check<'_> {
                 Ok(Some(mut file)) => {
                     io::copy(&mut file, &mut io::sink()).map_err(|error| error.to_string())
                 }
-                Ok(None) => Err("it is gone".to_owned()),
+                Ok(None) => Err("it is missing".to_owned()),
                 Err(error) => Err(error.to_string()),
             };
             match read {

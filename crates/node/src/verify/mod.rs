@@ -152,7 +152,7 @@ fn read_record(
         }
     };
     if large {
-        let what = format!("it is too large to be a record, which has at most {most} bytes");
+        let what = format!("it is too large to be a signed record (limit {most} bytes)");
         faults.add(&name, &what);
         return Ok(None);
     }
@@ -168,7 +168,7 @@ fn read_record(
     match verify(&bytes, context, &mut KnownGrants::new()) {
         Ok(record) => Ok(Some(record)),
         Err(refusal) => {
-            faults.add(&name, &format!("the record is refused: {refusal}"));
+            faults.add(&name, &format!("the signed record was rejected: {refusal}"));
             Ok(None)
         }
     }
@@ -185,14 +185,14 @@ fn no_record<'n>(
     beside: bool,
 ) -> Result<(&'n str, &'static str), FileError> {
     if site::is_unfinished(folder)? {
-        let what = "the first export was interrupted before its end; run it again";
+        let what = "the first export was interrupted; run it again";
         return Ok((name, what));
     }
     if beside {
-        return Ok((name, "there is no record in this file"));
+        return Ok((name, "this file does not contain a signed record"));
     }
     if matches!(folder.find(STORE)?, Found::File(..)) {
-        let what = "this is a home, not an exported feed: `ourspace verify` without a path checks the home (with --home DIR this one), and `ourspace export` makes a folder to check here";
+        let what = "this is a data directory, not an exported feed; run `ourspace verify` without a path to check a data directory (select it with --home DIR), or `ourspace export` to create a folder to verify";
         return Ok((".", what));
     }
     let mut empty = true;
@@ -203,11 +203,11 @@ fn no_record<'n>(
     Ok(match empty {
         true => (
             ".",
-            "the folder is empty: there is no record and no feed to check; `ourspace export` writes both",
+            "the folder is empty, so there is nothing to verify; run `ourspace export` to write a feed and its signed record",
         ),
         false => (
             name,
-            "there is no record here, so nothing shows whose feed this is; give a folder that `ourspace export` made, or the record with --record FILE",
+            "no signed record found, so the feed's owner is unknown; choose a folder created by `ourspace export`, or pass the record with --record FILE",
         ),
     })
 }
@@ -226,7 +226,7 @@ fn check_succession(
     let bytes = folder.read(SUCCESSION, limits::RECORD_BYTES as u64)?;
     match recover::claim(&bytes.unwrap_or_default(), account, now) {
         Ok(lost) => faults.note(format!(
-            "this account says that it continues {lost}; who had seen a record of {lost} can check that"
+            "this account claims to be the successor of {lost}; anyone with a signed record of {lost} can verify that"
         )),
         Err(error) => faults.add(SUCCESSION, &error.to_string()),
     }
@@ -245,7 +245,7 @@ fn check_json(
         if !beside {
             faults.add(
                 RECORD_JSON,
-                "it is missing: it shows Ethereum's tools what record.cbor says; export again",
+                "it is missing (it is the copy of record.cbor for Ethereum tools); export again",
             );
         }
         return Ok(false);
@@ -264,6 +264,6 @@ fn check_json(
     {
         return Ok(true);
     }
-    faults.add(RECORD_JSON, "it does not say what record.cbor says");
+    faults.add(RECORD_JSON, "it does not match record.cbor");
     Ok(false)
 }

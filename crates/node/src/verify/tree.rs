@@ -48,7 +48,7 @@ const BESIDE: [&str; 7] = [
 ];
 
 /// What is said of a block with other bytes than those of its CID.
-const ALTERED: &str = "the block is altered: its bytes are not those that its name says";
+const ALTERED: &str = "the block was modified: its contents do not match its CID";
 /// What is said of a block that is not there.
 const MISSING: &str = "the block is missing";
 
@@ -119,7 +119,7 @@ impl<'t> Tree<'t> {
         if self.has_blocks {
             self.check_blocks()?;
         } else {
-            let note = "there are no directory blocks beside the files, so only the root was compared; a wrong file is named only if the feed's own sources show which";
+            let note = "there are no directory blocks alongside the files, so only the root was compared; a modified file can be identified only if the feed's source files reveal it";
             self.faults.note(note);
         }
         Ok(std::mem::replace(&mut self.others, Others::new()))
@@ -131,7 +131,7 @@ impl<'t> Tree<'t> {
 
     fn directory(&mut self, cid: Cid, path: &str, depth: usize) -> Result<(), FileError> {
         if depth == limits::PATH_DEPTH {
-            self.faults.add(path, "the folders are nested too deep");
+            self.faults.add(path, "the folders are nested too deeply");
             return Ok(());
         }
         if !self.has_blocks {
@@ -345,7 +345,7 @@ impl<'t> Tree<'t> {
             let name = if path.is_empty() { "." } else { path };
             self.faults.add(
                 name,
-                "the files in this folder are not those that were signed",
+                "the files in this folder do not match the signed ones",
             );
         }
         Ok(())
@@ -358,7 +358,7 @@ impl<'t> Tree<'t> {
         files: &mut Vec<(String, Link)>,
     ) -> Result<(), FileError> {
         if path.split('/').count() > limits::PATH_DEPTH {
-            self.faults.add(path, "the folders are nested too deep");
+            self.faults.add(path, "the folders are nested too deeply");
             return Ok(());
         }
         let folder = self.folder;

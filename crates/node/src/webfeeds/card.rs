@@ -99,7 +99,7 @@ async fn fetch(
     match web.fetch(ask, &mut body).await {
         Ok(answer) => (answer.status == 200).then_some((body, true)),
         Err(error) => {
-            tracing::debug!(url, %error, "a linked page does not say all of itself");
+            tracing::debug!(url, %error, "could not fully download a page for a link preview");
             Some((body, false))
         }
     }

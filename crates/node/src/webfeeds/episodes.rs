@@ -110,8 +110,8 @@ async fn with_chapters(
             item.more
                 .extend(chapters.map(|chapters| (CHAPTERS.to_owned(), chapters)));
         }
-        Ok(answer) => tracing::debug!(url, status = answer.status, "no chapters"),
-        Err(error) => tracing::debug!(url, %error, "chapters did not come"),
+        Ok(answer) => tracing::debug!(url, status = answer.status, "chapters are not available"),
+        Err(error) => tracing::debug!(url, %error, "could not download chapters"),
     }
     item
 }
@@ -163,11 +163,15 @@ async fn download(
             Ok(Came::File(file))
         }
         Ok(answer) => {
-            tracing::debug!(url = episode.url, status = answer.status, "no episode");
+            tracing::debug!(
+                url = episode.url,
+                status = answer.status,
+                "episode is not available"
+            );
             Ok(Came::Nothing)
         }
         Err(error) => {
-            tracing::debug!(url = episode.url, %error, "an episode did not come");
+            tracing::debug!(url = episode.url, %error, "could not download an episode");
             Ok(match error.too_large || out.is_none {
                 true => Came::InVain,
                 false => Came::Nothing,
@@ -218,7 +222,7 @@ fn attach(
         Ok(attachment) => attachment,
         Err(AttachError::Store(error)) => return Err(error.into()),
         Err(error) => {
-            tracing::debug!(%error, "an episode is not kept");
+            tracing::debug!(%error, "could not store an episode");
             return Ok(false);
         }
     };

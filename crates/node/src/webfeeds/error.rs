@@ -16,24 +16,22 @@ use crate::{
 pub enum WebFeedError {
     /// The address is none of a web feed.
     #[error(
-        "{0} is no address of a feed: give one that begins with https:// or http://, without a password"
+        "{0} is not a valid web feed URL; use one that starts with https:// or http:// and has no password"
     )]
     Address(String),
     /// It is in a private network, and that was not allowed.
     #[error(
-        "{0} is in a private network, where nothing is fetched unless you allow it: follow with --private"
+        "{0} is on a private network, which is not accessed by default; follow it with --private to allow this"
     )]
     Private(String),
     /// It is in a private network, so it is nothing for a public list.
-    #[error(
-        "{0} is in a private network, so it is nothing for your public list: leave out --public"
-    )]
+    #[error("{0} is on a private network, so you cannot follow it publicly; omit --public")]
     Secret(String),
     /// There is no such follow.
     #[error("you do not follow {0}")]
     Unknown(String),
     /// Its account is on the deny-list.
-    #[error("{0} is on the deny-list of this home; `ourspace purge {0} --undo` takes it off")]
+    #[error("{0} is blocked; run `ourspace purge {0} --undo` to unblock it")]
     Denied(Account),
     /// The public list could not be changed.
     #[error(transparent)]

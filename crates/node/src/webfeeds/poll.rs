@@ -158,7 +158,7 @@ impl Outcome {
             },
             Self::Gone => WebFeed {
                 gone: true,
-                error: Some("it is gone for good, says its host; its posts stay".to_owned()),
+                error: Some("the server says this feed was permanently removed; its existing posts are kept".to_owned()),
                 ..old
             },
             Self::Failed { why, wait } => {
@@ -292,7 +292,7 @@ async fn fetch(
         }
         410 => Err(Outcome::Gone),
         status => Err(Outcome::Failed {
-            why: format!("its host answered with status {status}"),
+            why: format!("the server responded with status {status}"),
             wait: answer.retry_after,
         }),
     }

@@ -61,7 +61,10 @@ fn only_the_names_of_a_home_are_written() {
         let entries = [("store.db", &b"1"[..], Regular), (name, bytes, Regular)];
         let (folder, result) = unpacked(&archive(&manifest, &entries));
         let error = result.unwrap_err().to_string();
-        assert!(error.contains("that no home has"), "{name}: {error}");
+        assert!(
+            error.contains("lists an unexpected file"),
+            "{name}: {error}"
+        );
         let left = fs::read_dir(folder.path()).unwrap().count();
         assert_eq!(left, 0, "{name}: nothing was written");
     }

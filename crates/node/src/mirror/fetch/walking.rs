@@ -103,7 +103,7 @@ impl Fetcher<'_> {
         if self.spent.nodes > NODE_BYTES + items * NODE_BYTES_EACH {
             return Err(MirrorError::refused(
                 ".",
-                "its directories are larger than what is in them",
+                "its directories are too large for their contents",
             ));
         }
         Ok(())
@@ -190,7 +190,7 @@ impl Fetcher<'_> {
         if names > counts.posts + fresh {
             return Err(MirrorError::refused(
                 "posts",
-                "there are posts that no page names",
+                "some posts are not listed on any page",
             ));
         }
         Ok(())

@@ -67,7 +67,7 @@ impl Mailroom {
             }
             Err(ReadError::Home(error)) => return Err(error),
             Err(error) => {
-                tracing::warn!(%error, "notices were not taken");
+                tracing::warn!(%error, "could not receive notifications");
                 return Ok(());
             }
         };
