@@ -59,7 +59,7 @@ impl Surroundings {
     /// A node that does not keep up looks at its home every other second anyway.
     fn tell(&self, input: Input) {
         if self.control.inputs.try_send(input).is_err() {
-            tracing::debug!("the node was not told of a change");
+            tracing::debug!("could not notify the node of a change");
         }
     }
 }
@@ -100,11 +100,11 @@ impl Around for Surroundings {
             let noted = NetworkStore::open(home.path())
                 .and_then(|store| store.put_nodes(&all, clock::now()));
             if let Err(error) = noted {
-                tracing::warn!(%error, "linked nodes are not remembered");
+                tracing::warn!(%error, "could not save the peers from an invite link");
             }
             for peer in peers {
                 if let Err(error) = node.dial(peer.as_str().to_owned()).await {
-                    tracing::debug!(%error, "a linked node is not dialled");
+                    tracing::debug!(%error, "could not dial a peer from an invite link");
                 }
             }
         });
@@ -121,7 +121,7 @@ impl Around for Surroundings {
             match opened {
                 Ok(Ok(playing)) => playing,
                 Ok(Err(error)) => {
-                    tracing::debug!(%error, path, "it cannot be played yet");
+                    tracing::debug!(%error, path, "media is not playable yet");
                     None
                 }
                 Err(_) => None,
@@ -179,7 +179,7 @@ impl Around for Surroundings {
             let (neighbours, addresses) = invited.map_err(|error| error.to_string())?;
             for address in &addresses {
                 if let Err(error) = self.control.node.dial(address.clone()).await {
-                    tracing::debug!(%error, "a neighbour is not dialled");
+                    tracing::debug!(%error, "could not dial a demo account");
                 }
             }
             let who = neighbours.people.clone();
@@ -236,7 +236,7 @@ impl Around for Alone {
     }
 
     fn invite(&self) -> BoxFuture<'_, Result<Vec<Account>, String>> {
-        Box::pin(async { Err("this home can only be read".to_owned()) })
+        Box::pin(async { Err("the data directory is read-only".to_owned()) })
     }
 
     fn send_away(&self) {}

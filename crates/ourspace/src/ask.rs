@@ -18,9 +18,7 @@ pub(crate) fn line(question: &str) -> Result<Zeroizing<String>, Failure> {
     let mut line = Zeroizing::new(String::new());
     let read = io::stdin().lock().take(LONGEST).read_line(&mut line)?;
     if read == 0 {
-        return Err(Failure::usage(
-            "the input ended before the question was answered",
-        ));
+        return Err(Failure::usage("input ended before the prompt was answered"));
     }
     Ok(Zeroizing::new(line.trim().to_owned()))
 }
@@ -47,7 +45,7 @@ pub(crate) fn piped(what: &str) -> Result<Zeroizing<String>, Failure> {
     let read = io::stdin().lock().take(LONGEST).read_to_string(&mut text);
     read.map_err(|error| match error.kind() {
         io::ErrorKind::InvalidData => Failure::refused(format!(
-            "standard input holds no text, so not {what}: bytes that are not UTF-8"
+            "could not read {what} from standard input: it is not valid UTF-8"
         )),
         _ => error.into(),
     })?;

@@ -23,12 +23,17 @@ const EARLIEST: Millis = 1_704_067_200_000;
 /// What every command takes.
 #[derive(Debug, Args)]
 pub(crate) struct Global {
-    /// The folder that holds everything [default: OURSPACE_HOME, or the platform's data folder]
+    /// Data directory [default: OURSPACE_HOME, or the platform's data directory]
     // Not clap's `env`: it would show the option in every usage line as if it were required.
-    #[arg(long, global = true, value_name = "DIR")]
+    #[arg(
+        long,
+        global = true,
+        value_name = "DIR",
+        help_heading = "Global options"
+    )]
     pub(crate) home: Option<PathBuf>,
-    /// Answer with one JSON document
-    #[arg(long, global = true)]
+    /// Print output as JSON
+    #[arg(long, global = true, help_heading = "Global options")]
     pub(crate) json: bool,
 }
 
@@ -62,7 +67,7 @@ impl Context {
     /// The time of the machine's clock.
     pub(crate) fn now(&self) -> Result<Millis, Failure> {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|_| {
-            Failure::refused("the clock of this machine says a time before 1970: set it right")
+            Failure::refused("this computer's clock is set before 1970: correct it and try again")
         })?;
         Ok(Millis::try_from(since.as_millis()).unwrap_or(Millis::MAX))
     }
@@ -87,7 +92,7 @@ impl Context {
         if self.home.is_file() {
             let home = self.home.display();
             return Failure::refused(format!(
-                "{home} is a file: a home is a folder, which --home names"
+                "{home} is a file, not a directory: set --home to your data directory"
             ));
         }
         let waits = match error {
@@ -113,8 +118,8 @@ impl Context {
 fn plausible(now: Millis) -> Result<Millis, Failure> {
     match now < EARLIEST {
         true => Err(Failure::refused(format!(
-            "the clock of this machine says {}, which cannot be: set it right first, because \
-             what is signed bears its time (nothing was changed)",
+            "this computer's clock says {}, which is in the past: correct it and try again, \
+             because everything you sign is timestamped (nothing was changed)",
             rfc3339(now)
         ))),
         false => Ok(now),
@@ -134,7 +139,9 @@ fn default_home() -> Result<PathBuf, Failure> {
         folder("XDG_DATA_HOME").or_else(|| folder("HOME").map(|home| home.join(".local/share")))
     };
     base.map(|base| base.join("ourspace")).ok_or_else(|| {
-        Failure::usage("there is no home folder: say where with --home DIR or OURSPACE_HOME")
+        Failure::usage(
+            "could not determine the data directory: use --home DIR or set OURSPACE_HOME",
+        )
     })
 }
 
@@ -148,7 +155,7 @@ mod tests {
             let Err(Failure::Refused(error)) = plausible(reset) else {
                 panic!("{reset}");
             };
-            assert!(error.to_string().contains("set it right"), "{error}");
+            assert!(error.to_string().contains("correct it"), "{error}");
         }
         assert_eq!(plausible(EARLIEST).unwrap(), EARLIEST);
     }

@@ -37,7 +37,7 @@ impl Failure {
     /// people.
     pub(crate) fn arguments(error: &clap::Error) -> Self {
         if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
-            return Self::usage("a command is missing: --help lists them");
+            return Self::usage("missing command: use --help to list the commands");
         }
         let text = error.to_string();
         let said = text.split("\n\nUsage:").next().unwrap_or_default();

@@ -27,10 +27,10 @@ pub(crate) async fn hand_over(home: &Home, node: &Node, inputs: &mpsc::Sender<In
     if !status.peers.iter().any(|peer| peer.speaks) || !is_new(home, since).unwrap_or(false) {
         return;
     }
-    tracing::info!("handing over what was published last");
+    tracing::info!("delivering recent posts before shutdown");
     tokio::select! {
         () = all(home, (node, inputs), since) => {}
-        () = tokio::time::sleep(LONGEST) => tracing::info!("not everybody has it yet"),
+        () = tokio::time::sleep(LONGEST) => tracing::info!("delivery to some peers timed out"),
         _ = tokio::signal::ctrl_c() => {}
     }
 }
@@ -45,7 +45,7 @@ async fn all(home: &Home, (node, inputs): (&Node, &mpsc::Sender<Input>), since: 
         if let Ok(account) = home.account()
             && let Err(error) = node.put(account).await
         {
-            tracing::debug!(%error, "the newest record is not in the DHT");
+            tracing::debug!(%error, "could not store the latest record in the DHT");
         }
     };
     let told = async {

@@ -57,12 +57,12 @@ fn failed(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display();
     Failure::refused(match error.kind() {
         io::ErrorKind::AlreadyExists => {
-            format!("{shown} exists already and is not overwritten: choose another name")
+            format!("{shown} already exists: choose another file name")
         }
         io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {
-            format!("{shown} cannot be written: the folder that it shall lie in is not there")
+            format!("cannot write {shown}: its directory does not exist")
         }
-        _ => format!("{shown} cannot be written: {error}"),
+        _ => format!("cannot write {shown}: {error}"),
     })
 }
 
@@ -88,7 +88,7 @@ mod tests {
             let Err(Failure::Refused(error)) = result else {
                 panic!("it was written");
             };
-            assert!(error.to_string().contains("is not there"), "{error}");
+            assert!(error.to_string().contains("does not exist"), "{error}");
         }
         assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
     }

@@ -85,7 +85,7 @@ impl Looking {
                 (&self.inputs, Announcement::of(found.record.clone(), None))
                 && inputs.try_send(Input::News(Arc::new(news))).is_err()
             {
-                tracing::debug!("a record that was found is not taken in now");
+                tracing::debug!("could not pass a resolved record to the node");
             }
         }
         Some(WayView::new(&way))
@@ -112,7 +112,7 @@ impl Lookup for Told {
     fn next(&mut self) -> BoxFuture<'_, Option<Candidate>> {
         let next = self.0.pop().map(|bytes| Candidate {
             bytes,
-            from: "this home".to_owned(),
+            from: "local storage".to_owned(),
         });
         Box::pin(async { next })
     }

@@ -71,7 +71,7 @@ fn allow_sockets() {
     let most = limit.maximum.map_or(WANTED, |most| most.min(WANTED));
     limit.current = limit.current.map(|now| now.max(most));
     if let Err(error) = setrlimit(Resource::Nofile, limit) {
-        tracing::debug!(%error, "no more open files are allowed");
+        tracing::debug!(%error, "could not raise the open file limit");
     }
 }
 

@@ -68,10 +68,7 @@ impl MediaArgs {
 }
 
 fn describe(path: &std::path::Path) -> Result<String, Failure> {
-    let question = format!(
-        "Describe {} for those who cannot see or hear it (Enter for nothing): ",
-        path.display()
-    );
+    let question = format!("Alt text for {} (Enter to skip): ", path.display());
     Ok(ask::line(&question)?.to_string())
 }
 
@@ -108,12 +105,14 @@ impl Args for MediaArgs {
             .value_name("FILE")
             .value_parser(value_parser!(PathBuf))
             .action(ArgAction::Append)
-            .help("Attach a picture, sound or video (repeatable)");
+            .help("Attach an image, audio or video file (repeatable)")
+            .help_heading("Media options");
         let alt = Arg::new("alt")
             .long("alt")
             .value_name("TEXT")
             .action(ArgAction::Append)
-            .help("Describe the --media before it for those who cannot see or hear it");
+            .help("Alt text for the preceding --media")
+            .help_heading("Media options");
         command.arg(media).arg(alt)
     }
 
@@ -144,13 +143,12 @@ impl FromArgMatches for MediaArgs {
                 Some((_, wanted)) if wanted.alt.is_none() => wanted.alt = Some(alt.clone()),
                 Some((_, wanted)) => {
                     wrong = Some(format!(
-                        "{} has two descriptions; give one --alt after each --media",
+                        "{} has more than one alt text; use one --alt after each --media",
                         wanted.path.display()
                     ));
                 }
                 None => {
-                    let text =
-                        "--alt describes the --media before it: write --media FILE --alt TEXT";
+                    let text = "--alt must follow the file it describes: --media FILE --alt TEXT";
                     wrong = Some(text.to_owned());
                 }
             }

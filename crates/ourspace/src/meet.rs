@@ -203,21 +203,21 @@ impl Meeting {
             return;
         }
         if let Err(error) = self.memory.put_mainline(&known) {
-            tracing::warn!(%error, "nodes of the Mainline DHT are not remembered");
+            tracing::warn!(%error, "could not save the Mainline DHT nodes");
         }
     }
 
     /// Announces some of the feeds that are kept for everybody, so that they can be found when their author is gone.
     async fn announce_mirrors(&self, home: &Home, port: u16, turn: usize) {
         let all = public_mirrors(home).unwrap_or_else(|error| {
-            tracing::warn!(%error, "the follows cannot be read");
+            tracing::warn!(%error, "could not read the following list");
             Vec::new()
         });
         let turns = all.chunks(MIRRORS_AT_ONCE).count().max(1);
         let some = all.chunks(MIRRORS_AT_ONCE).nth(turn % turns);
         for account in some.unwrap_or_default() {
             if let Err(error) = self.rendezvous.announce(*account, port, now()).await {
-                tracing::debug!(%error, "a mirror is not announced on the Mainline DHT");
+                tracing::debug!(%error, "could not announce a mirror on the Mainline DHT");
             }
         }
     }
@@ -234,7 +234,7 @@ impl Meeting {
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner) = Some(now());
         }
-        let failed = |error: &_| tracing::debug!(%error, "not announced on the Mainline DHT");
+        let failed = |error: &_| tracing::debug!(%error, "could not announce on the Mainline DHT");
         account.and(node).inspect_err(failed).is_ok()
     }
 
@@ -270,7 +270,7 @@ impl Meeting {
     async fn dial(&self, address: SocketAddr) {
         for multiaddr in multiaddrs(address) {
             if let Err(error) = self.node.dial(multiaddr).await {
-                tracing::debug!(%address, %error, "not dialled");
+                tracing::debug!(%address, %error, "could not dial");
             }
         }
     }

@@ -77,7 +77,7 @@ impl seams::Net for ThisMachine {
                 return Err(io::Error::new(
                     io::ErrorKind::PermissionDenied,
                     format!(
-                        "{} is not on this machine, which the node keeps to",
+                        "{} is not on this computer, and the node is in --local mode",
                         to.host
                     ),
                 ));
@@ -108,7 +108,7 @@ async fn addresses(to: Dial<'_>) -> io::Result<Vec<SocketAddr>> {
         (true, false) => Err(io::Error::new(
             io::ErrorKind::PermissionDenied,
             format!(
-                "{} is in a private network, where what strangers name is not looked for",
+                "{} is on a private network, which is blocked for untrusted URLs",
                 to.host
             ),
         )),
@@ -184,12 +184,12 @@ async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
 
 fn late(what: &str) -> io::Error {
     let patience = PATIENCE.as_secs();
-    let text = format!("{what} took more than {patience} seconds");
+    let text = format!("{what} timed out after {patience} seconds");
     io::Error::new(io::ErrorKind::TimedOut, text)
 }
 
 fn not_found(host: &str) -> io::Error {
-    let text = format!("{host} has no address in this network");
+    let text = format!("could not resolve {host}");
     io::Error::new(io::ErrorKind::NotFound, text)
 }
 

@@ -41,7 +41,7 @@ impl Output {
     pub(crate) fn done<T: Serialize>(&self, value: &T, text: &str) -> Result<(), Failure> {
         match self.answer(value, text) {
             Err(Failure::Refused(error)) => Err(Failure::refused(format!(
-                "it is done ({text}), but {error}"
+                "the command succeeded ({text}), but {error}"
             ))),
             other => other,
         }
@@ -53,7 +53,7 @@ impl Output {
         let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
         written.map_err(|error| match error.kind() {
             io::ErrorKind::BrokenPipe => Failure::Hangup,
-            _ => Failure::refused(format!("standard output could not be written: {error}")),
+            _ => Failure::refused(format!("could not write to standard output: {error}")),
         })
     }
 

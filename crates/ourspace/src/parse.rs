@@ -22,8 +22,7 @@ pub(crate) fn date(text: &str) -> Result<Millis, String> {
     let wrong = || "not a date: expected 2026-11-24, 2026-11-24T18:30 or RFC 3339".to_owned();
     let at = instant(text).ok_or_else(wrong)?;
     let at = u64::try_from(at.as_millisecond()).map_err(|_| {
-        "before 1970, which is the earliest date that a feed can hold; say the real one in the text"
-            .to_owned()
+        "dates before 1970 are not supported; mention the real date in the text instead".to_owned()
     })?;
     match at <= MAX_MILLIS {
         true => Ok(at),
@@ -43,7 +42,7 @@ fn instant(text: &str) -> Option<Timestamp> {
 /// How many are to be shown.
 pub(crate) fn limit(text: &str) -> Result<usize, String> {
     match text.parse() {
-        Ok(0) => Err("nothing would be shown: give 1 or more".to_owned()),
+        Ok(0) => Err("must be 1 or more".to_owned()),
         Ok(limit) => Ok(limit),
         Err(_) => Err("not a number".to_owned()),
     }
@@ -70,7 +69,7 @@ pub(crate) fn tag_or_none(text: &str) -> Result<String, String> {
 
 /// A tag, with or without `#`.
 pub(crate) fn tag(text: &str) -> Result<String, String> {
-    clean::tag(text).ok_or_else(|| "not a tag: a word of at most 128 bytes".to_owned())
+    clean::tag(text).ok_or_else(|| "not a tag: expected one word of at most 128 bytes".to_owned())
 }
 
 /// An account.
@@ -83,7 +82,7 @@ pub(crate) fn account(text: &str) -> Result<Account, String> {
 
 /// A port of this machine.
 pub(crate) fn port(text: &str) -> Result<u16, String> {
-    let wrong = |_| "not a port: a number up to 65535, or 0 for any that is free".to_owned();
+    let wrong = |_| "not a port: expected a number up to 65535, or 0 for any free port".to_owned();
     text.parse().map_err(wrong)
 }
 
@@ -96,13 +95,13 @@ pub(crate) fn web_url(text: &str) -> Result<String, String> {
         Some(rest) if rest.starts_with(|c: char| c.is_alphanumeric() || c == '[') => {
             Ok(text.to_owned())
         }
-        _ => Err("not the URL of a web site: expected https://…".to_owned()),
+        _ => Err("not a website URL: expected https://…".to_owned()),
     }
 }
 
 /// A host and its port: `192.0.2.7:6881`, `[2001:db8::7]:6881`, `dht.example.org:6881`.
 pub(crate) fn host_and_port(text: &str) -> Result<String, String> {
-    let wrong = || "not a host and its port: expected 192.0.2.7:6881".to_owned();
+    let wrong = || "not a host and port: expected e.g. 192.0.2.7:6881".to_owned();
     let (host, port) = text.rsplit_once(':').ok_or_else(wrong)?;
     let is_ipv6 = host
         .strip_prefix('[')
@@ -118,7 +117,7 @@ pub(crate) fn host_and_port(text: &str) -> Result<String, String> {
 
 /// A size: `1500`, `500MB`, `2 GiB`.
 pub(crate) fn size(text: &str) -> Result<u64, String> {
-    let wrong = || "not a size: expected bytes, or 500MB, 2GiB".to_owned();
+    let wrong = || "not a size: expected e.g. 500MB, 2GiB or a number of bytes".to_owned();
     let text = text.trim();
     let end = text
         .find(|c: char| !c.is_ascii_digit() && c != '.')
@@ -139,7 +138,7 @@ pub(crate) fn size(text: &str) -> Result<u64, String> {
     if let Ok(whole) = number.parse::<u64>() {
         if unit.trim().is_empty() && (1..1_000).contains(&whole) {
             return Err(format!(
-                "{whole} bytes hold no file: say {whole}MB or {whole}GB"
+                "{whole} bytes is too small: did you mean {whole}MB or {whole}GB?"
             ));
         }
         return whole.checked_mul(one).ok_or_else(wrong);
@@ -175,7 +174,7 @@ pub(crate) fn followee(text: &str) -> Result<Followee, String> {
     if text.contains("://") {
         return clean::url(text)
             .map(Followee::Feed)
-            .ok_or_else(|| "not the address of a web feed".to_owned());
+            .ok_or_else(|| "not a valid web feed URL".to_owned());
     }
     account(text).map(Followee::Account)
 }
@@ -189,7 +188,7 @@ pub(crate) fn pair(text: &str) -> Result<Option<(String, String)>, String> {
         Some((name, value)) if !name.trim().is_empty() && !value.trim().is_empty() => {
             Ok(Some((name.trim().to_owned(), value.trim().to_owned())))
         }
-        _ => Err("expected two parts with = between them".to_owned()),
+        _ => Err("expected NAME=VALUE".to_owned()),
     }
 }
 
@@ -199,7 +198,7 @@ pub(crate) fn link(text: &str) -> Result<Option<(String, String)>, String> {
     let is_address = |(_, url): &(String, String)| clean::url(url).is_some();
     match link.as_ref().is_none_or(is_address) {
         true => Ok(link),
-        false => Err("not a web address after the =: it begins with https://".to_owned()),
+        false => Err("not a URL after the =: expected LABEL=https://…".to_owned()),
     }
 }
 
@@ -223,7 +222,7 @@ pub(crate) fn name(text: &str) -> Result<String, String> {
 pub(crate) fn fits(what: &str, text: Option<&String>, most: usize) -> Result<(), Failure> {
     match text.map(|text| text.trim().len()) {
         Some(len) if len > most => Err(Failure::usage(format!(
-            "the {what} has {len} bytes, but may have at most {most}: shorten it"
+            "the {what} is too long ({len} bytes; the limit is {most}): shorten it"
         ))),
         _ => Ok(()),
     }
@@ -245,9 +244,9 @@ pub(crate) fn described(text: &str) -> Result<(usize, String), String> {
     let described: Option<(usize, String)> =
         parts.and_then(|(place, alt)| Some((place.trim().parse().ok()?, alt.to_owned())));
     match described {
-        Some((0, _)) => Err("attachments are counted from 1".to_owned()),
+        Some((0, _)) => Err("attachment numbers start at 1".to_owned()),
         Some(described) => Ok(described),
-        None => Err("expected a number and a description: 1=\"A cat\"".to_owned()),
+        None => Err("expected an attachment number and alt text, e.g. 1=\"A cat\"".to_owned()),
     }
 }
 

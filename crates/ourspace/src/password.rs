@@ -20,7 +20,7 @@ const LONGEST: u64 = 64 * 1024;
 /// The options by which a password is given.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct PasswordArgs {
-    /// Read the password from the first line of this file (else OURSPACE_PASSWORD, else the terminal)
+    /// Read the password from this file's first line [default: OURSPACE_PASSWORD, or prompt]
     #[arg(long, value_name = "FILE")]
     pub(crate) password_file: Option<PathBuf>,
 }
@@ -60,11 +60,11 @@ impl PasswordArgs {
         loop {
             let first = ask(question)?;
             if first.is_empty() {
-                context.output.say("An empty password protects nothing.");
-            } else if *ask("The same again: ")? == *first {
+                context.output.say("The password cannot be empty.");
+            } else if *ask("Confirm password: ")? == *first {
                 return Ok(first);
             } else {
-                context.output.say("The two were different; once more.");
+                context.output.say("Passwords don't match. Try again.");
             }
         }
     }
@@ -84,11 +84,15 @@ impl PasswordArgs {
 }
 
 fn read_file(path: &PathBuf) -> Result<Zeroizing<String>, Failure> {
-    let failed =
-        |what: String| Failure::usage(format!("the password file {}: {what}", path.display()));
+    let failed = |what: String| {
+        Failure::usage(format!(
+            "could not read the password file {}: {what}",
+            path.display()
+        ))
+    };
     let length = fs::metadata(path).map_err(|e| failed(e.to_string()))?.len();
     if length > LONGEST {
-        return Err(failed(format!("{length} bytes are no password")));
+        return Err(failed(format!("too large ({length} bytes)")));
     }
     let text = fs::read_to_string(path).map_err(|e| failed(e.to_string()))?;
     let text = Zeroizing::new(text);
@@ -103,16 +107,15 @@ fn read_file(path: &PathBuf) -> Result<Zeroizing<String>, Failure> {
 
 fn not_empty(password: Zeroizing<String>) -> Result<Zeroizing<String>, Failure> {
     if password.is_empty() {
-        return Err(Failure::usage(
-            "the password is empty, which protects nothing",
-        ));
+        return Err(Failure::usage("the password cannot be empty"));
     }
     Ok(password)
 }
 
 fn missing() -> Failure {
     Failure::usage(format!(
-        "a password is needed and nobody can be asked: give --password-file FILE or set {VARIABLE}"
+        "cannot prompt for a password in non-interactive mode: use --password-file FILE or set \
+         {VARIABLE}"
     ))
 }
 

@@ -48,7 +48,8 @@ const LITTLE: u64 = 64 << 20;
 pub(crate) fn little_room(home: &Path) -> Option<String> {
     let free = Home::free(home).ok().filter(|free| *free < LITTLE)?;
     Some(format!(
-        "only {} are free on the disk that holds {}: files that need more stay away until some space is free",
+        "only {} free on the disk containing {}: larger files won't download until you free up \
+         space",
         size(free),
         home.display()
     ))
@@ -94,7 +95,7 @@ fn brief(shown: &ItemView) -> String {
     match whole.match_indices('\n').nth(LINES) {
         Some((end, _)) => {
             let (begins, uri) = (whole.get(..end).unwrap_or_default(), &shown.uri);
-            format!("{begins}\n  … (`ourspace show {uri}` has all of it)")
+            format!("{begins}\n  … (full post: `ourspace show {uri}`)")
         }
         None => whole,
     }

@@ -34,7 +34,7 @@ impl Port {
                 Ok(Net.listen(at(0)).await?)
             }
             Err(error) => Err(Failure::refused(format!(
-                "cannot listen at port {first}: {error}; give another port"
+                "cannot listen on port {first}: {error}; choose another port"
             ))),
         }
     }

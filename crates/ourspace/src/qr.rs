@@ -20,7 +20,7 @@ impl Kind {
             Some("svg") => Ok(Self::Svg),
             Some("png") => Ok(Self::Png),
             _ => Err(Failure::usage(format!(
-                "{}: a QR code is written as .svg or .png",
+                "{}: a QR code file name must end in .svg or .png",
                 path.display()
             ))),
         }

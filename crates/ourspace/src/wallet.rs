@@ -18,11 +18,12 @@ use crate::{ask, context::Context, failure::Failure, password::PasswordArgs};
 pub(crate) struct WalletArgs {
     #[command(flatten)]
     pub(crate) password: PasswordArgs,
-    /// A signature by the wallet elsewhere of what was printed (`-`: from standard input, one a line)
-    #[arg(long, value_name = "0x…")]
+    /// The external wallet's signature of the printed request (`-` for standard input, one per
+    /// line)
+    #[arg(long, value_name = "0x…", help_heading = "External wallet options")]
     signature: Vec<String>,
-    /// Print texts for `personal_sign` instead of typed data
-    #[arg(long)]
+    /// Print requests as `personal_sign` text instead of typed data
+    #[arg(long, help_heading = "External wallet options")]
     personal_text: bool,
 }
 
@@ -57,12 +58,12 @@ impl WalletArgs {
         if !path.exists() {
             return Ok(Wallet::Ask);
         }
-        let question = "The password of the account's key: ";
+        let question = "Account password: ";
         let password = self.password.existing(context, question)?;
         match keystore::open(&path, &password) {
             Ok(key) => Ok(Wallet::Here(key)),
             Err(KeystoreError::WrongPassword) => Err(Failure::refused(format!(
-                "wrong password for {} (or that file was altered)",
+                "wrong password for {} (or the file was modified)",
                 path.display()
             ))),
             Err(error) => Err(error.into()),
@@ -116,19 +117,20 @@ pub(crate) fn elsewhere(home: &Home, command: &str) -> Result<Option<String>, Fa
             let then = match command.starts_with("device revoke") {
                 true => "",
                 false => {
-                    ", then `ourspace device join --answer ANSWER` on the device that it is for"
+                    ", then run `ourspace device join --answer CODE` on the device being \
+                     authorized"
                 }
             };
             Some(format!(
-                "This device joined the account, whose key is elsewhere. Where another OurSpace has \
-                 it, sign nothing here: run there `ourspace {command}`{then}. Where it is in another \
-                 wallet:"
+                "This is a linked device, so it doesn't have the account key. If the key is on \
+                 another OurSpace device, don't sign anything here: run `ourspace {command}` \
+                 there{then}. If the key is in an external wallet:"
             ))
         }
         Some(Origin::Here) => Some(format!(
-            "The account's key, {}, is missing. A backup brings it back (`ourspace restore` into \
-             another home), and so do the words (`ourspace init --mnemonic -` in another home). Or \
-             give the words to a wallet that signs typed data:",
+            "The account key, {}, is missing. Restore it to a new data directory from a backup \
+             (`ourspace restore`) or your recovery phrase (`ourspace init --mnemonic -`). Or \
+             import the phrase into a wallet that can sign typed data:",
             home.keystore_path().display()
         )),
         Some(Origin::Elsewhere) | None => None,

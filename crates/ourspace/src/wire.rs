@@ -223,14 +223,14 @@ async fn dial_linked(node: Node, linked: Vec<String>) {
     }
     for peer in worth_dialling(&linked, &listen) {
         if let Err(error) = node.dial(peer.as_str().to_owned()).await {
-            tracing::debug!(%error, "a linked node is not dialled");
+            tracing::debug!(%error, "could not dial a peer from an invite link");
         }
     }
 }
 
 async fn run(runtime: Runtime, stop: CancellationToken) {
     if let Err(error) = runtime.run(stop).await {
-        tracing::error!(%error, "the node does nothing more by itself");
+        tracing::error!(%error, "background sync stopped");
     }
 }
 
@@ -254,7 +254,7 @@ async fn pass_on(
             Event::Met { peer, accounts } => Letter::Met { peer, accounts },
         };
         if letters.try_send(letter).is_err() {
-            tracing::debug!("a message about notices was dropped");
+            tracing::debug!("dropped a notification message");
         }
     }
 }
@@ -369,7 +369,7 @@ async fn remember(node: &Node, memory: &NetworkStore, noted: &mut BTreeSet<Strin
     let all: Vec<String> = addresses.iter().cloned().collect();
     match memory.put_nodes(&all, now()) {
         Ok(()) => *noted = addresses,
-        Err(error) => tracing::warn!(%error, "the nodes that were met are not remembered"),
+        Err(error) => tracing::warn!(%error, "could not save the known peers"),
     }
 }
 
@@ -384,7 +384,7 @@ async fn remember_ipfs(node: &Node, memory: &NetworkStore, saved: &mut Vec<Strin
     }
     match memory.put_ipfs_peers(&peers) {
         Ok(()) => *saved = peers,
-        Err(error) => tracing::warn!(%error, "the IPFS peers are not remembered"),
+        Err(error) => tracing::warn!(%error, "could not save the IPFS peers"),
     }
 }
 

@@ -59,7 +59,7 @@ impl Words {
 /// Leaves a file where it is, and says where.
 fn save(file: NamedTempFile, context: &Context) {
     if let Ok((_, path)) = file.keep() {
-        let text = format!("what you wrote is in {}", path.display());
+        let text = format!("your draft is saved in {}", path.display());
         context.output.say(text);
     }
 }
@@ -80,7 +80,7 @@ pub(crate) fn is_piped() -> bool {
 
 /// All of standard input, which is no more than a post may hold.
 pub(crate) fn piped() -> Result<Words, Failure> {
-    bounded(io::stdin().lock(), "the standard input").map(Words::of)
+    bounded(io::stdin().lock(), "standard input").map(Words::of)
 }
 
 /// Reads a text; one line end more than a post holds is no harm.
@@ -90,14 +90,14 @@ fn bounded(input: impl Read, what: &str) -> Result<String, Failure> {
     input.take(longest + 1).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > longest {
         return Err(Failure::refused(format!(
-            "{what} has more than the {} bytes that a post holds: publish it in parts",
+            "{what} exceeds the limit of {} bytes per post: publish it in parts",
             limits::TEXT_BYTES
         )));
     }
     let text = String::from_utf8(bytes).map(|text| without_mark(&text).to_owned());
     text.map_err(|_| {
         Failure::refused(format!(
-            "{what} is not text in UTF-8; pictures, sound and video are attached with --media FILE"
+            "{what} is not UTF-8 text; to attach images, audio or video, use --media FILE"
         ))
     })
 }
@@ -107,7 +107,7 @@ pub(crate) fn written(context: &Context, old: &str) -> Result<Words, Failure> {
     let Some(editor) = editor() else {
         context
             .output
-            .say("Write, and end with Ctrl-D on a line of its own (or set EDITOR):");
+            .say("Write your post, then press Ctrl-D on an empty line (or set EDITOR):");
         return piped();
     };
     let file = tempfile::Builder::new()
@@ -120,10 +120,10 @@ pub(crate) fn written(context: &Context, old: &str) -> Result<Words, Failure> {
         .args(["-c", &format!("{editor} \"$1\""), "sh"])
         .arg(file.path())
         .status()
-        .map_err(|error| Failure::refused(format!("the editor {editor} does not run: {error}")))?;
+        .map_err(|error| Failure::refused(format!("could not run the editor {editor}: {error}")))?;
     if !status.success() {
         return Err(Failure::refused(format!(
-            "the editor {editor} ended with an error ({status}); nothing was published"
+            "the editor {editor} failed ({status}); nothing was published"
         )));
     }
     match bounded(fs::File::open(file.path())?, "the file") {

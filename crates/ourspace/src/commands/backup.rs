@@ -16,26 +16,34 @@ use crate::{context::Context, password::PasswordArgs};
 
 /// What `backup` takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  ourspace backup ourspace.backup\n  ourspace backup --no-media --password-file password.txt small.backup\n\nThe file holds the keys, the posts and the media, sealed by the password\nof the account. Where the wallet is elsewhere, the backup gets a password of its own. It does\nnot replace the words on paper: they open the account without any file."
-)]
+#[command(after_help = "Examples:
+  ourspace backup ourspace.backup
+  ourspace backup --no-media --password-file password.txt small.backup
+
+The backup contains your keys, posts and media, encrypted with your account password. If
+your account key is in an external wallet, you choose a password for the backup instead.
+Keep your recovery phrase too: it gives access to your account without any file.")]
 pub(crate) struct Arguments {
-    /// The file to make; it must not exist yet
+    /// Backup file to create (must not exist)
     file: PathBuf,
     #[command(flatten)]
     password: PasswordArgs,
-    /// Leave pictures, video and sound out
+    /// Leave out images, audio and video
     #[arg(long)]
     no_media: bool,
 }
 
 /// What `restore` takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  ourspace restore ourspace.backup\n  ourspace restore --home /srv/ourspace ourspace.backup\n\nThe home must not exist yet. If the machine that the backup is from still runs, do not use\nboth: they share one device key, and what one signs replaces what the other did. Let a second\nmachine join instead (ourspace device join)."
-)]
+#[command(after_help = "Examples:
+  ourspace restore ourspace.backup
+  ourspace restore --home /srv/ourspace ourspace.backup
+
+The data directory must not exist yet. If the computer that made the backup is still in
+use, don't use both: they share a device key and would overwrite each other's changes.
+To use two computers, link the second one with `ourspace device join`.")]
 pub(crate) struct RestoreArguments {
-    /// The backup
+    /// Backup file to restore
     file: PathBuf,
     #[command(flatten)]
     password: PasswordArgs,
@@ -65,11 +73,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let password = match home.keystore_path().exists() {
         // Its password is checked, so it need not be asked for twice.
         true => {
-            let question = "The password of this account, which seals the backup: ";
+            let question = "Account password (used to encrypt the backup): ";
             arguments.password.existing(context, question)?
         }
         false => {
-            let question = "A password for the backup: ";
+            let question = "Choose a password for the backup: ";
             arguments.password.new_password(context, question)?
         }
     };
@@ -78,7 +86,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         media: !arguments.no_media,
         now: context.now()?,
     };
-    let bar = context.output.progress(0, "sealing");
+    let bar = context.output.progress(0, "encrypting");
     let made = backup::backup(&home, &arguments.file, options, &mut |done, total| {
         bar.set_length(total);
         bar.set_position(done);
@@ -92,7 +100,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         media: made.media,
     };
     let text = format!(
-        "{} holds the home of {} ({size} bytes)",
+        "saved {}, a backup of {} ({size} bytes)",
         arguments.file.display(),
         made.account
     );
@@ -102,7 +110,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 /// Restores one.
 pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcome {
-    let question = "The password of the backup: ";
+    let question = "Backup password: ";
     let password = arguments.password.existing(context, question)?;
     let size = fs::metadata(&arguments.file).map_or(0, |file| file.len());
     let bar = context.output.progress(size, "restoring");
@@ -114,7 +122,7 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
     let home = context.open_reader()?;
     let grant = account::whoami(&home, context.now()?)?.grant;
     let text = format!(
-        "{} is the home of {} as it was on {}\nmay publish until {}",
+        "restored to {}: account {}, as of {}\ndevice authorized until {}",
         context.home.display(),
         restored.account,
         restored.created,
@@ -130,21 +138,21 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
     context.output.answer(&value, text)?;
     if !media {
         context.output.say(
-            "warning: the backup was made with --no-media: pictures, sound and video of the \
-             posts are missing here. Posts that name them stay; a backup with media, or a copy \
-             of the exported site, still has the files.",
+            "warning: this backup was made with --no-media, so your posts are missing their \
+             images, audio and video. The files are still in any full backup or exported site.",
         );
     }
     let advice = match behind::behind(&home)? == Some(Behind::Own) {
         true => {
-            "If the machine that this is from still runs, use only one of the two: they share a \
-             device key. What was published there later comes back over the network when the node \
-             runs (`ourspace`); before that, nothing is published from here, so that none of it is lost."
+            "If the computer that made this backup is still in use, use only one of the two: \
+             they share a device key. Start the node (`ourspace`) to sync posts published after \
+             the backup. Publishing is paused until then, so that none of them are lost."
         }
         false => {
-            "This is another device of the account now. What was published after the backup comes back \
-             over the network when the node runs (`ourspace`). If the machine that the backup is from \
-             was lost, take it back after that: `ourspace device list`, then `ourspace device revoke ADDRESS`."
+            "This computer is now a new device on your account. Start the node (`ourspace`) to \
+             sync posts published after the backup. If you lost the computer that made the \
+             backup, revoke it after syncing: `ourspace device list`, then `ourspace device \
+             revoke ADDRESS`."
         }
     };
     context.output.say(advice);

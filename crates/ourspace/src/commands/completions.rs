@@ -14,7 +14,7 @@ use crate::context::Context;
     after_help = "Examples:\n  ourspace completions bash > ~/.local/share/bash-completion/completions/ourspace"
 )]
 pub(crate) struct Arguments {
-    /// The shell
+    /// Shell to generate completions for
     shell: Shell,
 }
 

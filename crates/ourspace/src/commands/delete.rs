@@ -16,13 +16,13 @@ use crate::{ask, context::Context, failure::Failure, people};
   ourspace delete k3qx
   ourspace delete k3qxw2pl 2mpa44xt --yes
 
-A deleted item cannot come back under its id. Followers drop it when they see that; nobody
-can be made to forget what they have copied.")]
+Deleting is permanent. Your followers' nodes remove the post when they next sync, but
+copies that people have saved may remain.")]
 pub(crate) struct Arguments {
-    /// The items: their ids or 4 characters of their beginnings
-    #[arg(required = true)]
+    /// Post IDs, or at least their first 4 characters
+    #[arg(required = true, value_name = "POST")]
     items: Vec<String>,
-    /// Do not ask
+    /// Don't ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -52,7 +52,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     if !arguments.yes {
         if !context.can_ask() {
-            return Err(Failure::usage("nobody can be asked here: add --yes"));
+            return Err(Failure::usage(
+                "cannot ask for confirmation in non-interactive mode: add --yes",
+            ));
         }
         for id in &ids {
             if let Some(item) = read::item(&reader, account, *id)? {
@@ -60,11 +62,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             }
         }
         let question = match ids.len() {
-            1 => "Delete this for good? Copies that others made may remain.".to_owned(),
-            n => format!("Delete these {n} for good? Copies that others made may remain."),
+            1 => "Permanently delete this post? Copies that others made may remain.".to_owned(),
+            n => format!("Permanently delete these {n} posts? Copies that others made may remain."),
         };
         if !ask::yes(&question)? {
-            return Err(Failure::refused("nothing was deleted"));
+            return Err(Failure::refused("canceled; nothing was deleted"));
         }
     }
     drop(reader);

@@ -23,14 +23,14 @@ use crate::{context::Context, failure::Failure, people::push};
 /// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The neighbours live in a folder that is removed when you stop them with Ctrl-C. They talk to \
-each other on this machine only.
+The demo accounts only connect to each other on this computer. Their data is stored in a
+temporary directory that is deleted when you press Ctrl-C.
 
 Examples:
   ourspace demo
   ourspace demo --json")]
 pub(crate) struct Arguments {
-    /// End when standard input is closed: for a program that has started this one
+    /// Exit when standard input closes (for use by a parent process)
     #[arg(long, hide = true)]
     attached: bool,
 }
@@ -99,7 +99,7 @@ async fn until_stopped(
         signal(SignalKind::hangup())?,
     ];
     let mut ends = Ends { signals, let_go };
-    let steps = context.output.progress(samples::steps(), "getting ready");
+    let steps = context.output.progress(samples::steps(), "setting up");
     let (path, bar) = (folder.to_owned(), steps.clone());
     let preparing = tokio::task::spawn_blocking(move || prepare(&path, &|| bar.inc(1)));
     let people = tokio::select! {
@@ -164,7 +164,7 @@ fn tell(
         let line = serde_json::to_string(&answer)?;
         return context.output.raw(&format!("{line}\n"));
     }
-    let mut out = "Five neighbours are here, on this machine only:\n\n".to_owned();
+    let mut out = "Five demo accounts are running, on this computer only:\n\n".to_owned();
     for one in neighbours {
         let Person { name, account, .. } = &one.person;
         push(
@@ -177,16 +177,16 @@ fn tell(
         push(
             &mut out,
             format_args!(
-                "\nLook around as {}, in your browser:\n  {}\n",
+                "\nOpen this link to browse as {}:\n  {}\n",
                 first.person.name, first.app
             ),
         );
         push(
             &mut out,
             format_args!(
-                "\nTry, in another terminal:\n  \
+                "\nTry these in another terminal:\n  \
                  ourspace --home {home} timeline\n  \
-                 ourspace --home {home} post \"Hello, neighbours\"\n  \
+                 ourspace --home {home} post \"Hello, everyone\"\n  \
                  ourspace --home {home} notifications\n"
             ),
         );
@@ -194,7 +194,7 @@ fn tell(
             push(
                 &mut out,
                 format_args!(
-                    "and, with a place of your own (`ourspace init`, then `ourspace run --local`):\n  \
+                    "Or from your own account (`ourspace init`, then `ourspace run --local`):\n  \
                      ourspace follow {} --peer {address}\n",
                     first.person.account
                 ),
@@ -203,7 +203,7 @@ fn tell(
     }
     push(
         &mut out,
-        format_args!("\nThey and their folder are gone when you stop them with Ctrl-C.\n"),
+        format_args!("\nPress Ctrl-C to stop the demo and delete its data.\n"),
     );
     context.output.raw(&out)
 }

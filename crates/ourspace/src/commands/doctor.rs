@@ -40,8 +40,8 @@ pub(crate) fn run(context: &Context) -> Outcome {
             vec![Finding {
                 what: "node",
                 ok: false,
-                text: "no node runs on this home, so nothing is fetched, announced or served: \
-                       start it with `ourspace`"
+                text: "the node is not running, so nothing is synced or served: start it with \
+                       `ourspace`"
                     .to_owned(),
             }]
         }
@@ -84,7 +84,7 @@ fn posts(context: &Context) -> Finding {
     Finding {
         what: "home",
         ok: read.is_ok(),
-        text: read.map_or_else(|why| why, |()| "what is here can be read".to_owned()),
+        text: read.map_or_else(|why| why, |()| "the data directory is readable".to_owned()),
     }
 }
 
@@ -93,19 +93,19 @@ fn files(context: &Context) -> Option<Finding> {
     let kept = verify::kept(&context.open_reader().ok()?).ok()?;
     let damaged = kept.damaged.len() as u64;
     let text = match damaged {
-        0 if kept.read == kept.files => "the kept files are as they were".to_owned(),
+        0 if kept.read == kept.files => "all stored files are intact".to_owned(),
         0 => format!(
-            "{} of {} were read and are as they were; `ourspace verify` reads all",
+            "checked {} of {}, all intact; run `ourspace verify` to check the rest",
             kept.read,
-            people::counted(kept.files, "kept file")
+            people::counted(kept.files, "stored file")
         ),
         damaged => format!(
-            "{} damaged on the disk: `ourspace verify` says which; what is yours comes back from \
-             a backup; what others posted is fetched again after `ourspace purge CID` and the same \
-             with --undo",
+            "{} corrupted: run `ourspace verify` to list them. Restore your own files from a \
+             backup. To download other people's files again, run `ourspace purge CID`, then \
+             repeat it with --undo",
             match damaged {
-                1 => "1 kept file is".to_owned(),
-                more => format!("{more} kept files are"),
+                1 => "1 stored file is".to_owned(),
+                more => format!("{more} stored files are"),
             }
         ),
     };
@@ -124,7 +124,7 @@ fn device(context: &Context) -> Option<Finding> {
         what: "device",
         ok: warnings.is_empty(),
         text: match warnings.is_empty() {
-            true => "this device may publish".to_owned(),
+            true => "this device is authorized".to_owned(),
             false => warnings.join("; "),
         },
     })
@@ -146,9 +146,9 @@ fn ports(network: &NetworkView) -> Finding {
         what: "ports",
         ok,
         text: match ok {
-            true => format!("listening at {}", own.join(", ")),
-            false => "nothing is listened at: another program may hold the port; choose one \
-                      with --node-port"
+            true => format!("listening on {}", own.join(", ")),
+            false => "not listening on any port: another program may be using it; choose \
+                      another with --node-port"
                 .to_owned(),
         },
     }
@@ -162,28 +162,27 @@ fn peers(network: &NetworkView) -> Finding {
         what: "peers",
         ok: ours > 0 || findable,
         text: match ours {
-            0 if findable => "no OurSpace node is connected yet: follow someone, or send a friend \
-                              your link (`ourspace invite`)"
+            0 if findable => "no OurSpace peers connected yet: follow someone, or send a friend \
+                              your invite link (`ourspace invite`)"
                 .to_owned(),
             0 if network.connectivity.ipfs.state == DhtState::Failed => {
-                "no OurSpace node is connected".to_owned()
+                "no OurSpace peers connected".to_owned()
             }
             0 if away > 0 => format!(
-                "none of the {} that were named or met before answers: see whether they run, \
-                 and whether this machine is in the same network; they are dialled again now \
-                 and then",
-                people::counted(away, "node")
+                "could not reach {} that you added or connected to before: check that they are \
+                 online and on the same network; the node will keep retrying",
+                people::counted(away, "peer")
             ),
             0 if keeps_to_itself(network) => {
-                "no other node is known, and this one stays on this machine (--local): name one \
-                 that runs here (`ourspace peers --dial MULTIADDR`)"
+                "no known peers, and the node only listens on this computer (--local, or no \
+                 network): connect to a local peer with `ourspace peers --dial MULTIADDR`"
                     .to_owned()
             }
-            0 => "no other node is known: start a second one in your local network, or name one \
-                  that you know (`ourspace peers --dial MULTIADDR`)"
+            0 => "no known peers: start another node on your local network, or connect to one \
+                  with `ourspace peers --dial MULTIADDR`"
                 .to_owned(),
-            1 => "1 OurSpace node is connected".to_owned(),
-            ours => format!("{ours} OurSpace nodes are connected"),
+            1 => "1 OurSpace peer connected".to_owned(),
+            ours => format!("{ours} OurSpace peers connected"),
         },
     }
 }
@@ -202,13 +201,13 @@ fn disk(home: &Path) -> Finding {
     });
     let little = people::little_room(home);
     let text = match (&written, &little) {
-        (Ok(()), None) => "there is room for more".to_owned(),
+        (Ok(()), None) => "enough disk space".to_owned(),
         (Ok(()), Some(little)) => little.clone(),
         (Err(error), _) if error.kind() == io::ErrorKind::StorageFull => format!(
-            "the disk that holds {} is full: nothing new is kept until some space is free",
+            "the disk containing {} is full: free up space to store new posts and media",
             home.display()
         ),
-        (Err(error), _) => format!("nothing can be written in {}: {error}", home.display()),
+        (Err(error), _) => format!("cannot write to {}: {error}", home.display()),
     };
     Finding {
         what: "disk",
@@ -219,17 +218,14 @@ fn disk(home: &Path) -> Finding {
 
 fn clock(network: &NetworkView) -> Finding {
     let (ok, text) = match network.clock {
-        None => (
-            true,
-            "too few nodes are connected to compare clocks".to_owned(),
-        ),
-        Some(ahead) if ahead.abs() <= CLOCK => (true, "agrees with the others'".to_owned()),
+        None => (true, "not enough peers to compare clocks".to_owned()),
+        Some(ahead) if ahead.abs() <= CLOCK => (true, "in sync with peers".to_owned()),
         Some(ahead) => {
             let seconds = ahead.abs() / 1000;
             let which = if ahead > 0 { "behind" } else { "ahead of" };
             let text = format!(
-                "the clock of this machine is {seconds} s {which} most others: set it right, \
-                 since what is signed bears its time"
+                "this computer's clock is {seconds} s {which} most peers: correct it, because \
+                 everything you sign is timestamped"
             );
             (false, text)
         }

@@ -21,27 +21,28 @@ use crate::{
   ourspace edit k3qx --title \"A better title\" --alt 1=\"A grey cat on a wall\"
   ourspace edit k3qx --tag \"\" --warning \"\"
 
-What is not named stays. Without a text or an option it opens $VISUAL or $EDITOR. Older
-versions stay readable beside the item.")]
+Only the fields you specify are changed. With no text or options, this opens $VISUAL or
+$EDITOR. Earlier versions stay visible in the post's edit history.")]
 pub(crate) struct Arguments {
-    /// The item: its id or 4 characters of its beginning
+    /// Post ID, or at least its first 4 characters
+    #[arg(value_name = "POST")]
     item: String,
-    /// The whole new text; - for standard input
+    /// Replacement text (`-` for standard input)
     #[arg(value_name = "TEXT")]
     text: Vec<String>,
-    /// The headline; empty for none
+    /// New title (empty to remove)
     #[arg(long)]
     title: Option<String>,
-    /// The tags beside those in the text (repeatable); empty for none
-    #[arg(long = "tag", value_parser = parse::tag_or_none)]
+    /// Tags in addition to those in the text (repeatable; empty to remove)
+    #[arg(long = "tag", value_parser = parse::tag_or_none, value_name = "TAG")]
     tags: Option<Vec<String>>,
-    /// The language of the text; empty for none
+    /// Language of the post (empty to remove)
     #[arg(long, value_parser = parse::language)]
     lang: Option<String>,
-    /// The content warning; empty for none
+    /// Content warning (empty to remove)
     #[arg(long, value_name = "TEXT")]
     warning: Option<String>,
-    /// The description of an attachment, by its number (repeatable)
+    /// Alt text for attachment number N (repeatable)
     #[arg(long = "alt", value_name = "N=TEXT", value_parser = parse::described)]
     alts: Vec<(usize, String)>,
 }
@@ -77,7 +78,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         .is_some_and(|words| words.text.trim().is_empty())
         && !arguments.names_something()
     {
-        let text = "the new text is empty; nothing was changed (`ourspace delete` deletes an item)";
+        let text = "the new text is empty; nothing was changed (to delete, use `ourspace delete`)";
         // An emptied file in the editor is how one says no.
         return Err(match words.is_some_and(|words| words.is_edited()) {
             true => Failure::refused(text),
@@ -102,7 +103,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         let posted = Posted::new(compose::edit(&home, now, id, edit)?);
         let text = match posted.changed {
             true => format!("edited {id}"),
-            false => format!("{id} is like that already"),
+            false => format!("no changes to {id}"),
         };
         context.output.done(&posted, &text)?;
         Ok(ExitCode::SUCCESS)

@@ -15,10 +15,10 @@ Examples:
   ourspace export site
   ourspace export /var/www/blog --base-url https://example.org/blog/
 
-The folder then holds the whole feed for any web host, and what proves that it is yours.
-Export into the same folder again after new posts: only what is different is written, in
-an order in which the site is never wrong. Copy it to a host in two steps, the record in
-the second:
+This writes your whole feed, with its signed record, as a static site for any web host.
+Export to the same directory again to update it: only changed files are written, in an
+order that keeps the site consistent. Upload it in two steps, so that the record is
+copied last:
   rsync -a --exclude 'record.*' site/ host:blog/
   rsync -a --delete-after site/ host:blog/";
 
@@ -26,9 +26,10 @@ the second:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// The folder: empty, new, or an earlier export of the same feed
+    /// Output directory: new, empty, or a previous export of this feed
+    #[arg(value_name = "DIR")]
     folder: PathBuf,
-    /// Where the folder will lie on the web: adds podcast.xml, the feed with absolute addresses
+    /// Public URL of the site; adds podcast.xml, a feed with absolute URLs
     #[arg(long, value_name = "URL")]
     base_url: Option<String>,
 }
@@ -77,7 +78,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     })?;
     bar.finish_and_clear();
     let text = format!(
-        "{} of {} bytes in {}; {} written, {} removed",
+        "exported {} ({} bytes) to {}; {} written, {} removed",
         people::counted(exported.files, "file"),
         exported.bytes,
         arguments.folder.display(),

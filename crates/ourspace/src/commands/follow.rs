@@ -29,10 +29,12 @@ use crate::{
 /// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A follow is public: your feed says so, and your node tells others that it keeps theirs. A \
-quiet one is not published or announced, so new posts come up to 25 minutes later, when the node \
-looks for them; the nodes and DHT servers that it asks see which account it looks for. Where you follow somebody already, what you do not \
-name stays as it is.
+Follows are public by default: they appear in your feed, and your node announces that it
+mirrors the account. A quiet follow is not published or announced, so new posts can take up
+to 25 minutes to arrive. The peers and DHT servers that your node queries can still see
+which account it is looking up.
+
+If you already follow the account, only the options you specify are changed.
 
 Examples:
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7
@@ -42,17 +44,19 @@ Examples:
   ourspace follow 'ourspace:0x52908400098527886E0F7030069857D2E4169EE7?peer=/ip4/…'
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --peer /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
 pub(crate) struct Arguments {
-    /// Whom: an address, a link from `ourspace invite`, or the URL of a feed or page of the
-    /// ordinary web; where somebody of this network has their feed there, they are followed
+    /// Account address, invite link, or URL of a web feed or website (if the site hosts an OurSpace
+    /// feed, its account is followed)
     #[arg(value_name = "ADDRESS|LINK|URL")]
     whom: String,
     #[command(flatten)]
     manner: Manner,
-    /// A web site that has their feed (may be given again)
+    /// Website that hosts their feed (repeatable)
     #[arg(long = "at", value_name = "URL", value_parser = parse::web_url)]
+    #[arg(help_heading = "Source options")]
     locations: Vec<String>,
-    /// A node that has their feed
+    /// Peer that has their feed (repeatable)
     #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer)]
+    #[arg(help_heading = "Source options")]
     peers: Vec<String>,
 }
 
@@ -60,29 +64,29 @@ pub(crate) struct Arguments {
 #[derive(Debug, Args)]
 #[group(skip)]
 struct Manner {
-    /// Tell nobody
-    #[arg(long, conflicts_with = "public")]
+    /// Follow without publishing or announcing it
+    #[arg(long, conflicts_with = "public", help_heading = "Visibility options")]
     quiet: bool,
-    /// Say so in your public list, where it was quiet before
-    #[arg(long)]
+    /// Make a quiet follow public
+    #[arg(long, help_heading = "Visibility options")]
     public: bool,
-    /// The web feed may be on this machine or in a private network; it is followed quietly
-    #[arg(long)]
+    /// Allow a web feed on this computer or a private network (follows quietly)
+    #[arg(long, help_heading = "Source options")]
     private: bool,
-    /// Fetch no pictures, sound and video
-    #[arg(long, conflicts_with = "with_media")]
+    /// Don't download images, audio or video
+    #[arg(long, conflicts_with = "with_media", help_heading = "Storage options")]
     text_only: bool,
-    /// Fetch pictures, sound and video, where that was switched off before
-    #[arg(long)]
+    /// Download media again after --text-only
+    #[arg(long, help_heading = "Storage options")]
     with_media: bool,
-    /// Never make room by dropping what is theirs
-    #[arg(long)]
+    /// Never evict their media to free up space
+    #[arg(long, help_heading = "Storage options")]
     pin: bool,
-    /// How much media to keep at most: 500MB, 2GiB [default: 1GiB]
-    #[arg(long, value_name = "SIZE", value_parser = parse::size)]
+    /// Storage limit for their media, e.g. 500MB or 2GiB [default: 1GiB]
+    #[arg(long, value_name = "SIZE", value_parser = parse::size, help_heading = "Storage options")]
     quota: Option<u64>,
-    /// What you call them, in your public list
-    #[arg(long, value_name = "NAME")]
+    /// Nickname to show in your public following list
+    #[arg(long, value_name = "NAME", help_heading = "Visibility options")]
     title: Option<String>,
 }
 
@@ -157,9 +161,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         somewhere || !arguments.peers.is_empty(),
     )?;
     if quiet && !web {
-        text.push_str(
-            "\nthis follow is not announced, so new posts come up to 25 minutes after they were published",
-        );
+        text.push_str("\nthis is a quiet follow, so new posts can take up to 25 minutes to arrive");
     }
     context.output.done(&answer, &text)?;
     Ok(ExitCode::SUCCESS)
@@ -169,7 +171,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 fn said(whom: &str, node: Option<&mut Client>, somewhere: bool) -> Result<String, Failure> {
     let Some(node) = node else {
         return Ok(format!(
-            "you follow {whom}; run the node (`ourspace`) to fetch what they have posted"
+            "following {whom}; start the node (`ourspace`) to download their posts"
         ));
     };
     let network: NetworkView = serde_json::from_value(node.one(&Request::Network)?)?;
@@ -178,21 +180,22 @@ fn said(whom: &str, node: Option<&mut Client>, somewhere: bool) -> Result<String
     let searchable = |dht: &&Dht| matches!(dht.state, DhtState::Joining | DhtState::Joined);
     Ok(match alone && !somewhere {
         true if dhts.iter().any(searchable) => format!(
-            "you follow {whom}; their node is being searched for: `ourspace follows` shows what \
-             was tried"
+            "following {whom}; searching for their node: run `ourspace follows` to see progress"
         ),
         true => format!(
-            "you follow {whom}; no other node is connected, so nothing of theirs can be fetched \
-             before one is: `ourspace doctor` says more, and --peer or a link names one"
+            "following {whom}; not connected to any peers, so their posts cannot be downloaded \
+             yet: use their invite link or --peer, or run `ourspace doctor`"
         ),
-        false => format!("you follow {whom}; what they have posted is being fetched"),
+        false => format!(
+            "following {whom}; searching for their posts: run `ourspace follows` to see progress"
+        ),
     })
 }
 
 fn link(text: &str) -> Result<Link, Failure> {
     if let Ok(Target::Item(author, _)) = text.trim().parse() {
         return Err(Failure::usage(format!(
-            "that is a link to a post; `ourspace follow {author}` follows its author"
+            "that is a link to a post; to follow its author, run `ourspace follow {author}`"
         )));
     }
     text.parse()
@@ -219,7 +222,7 @@ fn begin_with(link: &Link, node: Option<&mut Client>, context: &Context) -> Resu
 /// Why it names nobody, and how a web site is named.
 fn whom_instead(whom: &str, why: String) -> String {
     match whom.contains('.') && !whom.contains(char::is_whitespace) {
-        true => format!("{why}; a web site is followed by its URL: https://{whom}"),
+        true => format!("{why}; to follow a website, use its full URL: https://{whom}"),
         false => why,
     }
 }
@@ -231,7 +234,7 @@ fn follow(
 ) -> Result<(Account, bool), Failure> {
     if arguments.manner.private {
         return Err(Failure::usage(
-            "--private is for feeds of the ordinary web, which are followed by their URL",
+            "--private only applies to web feeds, which you follow by URL",
         ));
     }
     let account = match link {
@@ -257,8 +260,8 @@ fn follow(
 
 fn untitled() -> Failure {
     Failure::usage(
-        "--title is for your public list, where a quiet follow is not: leave it out, or follow \
-         with --public",
+        "--title cannot be used with a quiet follow, because nicknames are public: remove \
+         --title or add --public",
     )
 }
 
@@ -266,12 +269,12 @@ fn untitled() -> Failure {
 fn follow_web(arguments: &Arguments, context: &Context) -> Result<(Account, bool), Failure> {
     if !arguments.locations.is_empty() || !arguments.peers.is_empty() {
         return Err(Failure::usage(
-            "--at and --peer are for people's feeds; a feed of the ordinary web is at its URL",
+            "--at and --peer only apply to accounts, not to web feeds",
         ));
     }
     if arguments.manner.pin {
         return Err(Failure::usage(
-            "--pin is for people's feeds: of the ordinary web the newest episodes are kept",
+            "--pin only applies to accounts; for web feeds, the newest episodes are stored",
         ));
     }
     let home = context.open()?;

@@ -46,7 +46,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if let Some(account) = arguments.retry {
         if follows::wish_of(&home, account)?.is_none() {
             return Err(Failure::refused(format!(
-                "you do not follow {account}; `ourspace follow {account}` does"
+                "you don't follow {account}; run `ourspace follow {account}` first"
             )));
         }
         super::peers::node(context)?.one(&Request::Retry { account })?;
@@ -65,7 +65,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         .chain(answer.feeds.iter().map(describe_feed))
         .collect();
     let text = match lines.is_empty() {
-        true => "you follow nobody yet; `ourspace follow ADDRESS` begins".to_owned(),
+        true => "you don't follow anyone yet; use `ourspace follow ADDRESS`".to_owned(),
         false => lines.join("\n"),
     };
     context.output.answer(&answer, text)?;
@@ -87,7 +87,7 @@ fn describe_feed(feed: &WebFeedView) -> String {
     if let Some(error) = &feed.error {
         push(
             &mut text,
-            format_args!("\n  not read: {}", people::harmless(error)),
+            format_args!("\n  could not sync: {}", people::harmless(error)),
         );
     }
     text
@@ -105,7 +105,7 @@ fn describe(status: &FollowStatus, now: u64) -> String {
     if let Some(title) = &followed.title {
         push(
             &mut text,
-            format_args!("  (called {})", people::harmless(title)),
+            format_args!("  (nickname: {})", people::harmless(title)),
         );
     }
     push(

@@ -10,29 +10,28 @@ use crate::{context::Context, failure::Failure, people};
 
 /// What it takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Dates, links and threads are kept. Importing the same again adds nothing twice; what was \
-edited at its source becomes a new version, what you deleted here stays deleted. Nothing is \
-fetched from the network: files that the source only links to stay links. Of WordPress and \
-Blogger exports only public posts and pages are imported.
+#[command(after_help = "\
+Dates, links and threads are preserved. Importing again creates no duplicates: posts edited
+at the source become new versions, and posts you deleted here stay deleted. Nothing is
+downloaded, so linked files stay links. From WordPress and Blogger exports, only public posts
+and pages are imported.
 
 Examples:
   ourspace import blog.xml
   ourspace import --profile archive-20261124.zip
   ourspace import --dry-run --since 2020-01-01 feed.json
-  curl https://blog.example/feed | ourspace import -"
-)]
+  curl https://blog.example/feed | ourspace import -")]
 pub(crate) struct Arguments {
-    /// A feed (RSS, Atom, JSON), a WordPress or Blogger export, a Mastodon archive (as it came,
-    /// or unpacked), an exported OurSpace feed; - for standard input
+    /// RSS, Atom or JSON feed, WordPress or Blogger export, Mastodon archive (packed or unpacked),
+    /// or OurSpace export (`-` for standard input)
     path: PathBuf,
-    /// Only say what would be done
+    /// Show what would be imported, without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Leave out what was published before this date
+    /// Skip posts published before this date
     #[arg(long, value_name = "DATE")]
     since: Option<String>,
-    /// Take over name, description, pictures and links of the person as well
+    /// Also import the profile's name, bio, images and links
     #[arg(long)]
     profile: bool,
 }
@@ -42,7 +41,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let since = match &arguments.since {
         Some(text) => Some(import::parse_date(text).ok_or_else(|| {
             Failure::usage(format!(
-                "--since {text:?} is no date: write it as 2020-01-31 or 2020-01-31T12:00:00Z"
+                "--since {text:?} is not a date: expected 2020-01-31 or 2020-01-31T12:00:00Z"
             ))
         })?),
         None => None,
@@ -93,7 +92,7 @@ fn text(report: &Report, dry_run: bool) -> String {
     );
     if report.media > 0 {
         let files = people::counted(report.media, "file");
-        text.push_str(&format!("; {files} {would}taken in"));
+        text.push_str(&format!("; {files} {would}imported"));
     }
     for warning in &report.warnings {
         text.push_str("\n  ");

@@ -15,15 +15,14 @@ use crate::{context::Context, control, link, qr};
 
 /// What it takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Your friend runs `ourspace follow LINK`, or pastes or scans it under People.
+#[command(after_help = "\
+To follow you, a friend runs `ourspace follow LINK`, or pastes or scans it under People.
 
 Examples:
   ourspace invite
-  ourspace invite --qr invite.png"
-)]
+  ourspace invite --qr invite.png")]
 pub(crate) struct Arguments {
-    /// Write the QR code into this file (.svg or .png)
+    /// Save the invite link as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE")]
     qr: Option<PathBuf>,
 }

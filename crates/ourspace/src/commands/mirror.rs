@@ -46,35 +46,45 @@ const PATIENCE: Duration = Duration::from_secs(60);
   ourspace mirror --pause"
 )]
 pub(crate) struct Arguments {
-    /// Only this account, whom you follow
+    /// Show or change only this followed account
     #[arg(value_name = "ADDRESS", value_parser = parse::account)]
     whom: Option<Account>,
-    /// Never make room by dropping what is theirs
-    #[arg(long, requires = "whom")]
+    /// Never evict their media to free up space
+    #[arg(long, requires = "whom", help_heading = "Options for one account")]
     pin: bool,
-    /// Make room by dropping what is theirs, too
-    #[arg(long, requires = "whom")]
+    /// Allow their media to be evicted again
+    #[arg(long, requires = "whom", help_heading = "Options for one account")]
     unpin: bool,
-    /// Fetch no pictures, sound and video of theirs
-    #[arg(long, requires = "whom")]
+    /// Don't download their images, audio or video
+    #[arg(long, requires = "whom", help_heading = "Options for one account")]
     text_only: bool,
-    /// Fetch pictures, sound and video of theirs
-    #[arg(long, requires = "whom")]
+    /// Download their images, audio and video
+    #[arg(long, requires = "whom", help_heading = "Options for one account")]
     with_media: bool,
-    /// How much media to keep of theirs at most: 500MB, 2GiB
+    /// Storage limit for their media, e.g. 500MB or 2GiB
     #[arg(long, value_name = "SIZE", requires = "whom", value_parser = parse::size)]
+    #[arg(help_heading = "Options for one account")]
     quota: Option<u64>,
-    /// Fetch no pictures, sound and video of anybody for now; text goes on coming
-    #[arg(long, conflicts_with = "whom")]
+    /// Pause media downloads (text keeps syncing)
+    #[arg(
+        long,
+        conflicts_with = "whom",
+        help_heading = "Options for all accounts"
+    )]
     pause: bool,
-    /// Go on fetching them
-    #[arg(long, conflicts_with = "whom")]
+    /// Resume media downloads
+    #[arg(
+        long,
+        conflicts_with = "whom",
+        help_heading = "Options for all accounts"
+    )]
     resume: bool,
-    /// How much to keep in all at most, your own included; on the disk it may be up to twice as much
-    /// [at first: 20GiB]
+    /// Total storage limit, including your own media; disk usage can be up to twice this
+    /// (initially 20GiB)
     #[arg(long, value_name = "SIZE", conflicts_with = "whom", value_parser = parse::size)]
+    #[arg(help_heading = "Options for all accounts")]
     total: Option<u64>,
-    /// Wait until everything is here, and show how far it is
+    /// Wait for downloads to finish, and show progress
     #[arg(long)]
     wait: bool,
 }
@@ -132,14 +142,16 @@ fn look(arguments: &Arguments, home: &Home) -> Result<MirrorsView, Failure> {
 
 fn not_followed(whom: Account) -> Failure {
     Failure::refused(format!(
-        "you do not follow {whom}, so nothing of theirs is mirrored; `ourspace follow {whom}` begins"
+        "you don't follow {whom}, so their feed is not mirrored; run `ourspace follow {whom}` \
+         first"
     ))
 }
 
 /// The own feed is no mirror.
 fn own(whom: Account) -> Failure {
     Failure::refused(format!(
-        "{whom} is this home's own account: all of it is kept here; `ourspace status` tells how much that is"
+        "{whom} is your own account, which is always stored in full; run `ourspace status` to \
+         see its size"
     ))
 }
 
@@ -176,7 +188,7 @@ fn wait(arguments: &Arguments, home: &Home, context: &Context) -> Result<(), Fai
     let bar = context.output.progress(0, "bytes of media");
     let shown = look(arguments, home)?;
     let begun = came(&shown, context)?.ok_or_else(|| {
-        Failure::refused("no node runs that would fetch anything: run it (`ourspace`), then wait")
+        Failure::refused("the node is not running: start it with `ourspace`, then try again")
     })?;
     let first = media_here(&shown);
     let mut last = ((shown, first), Instant::now());
@@ -185,7 +197,7 @@ fn wait(arguments: &Arguments, home: &Home, context: &Context) -> Result<(), Fai
         let Some(came) = came(&shown, context)? else {
             bar.finish_and_clear();
             return Err(Failure::refused(
-                "the node has ended; run it (`ourspace`), then wait again",
+                "the node stopped: start it with `ourspace`, then try again",
             ));
         };
         let all = shown.accounts.iter().map(|one| one.media.media_bytes).sum();
@@ -214,7 +226,7 @@ fn wait(arguments: &Arguments, home: &Home, context: &Context) -> Result<(), Fai
         if quiet >= SETTLED && shown.paused {
             bar.finish_and_clear();
             return Err(Failure::refused(
-                "media are paused; `ourspace mirror --resume` goes on with them",
+                "media downloads are paused; run `ourspace mirror --resume` to continue",
             ));
         }
         if quiet >= PATIENCE {
@@ -249,7 +261,7 @@ fn came(shown: &MirrorsView, context: &Context) -> Result<Option<u64>, Failure> 
 /// Says of whom something is missing, and why, where that is known.
 fn nothing_comes(shown: &MirrorsView) -> Failure {
     let mut said = format!(
-        "nothing has come for {} seconds, and the node goes on asking; missing:",
+        "no progress for {} seconds (the node will keep trying); still missing:",
         PATIENCE.as_secs()
     );
     let missing = shown.accounts.iter();
@@ -260,7 +272,7 @@ fn nothing_comes(shown: &MirrorsView) -> Failure {
             true => people::counted(files, "file"),
             false => "everything".to_owned(),
         };
-        push(&mut said, format_args!("\n  {what} of {}", one.account));
+        push(&mut said, format_args!("\n  {what} from {}", one.account));
         if let Some(trouble) = &one.state.trouble {
             push(&mut said, format_args!(": {}", people::harmless(trouble)));
         }
@@ -271,7 +283,7 @@ fn nothing_comes(shown: &MirrorsView) -> Failure {
 fn text(shown: &MirrorsView) -> String {
     let mut out = String::new();
     if shown.accounts.is_empty() {
-        out.push_str("you follow no account yet; `ourspace follow ADDRESS` begins\n");
+        out.push_str("you don't follow any accounts yet; use `ourspace follow ADDRESS`\n");
     }
     for one in &shown.accounts {
         let media = &one.media;
@@ -301,9 +313,9 @@ fn text(shown: &MirrorsView) -> String {
         let no_room =
             full(shown.media_bytes, shown.quota) || full(media.media_bytes_here, one.quota);
         let notes = [
-            (left_out && no_room, "no room for the others"),
-            (!one.mirrored, "being fetched"),
-            (!one.served, "quiet: served to nobody"),
+            (left_out && no_room, "storage limit reached"),
+            (!one.mirrored, "syncing"),
+            (!one.served, "quiet (not served to peers)"),
             (one.pinned, "pinned"),
             (one.text_only, "text only"),
         ];
@@ -313,7 +325,7 @@ fn text(shown: &MirrorsView) -> String {
         if let Some(trouble) = &one.state.trouble {
             push(
                 &mut out,
-                format_args!("\n  nothing comes from {}", people::harmless(trouble)),
+                format_args!("\n  could not download from {}", people::harmless(trouble)),
             );
         }
         out.push('\n');
@@ -321,13 +333,13 @@ fn text(shown: &MirrorsView) -> String {
     push(
         &mut out,
         format_args!(
-            "the files that are here take {} of at most {}",
+            "storage used: {} of {}",
             people::size(shown.media_bytes),
             people::size(shown.quota)
         ),
     );
     if shown.paused {
-        out.push_str("\nmedia wait; `ourspace mirror --resume` goes on with them");
+        out.push_str("\nmedia downloads are paused; run `ourspace mirror --resume` to continue");
     }
     out
 }

@@ -47,15 +47,16 @@ mod whoami;
 pub(crate) type Outcome = Result<ExitCode, Failure>;
 
 const NOTES: &str = "\
-Exit codes: 0 done; 1 refused or failed, also where a file, item, code or signature that was
-named does not fit; 2 used wrongly: an unknown option, a value of a wrong form, options that
-do not go together, or something missing that only a person can give.
+Exit codes:
+  0  Success
+  1  The command failed or was refused, e.g. a bad file, post, code or signature
+  2  Usage error: unknown option, malformed value, conflicting options or missing input
 
-OURSPACE_LOG=debug notes more of what goes on, on standard error.";
+Set OURSPACE_LOG=debug for detailed logs on standard error.";
 
-/// A place of your own in a social network without servers.
+/// A peer-to-peer social network with no servers.
 ///
-/// Without a command it serves your feed to this machine's browser and prints the address.
+/// With no command, starts your node and prints a link to the web app.
 #[derive(Debug, Parser)]
 #[command(
     name = "ourspace",
@@ -77,69 +78,69 @@ pub(crate) struct Arguments {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Make an account, or use one that a wallet holds
+    /// Create an account, or use an existing one
     Init(init::Arguments),
-    /// Show the account of this home
+    /// Show your account address and device
     Whoami(whoami::Arguments),
-    /// Show the link and QR code that a friend follows you with
+    /// Show your invite link and QR code
     Invite(invite::Arguments),
     /// Publish a post, reply, quote, repost or like
     Post(Box<post::Arguments>),
-    /// Publish a new version of an item
+    /// Edit a post
     Edit(edit::Arguments),
-    /// Take items back
+    /// Delete posts
     Delete(delete::Arguments),
-    /// Show or change who you say you are
+    /// Show or edit your profile
     Profile(Box<profile::Arguments>),
-    /// Show what was published, newest first
+    /// Show your timeline, newest first
     Timeline(timeline::Arguments),
-    /// Show what others have done that concerns you
+    /// Show your notifications
     Notifications(notifications::Arguments),
-    /// Show an item with the answers to it
+    /// Show a post and its replies
     Thread(thread::Arguments),
-    /// Show items
+    /// Show posts by ID or link
     Show(show::Arguments),
-    /// Find posts by their words
+    /// Search posts
     Search(search::Arguments),
-    /// Run the node of this home, as without a command
+    /// Start the node and the web app (default command)
     Run(run::Arguments),
-    /// Follow somebody: their feed is kept here, and served on
+    /// Follow an account or a web feed
     Follow(follow::Arguments),
-    /// Follow somebody no longer, and forget their feed
+    /// Unfollow an account or a web feed
     Unfollow(unfollow::Arguments),
-    /// Show whom you follow, and what of it is here
+    /// List the accounts and web feeds you follow
     Follows(follows::Arguments),
-    /// Find out what somebody's newest record is
+    /// Look up an account's latest signed record
     Resolve(resolve::Arguments),
-    /// Announce your newest feed again
+    /// Announce your feed to the network again
     Publish(publish::Arguments),
-    /// Show the nodes that this one is connected to, or connect to one
+    /// List connected peers, or connect to one
     Peers(peers::Arguments),
-    /// Show and set what is kept of those whom you follow
+    /// Show or change storage for mirrored feeds
     Mirror(mirror::Arguments),
-    /// Drop somebody's feed or one file at once and for good
+    /// Block an account or file and delete its data
     Purge(purge::Arguments),
-    /// Look around: five neighbours on this machine, gone when you stop them
+    /// Try OurSpace with five local demo accounts
     Demo(demo::Arguments),
-    /// Say what is wrong, and what to do
+    /// Check for problems and suggest fixes
     Doctor(doctor::Arguments),
-    /// Show how this place is doing
+    /// Show account, storage and network status
     Status(status::Arguments),
-    /// Take in posts from a feed or an archive
+    /// Import posts from a feed or an archive
     Import(import::Arguments),
-    /// Write the feed as a web site into a folder
+    /// Export your feed as a static website
     Export(export::Arguments),
-    /// Check a feed's folder, or the own home, without a network
+    /// Verify your data or an exported feed, offline
     Verify(verify::Arguments),
-    /// Show, allow, renew and revoke the devices that may publish
+    /// List, link, renew and revoke devices
     Device(device::Arguments),
-    /// Seal everything of this home into one file
+    /// Create an encrypted backup
     Backup(backup::Arguments),
-    /// Make a home out of a backup
+    /// Restore from a backup
     Restore(backup::RestoreArguments),
-    /// Continue a lost account with its second word list
+    /// Recover a lost account with its successor phrase
     Recover(recover::Arguments),
-    /// Print a completion script for a shell
+    /// Generate shell completions
     Completions(completions::Arguments),
 }
 
@@ -152,7 +153,8 @@ fn chosen(arguments: Arguments) -> Result<Command, Failure> {
         Some(Command::Run(after)) if after == nothing => Ok(Command::Run(arguments.run)),
         Some(command) if arguments.run == nothing => Ok(command),
         Some(_) => Err(Failure::usage(
-            "there are options of `run` before the command: put them after it",
+            "options for `run` were given before the command: move them after `run`, or remove \
+             them",
         )),
     }
 }

@@ -19,13 +19,13 @@ use crate::{
   ourspace notifications --unread --mark-read
   ourspace notifications --limit 5 --json")]
 pub(crate) struct Arguments {
-    /// At most so many
+    /// Maximum number of notifications to show
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
     limit: usize,
-    /// Only what was not marked as read, in the order in which it came
+    /// Show only unread notifications, in the order they arrived
     #[arg(long)]
     unread: bool,
-    /// Mark what is shown as read: with --unread only that, else all that is here
+    /// Mark all notifications as read (with --unread, only those shown)
     #[arg(long)]
     mark_read: bool,
 }
@@ -47,8 +47,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         notices::mark_read(&home, until)?;
     }
     let text = match all.as_slice() {
-        [] if arguments.unread => "nothing unread".to_owned(),
-        [] => "nothing yet: replies, likes, mentions and new followers will stand here".to_owned(),
+        [] if arguments.unread => "no unread notifications".to_owned(),
+        [] => "no notifications yet; replies, likes, mentions and new followers appear here"
+            .to_owned(),
         all => all.iter().map(text).collect::<Vec<_>>().join("\n\n"),
     };
     context.output.answer(&all, text)?;
@@ -58,12 +59,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 fn text(one: &NotificationView) -> String {
     let did = match one.reason {
         "reply" => "replied to you",
-        "quote" => "quoted you",
-        "repost" => "reposted you",
-        "like" => "likes a post of yours",
-        "vote" => "voted in a poll of yours",
-        "thread" => "replied in a thread of yours",
-        "follow" => "follows you",
+        "quoted your post" => "quoted you",
+        "reposted your post" => "reposted you",
+        "liked your post" => "likes a post of yours",
+        "voted in your poll" => "voted in a poll of yours",
+        "replied in your thread" => "replied in a thread of yours",
+        "followed you" => "follows you",
         _ => "mentioned you",
     };
     let new = if one.unread { "* " } else { "" };

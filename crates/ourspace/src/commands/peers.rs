@@ -32,7 +32,7 @@ const IPFS_SHOWN: usize = 5;
   ourspace peers
   ourspace peers --dial /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
 pub(crate) struct Arguments {
-    /// Connect to this node first
+    /// Connect to this peer first
     #[arg(long, value_name = "MULTIADDR", value_parser = parse::peer)]
     dial: Option<String>,
 }
@@ -48,7 +48,7 @@ pub(super) fn node(context: &Context) -> Result<Client, Failure> {
     // Where there is no home, that is what is said.
     context.open_reader()?;
     Err(Failure::refused(
-        "no node runs on this home; start it with `ourspace` in another terminal",
+        "the node is not running: start it with `ourspace` in another terminal",
     ))
 }
 
@@ -89,14 +89,14 @@ fn dial(node: &mut Client, address: &str) -> Result<NetworkView, Failure> {
         thread::sleep(LOOK);
     }
     Err(Failure::refused(format!(
-        "{address} does not answer: no node listens there, or another one than is named, or \
-         something between keeps it away"
+        "could not connect to {address}: the peer may be offline, have a different peer ID, or \
+         be behind a firewall"
     )))
 }
 
 fn describe(view: &NetworkView) -> String {
     if view.peers.is_empty() {
-        return "no other node is connected; `ourspace doctor` says what to do".to_owned();
+        return "not connected to any peers; run `ourspace doctor` for help".to_owned();
     }
     let mut lines = Vec::new();
     let (ours, ipfs): (Vec<_>, Vec<_>) = view.peers.iter().partition(|peer| peer.ourspace);
@@ -115,16 +115,16 @@ fn describe(view: &NetworkView) -> String {
             );
         }
         if peer.relayed {
-            line.push_str("  through a relay");
+            line.push_str("  relayed");
         }
         if peer.punched {
-            line.push_str("  directly, after a relay");
+            line.push_str("  direct (hole punched)");
         }
         lines.push(line);
     }
     if ipfs.len() > IPFS_SHOWN {
         let more = counted((ipfs.len() - IPFS_SHOWN) as u64, "more IPFS peer");
-        lines.push(format!("and {more}; --json lists all"));
+        lines.push(format!("and {more}; use --json to list all"));
     }
     lines.join("\n")
 }

@@ -35,64 +35,66 @@ Examples:
   ourspace post --like k3qx 🎉
   ourspace post --date 2019-05-01 \"Found in an old notebook\"
 
-The text is Markdown: from the command line, from standard input (also by -), or from
-$VISUAL or $EDITOR. #words in it become tags and @0x... addresses mentions. An item is named by its
-id, 4 or more characters of its beginning, ourspace:ADDRESS/ID or the address of its page.";
+Posts are written in Markdown. Text comes from the arguments, standard input, or $VISUAL or
+$EDITOR. #words become tags and @0x... addresses become mentions. To refer to a post, use its
+ID (at least the first 4 characters), its ourspace:ADDRESS/ID link, or the URL of its page.";
 
 /// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 #[command(group = ArgGroup::new("relation").args(["reply_to", "quote", "repost", "like"]))]
 pub(crate) struct Arguments {
-    /// The text; - for standard input (with --like: an emoji)
+    /// Post text (`-` for standard input), or an emoji with --like
     #[arg(value_name = "TEXT")]
     text: Vec<String>,
     #[command(flatten)]
     media: MediaArgs,
-    /// Keep pictures as they were taken, too, without their metadata
-    #[arg(long, requires = "media")]
+    /// Also include the original images, with metadata removed
+    #[arg(long, requires = "media", help_heading = "Media options")]
     original: bool,
-    /// A headline
-    #[arg(long)]
+    /// Title of the post
+    #[arg(long, help_heading = "Metadata options")]
     title: Option<String>,
     #[command(flatten)]
     relation: RelationArgs,
     #[command(flatten)]
     labels: LabelArgs,
-    /// When it was published, if that is not now: 2026-11-24 or RFC 3339
-    #[arg(long, value_parser = parse::date)]
+    /// Backdate the post, e.g. 2026-11-24 or an RFC 3339 timestamp
+    #[arg(long, value_parser = parse::date, help_heading = "Metadata options")]
     date: Option<Millis>,
 }
 
 #[derive(Debug, Args)]
 struct RelationArgs {
-    /// Answer an item or a web page
-    #[arg(long, value_name = "ITEM|URL")]
+    /// Reply to a post or web page
+    #[arg(long, value_name = "POST|URL", help_heading = "Interaction options")]
     reply_to: Option<String>,
-    /// Pass it on with your words
-    #[arg(long, value_name = "ITEM|URL")]
+    /// Quote a post or web page
+    #[arg(long, value_name = "POST|URL", help_heading = "Interaction options")]
     quote: Option<String>,
-    /// Pass it on without a word
-    #[arg(long, value_name = "ITEM|URL")]
+    /// Repost a post or web page
+    #[arg(long, value_name = "POST|URL", help_heading = "Interaction options")]
     repost: Option<String>,
-    /// Like it
-    #[arg(long, value_name = "ITEM|URL")]
+    /// Like a post or web page
+    #[arg(long, value_name = "POST|URL", help_heading = "Interaction options")]
     like: Option<String>,
 }
 
 #[derive(Debug, Args)]
 struct LabelArgs {
-    /// A tag, with or without # (repeatable)
+    /// Add a tag, with or without # (repeatable)
     #[arg(long = "tag", value_parser = parse::tag)]
+    #[arg(value_name = "TAG", help_heading = "Metadata options")]
     tags: Vec<String>,
-    /// The language of the text, for example en or pt-BR [default: the profile's]
-    #[arg(long, value_parser = parse::language)]
+    /// Language of the post, e.g. en or pt-BR [default: your profile's language]
+    #[arg(long, value_parser = parse::language, help_heading = "Metadata options")]
     lang: Option<String>,
-    /// What to expect, shown before the text
-    #[arg(long, value_name = "TEXT")]
+    /// Content warning, shown before the text
+    #[arg(long, value_name = "TEXT", help_heading = "Metadata options")]
     warning: Option<String>,
-    /// An account that it speaks of or to (repeatable)
+    /// Mention an account (repeatable)
     #[arg(long = "mention", value_name = "ADDRESS", value_parser = parse::account)]
+    #[arg(help_heading = "Metadata options")]
     mentions: Vec<Account>,
 }
 
@@ -122,8 +124,7 @@ impl Arguments {
         ];
         match given.iter().find(|(given, _)| *given) {
             Some((_, what)) => Err(Failure::usage(format!(
-                "a {kind} has no {what}: with words and files of your own it is another kind of \
-                 post, {instead}"
+                "a {kind} cannot include {what}: use {instead} to add your own content"
             ))),
             None => Ok(()),
         }
@@ -136,7 +137,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     let now = context.now()?;
     if let Some(date) = arguments.date.filter(|date| *date > now) {
         return Err(Failure::usage(format!(
-            "the date {} is in the future; a post can be dated back, but not ahead",
+            "the date {} is in the future; posts can be backdated, but not scheduled",
             rfc3339(date)
         )));
     }
@@ -178,15 +179,15 @@ fn publish(
     let relation = &arguments.relation;
     if empty && relation.repost.is_none() && relation.like.is_none() {
         return Err(Failure::usage(
-            "there is nothing to publish: give a text, --title or --media FILE",
+            "nothing to publish: provide text, --title or --media FILE",
         ));
     }
     let home = context.open()?;
     let now = context.signing_time()?;
     let there = match (&relation.like, &relation.repost) {
-        (Some(_), _) => "you like it already:",
-        (_, Some(_)) => "you have reposted it already:",
-        _ => "it is there already:",
+        (Some(_), _) => "already liked:",
+        (_, Some(_)) => "already reposted:",
+        _ => "already published:",
     };
     let (relation, text) = relate(&home, relation, text)?;
     let mut draft = Draft {
@@ -249,7 +250,7 @@ fn emoji(text: &str) -> Result<Option<String>, Failure> {
     match text {
         "" => Ok(None),
         text if text.chars().any(word) => Err(Failure::usage(
-            "a like takes an emoji, not words: answer with --reply-to",
+            "a like can include an emoji, but not text: use --reply-to to reply",
         )),
         text => Ok(Some(text.to_owned())),
     }

@@ -41,31 +41,35 @@ Examples:
   ourspace profile --at https://example.org/ada/
   ourspace profile --follow 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266 --title Eve
 
-An empty value removes what was there; a repeatable option replaces the whole list. What
-is not named stays. Everybody can read the profile and whom it follows. Money is sent to
-the account itself; other payment addresses are shown as claims.";
+Only the fields you specify are changed. An empty value clears a field, and a repeatable
+option replaces the whole list. Your profile and following list are public. Payments go to
+your account address; other payment addresses are shown as unverified.";
 
 /// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// The name that is shown
-    #[arg(long)]
+    /// Display name
+    #[arg(long, help_heading = "Profile options")]
     name: Option<String>,
-    /// A few words about you (Markdown)
-    #[arg(long, value_name = "TEXT")]
+    /// Short bio (Markdown)
+    #[arg(long, value_name = "TEXT", help_heading = "Profile options")]
     bio: Option<String>,
-    /// A picture of you; it is cut to a square
+    /// Profile picture (cropped to a square)
     #[arg(long, value_name = "FILE", value_parser = clap::builder::OsStringValueParser::new())]
+    #[arg(help_heading = "Profile options")]
     avatar: Option<OsString>,
-    /// A wide picture for the top of the page
+    /// Banner image
     #[arg(long, value_name = "FILE", value_parser = clap::builder::OsStringValueParser::new())]
+    #[arg(help_heading = "Profile options")]
     banner: Option<OsString>,
-    /// Another place of yours (repeatable)
+    /// Link to show on your profile (repeatable)
     #[arg(long = "link", value_name = "LABEL=URL", value_parser = parse::link)]
+    #[arg(help_heading = "Profile options")]
     links: Option<Vec<Pair>>,
-    /// Where your feed lies as well, for everybody to see: a web site or a node (repeatable)
+    /// Website or peer that also hosts your feed; shown publicly (repeatable)
     #[arg(long = "at", value_name = "URL|MULTIADDR", value_parser = parse::place)]
+    #[arg(help_heading = "Profile options")]
     places: Option<Vec<String>>,
     #[command(flatten)]
     contact: ContactArgs,
@@ -75,33 +79,43 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Args)]
 struct ContactArgs {
-    /// Your Tox ID, for calls and messages
-    #[arg(long, value_name = "ID", value_parser = parse::tox)]
+    /// Tox ID, for calls and messages
+    #[arg(long, value_name = "ID", value_parser = parse::tox, help_heading = "Contact options")]
     tox: Option<String>,
-    /// Your e-mail address
+    /// Email address
     #[arg(long, value_name = "ADDRESS", value_parser = parse::email)]
+    #[arg(help_heading = "Contact options")]
     email: Option<String>,
-    /// Another payment address (repeatable)
+    /// Additional payment address (repeatable)
     #[arg(long = "pay", value_name = "KIND=ADDRESS", value_parser = parse::pair)]
+    #[arg(help_heading = "Contact options")]
     payments: Option<Vec<Pair>>,
-    /// A domain or ENS name that leads to this account (repeatable)
+    /// Domain or ENS name that points to this account (repeatable)
     #[arg(long = "claim-name", value_name = "NAME", value_parser = parse::name)]
+    #[arg(help_heading = "Contact options")]
     names: Option<Vec<String>>,
-    /// The language that you mostly write in
-    #[arg(long, value_parser = parse::language)]
+    /// Default language of your posts
+    #[arg(long, value_parser = parse::language, help_heading = "Profile options")]
     lang: Option<String>,
 }
 
 #[derive(Debug, Args)]
 struct FollowArgs {
-    /// Follow an account or a web feed, for everybody to see
-    #[arg(long, value_name = "WHO", value_parser = parse::followee)]
+    /// Add an account or web feed to your public following list
+    #[arg(long, value_name = "ADDRESS|URL", value_parser = parse::followee)]
+    #[arg(help_heading = "Following options")]
     follow: Option<Followee>,
-    /// What you call whom you follow
-    #[arg(long, requires = "follow")]
+    /// Nickname for the account or feed given to --follow
+    #[arg(
+        long,
+        requires = "follow",
+        value_name = "NAME",
+        help_heading = "Following options"
+    )]
     title: Option<String>,
-    /// Follow no longer
-    #[arg(long, value_name = "WHO", value_parser = parse::followee, conflicts_with = "follow")]
+    /// Remove an account or web feed from your public following list
+    #[arg(long, value_name = "ADDRESS|URL", value_parser = parse::followee)]
+    #[arg(conflicts_with = "follow", help_heading = "Following options")]
     unfollow: Option<Followee>,
 }
 
@@ -248,11 +262,11 @@ fn describe(profile: &ProfileView) -> String {
         line("pay", &format!("{} {}", payment.kind, payment.address));
     }
     for name in &contact.names {
-        line("claims", name);
+        line("domain", name);
     }
     line("language", contact.language.as_deref().unwrap_or_default());
     for place in &profile.places {
-        line("also at", place);
+        line("hosted at", place);
     }
     for follow in &profile.follows {
         let title = follow.title.as_deref().unwrap_or_default();

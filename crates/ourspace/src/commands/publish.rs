@@ -11,11 +11,11 @@ use crate::{context::Context, control::Request};
 
 /// What it takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  ourspace publish\n  ourspace publish --as-here   (after a restore: there is nothing newer)"
-)]
+#[command(after_help = "Examples:
+  ourspace publish
+  ourspace publish --as-here   (after a restore, if the backup is up to date)")]
 pub(crate) struct Arguments {
-    /// After a restore: go on from what is here, and look no more for what was published after the backup
+    /// After a restore, continue from the backup and stop waiting for newer posts
     #[arg(long)]
     as_here: bool,
 }
@@ -38,9 +38,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     node.one(&Request::Changed)?;
     let answer: Answer = serde_json::from_value(node.one(&Request::Publish)?)?;
     let text = match answer.asked {
-        0 => "there is no other node yet that could keep your record".to_owned(),
+        0 => "no peers available to store your signed record yet".to_owned(),
         asked => format!(
-            "{} of {asked} nodes keep your newest record",
+            "{} of {asked} peers stored your latest signed record",
             answer.holders
         ),
     };

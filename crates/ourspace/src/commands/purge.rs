@@ -29,18 +29,18 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-What is purged is put on the deny-list of this home: it is neither fetched, kept nor served \
-again, until --undo takes it off. An account is also taken out of your public list.
+Your node won't download, store or serve a purged account or file until you unblock it with
+--undo. A purged account is also removed from your public following list.
 
 Examples:
   ourspace purge 0x52908400098527886E0F7030069857D2E4169EE7
   ourspace purge bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy
   ourspace purge 0x52908400098527886E0F7030069857D2E4169EE7 --undo")]
 pub(crate) struct Arguments {
-    /// An account, or a file's CID
+    /// Account address or file CID
     #[arg(value_name = "ADDRESS|CID")]
     what: String,
-    /// Take it off the deny-list
+    /// Unblock the account or file
     #[arg(long)]
     undo: bool,
 }
@@ -61,7 +61,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         true => {
             if !denied {
                 let what = &arguments.what;
-                return Err(Failure::refused(format!("{what} is not on the deny-list")));
+                return Err(Failure::refused(format!("{what} is not blocked")));
             }
             mirror::unpurge(&home, what)?;
         }
@@ -93,16 +93,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         at_once = wait(&context.open_reader()?)? && emptied;
     }
     let text = match arguments.undo {
-        true => "it is off the deny-list",
+        true => "unblocked",
         false if !is_whole => {
-            "it will be neither fetched nor served. No file of a post has this CID here; a post or a file \
-             that it is a part of stays: purge that file, or the account"
+            "blocked: it won't be downloaded or served. No stored attachment has this CID, so \
+             any post or file that contains it remains: purge that file or its account instead"
         }
-        false if at_once => "it is gone, and will not be fetched again",
-        false => {
-            "it is neither shown nor served nor fetched any more; its bytes go from the disk when \
-             the node next starts"
-        }
+        false if at_once => "blocked and deleted",
+        false => "blocked; its data will be deleted from disk the next time the node starts",
     };
     context.output.done(&answer, text)?;
     Ok(ExitCode::SUCCESS)
@@ -139,7 +136,7 @@ fn named(text: &str) -> Result<Purge, Failure> {
     match text.strip_prefix("ipfs://").unwrap_or(text).parse::<Cid>() {
         Ok(cid) => Ok(Purge::Cid(cid)),
         Err(_) => Err(Failure::usage(format!(
-            "{:?} is neither an address nor a CID; feeds of the web end with `ourspace unfollow`",
+            "{:?} is not an address or a CID; to remove a web feed, use `ourspace unfollow`",
             text.escape_debug().to_string()
         ))),
     }

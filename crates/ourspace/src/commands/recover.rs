@@ -40,44 +40,42 @@ Examples:
   ourspace recover --account 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
   ourspace recover --account 0xf39F… --record record.cbor --yes --mnemonic - < successor.txt
 
-For an account whose words are lost or in wrong hands. It asks for the SECOND word list and
-makes a new home, whose account is the successor's. The statement that it writes says so to
-everybody, and needs no secret to be checked; `export` puts it on the new account's site, and
-`ourspace whoami --statement FILE` writes it once more.
+Use this if your recovery phrase is lost or stolen. It asks for your SUCCESSOR phrase and sets
+up a new account in a new data directory. It also writes a succession statement: public proof
+that the new account continues the old one. `ourspace export` includes the statement in your
+site, and `ourspace whoami --statement FILE` saves another copy.
 
-What followers see: whoever followed the lost account follows the successor from then on, and
-both feeds are shown as one person's. That holds for those who had seen the lost account
-before; newcomers see two accounts. If somebody else has its words, they can still publish
-under the old address, and those who saw the account before the theft are not deceived by it.
-What the old address owns on a chain is not recovered by this.";
+Your followers move to the new account and see both feeds as one. This only applies to people
+who had already seen the old account; everyone else sees two accounts. A thief can still post
+from the old address, but cannot fool anyone who saw the account before the theft. Funds and
+other on-chain assets at the old address are not recovered.";
 
 const UNCHECKED: &str = "\
-Nothing was compared with what the lost account had promised. Its record tells whether these
-are the right words: it lies on every copy of its site, .well-known/ourspace/record.cbor
-(--record FILE).";
+The successor phrase was not checked against the lost account. That check needs its signed
+record (--record FILE), which is at .well-known/ourspace/record.cbor in any copy of its site.";
 
 /// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// The lost account
+    /// Address of the lost account
     #[arg(long, value_name = "ADDRESS")]
     account: String,
     #[command(flatten)]
     password: PasswordArgs,
-    /// Read the second word list from standard input; only `-`
+    /// Read the successor phrase from standard input (only `-` is accepted)
     #[arg(long, value_name = "-")]
     mnemonic: Option<Unread>,
-    /// What follows a word list on the command line: taken so that nothing prints it
+    /// Catches a phrase passed as arguments, so that it is never printed
     #[arg(hide = true)]
     rest: Vec<Unread>,
-    /// A record of the lost account, to check the words against: record.cbor of its site
+    /// Check the phrase against the lost account's signed record (record.cbor on its site)
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// Where the statement goes
+    /// Where to save the succession statement
     #[arg(long, value_name = "FILE", default_value = "succession.cbor")]
     statement: PathBuf,
-    /// Ask nothing; new words are printed once on standard output
+    /// Don't prompt; print the new successor phrase once to standard output
     #[arg(long)]
     yes: bool,
 }
@@ -109,7 +107,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let asks = init::asks(arguments.yes, context)?;
     if !asks && arguments.mnemonic.is_none() {
         return Err(Failure::usage(
-            "the second word list is needed: give it on standard input, with --mnemonic -",
+            "the successor phrase is required: use --mnemonic - and provide it on standard input",
         ));
     }
     let given = match asks {
@@ -131,7 +129,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(password) => password,
         None => arguments.password.new_password(
             context,
-            "A password for the successor's key on this machine: ",
+            "Choose a password to encrypt the new account key: ",
         )?,
     };
     let recovering = Recovering {
@@ -156,16 +154,16 @@ impl Arguments {
 }
 
 fn read_key(asks: bool) -> Result<SecretKey, Failure> {
-    let missing = || Failure::usage("the second word list is empty");
+    let missing = || Failure::usage("the successor phrase is empty");
     if asks {
-        let question = "The words of the SECOND list (not shown): ";
+        let question = "Successor phrase (input hidden): ";
         return words::read_list(question, false)?.ok_or_else(missing);
     }
-    let text = ask::piped("words")?;
+    let text = ask::piped("a successor phrase")?;
     if text.trim().is_empty() {
         return Err(missing());
     }
-    words::key_of(&text, "the word list on standard input")
+    words::key_of(&text, "invalid successor phrase")
 }
 
 fn read_record(path: &Path) -> Result<Vec<u8>, Failure> {
@@ -202,8 +200,8 @@ impl Recovering<'_> {
             }
             Leftover::Key(account) => {
                 return Err(Failure::refused(format!(
-                    "{} holds the key of {account}, whose making was interrupted: move that \
-                     folder away, or use another home (--home DIR)",
+                    "{} contains the key of {account} from an interrupted setup: move that \
+                     directory away, or use another data directory (--home DIR)",
                     self.home.path().join("keys").display()
                 )));
             }
@@ -217,8 +215,8 @@ impl Recovering<'_> {
         let prepared = account::prepare(self.home, &wallet.key, named, self.now)?;
         if self.asks {
             self.context.output.say(
-                "The successor needs a successor of its own: a new list, in place of the one \
-                 that you have just used.",
+                "The phrase you entered is now the new account's recovery phrase. Next, write \
+                 down its new successor phrase.",
             );
             words::show(&next)?;
         } else {
@@ -251,8 +249,8 @@ impl Recovering<'_> {
         let written = file::write_new(&self.arguments.statement, &statement.to_bytes());
         written.map_err(|error| match error {
             Failure::Refused(error) => Failure::refused(format!(
-                "the account is made and keeps the statement, but {error}; \
-                 `ourspace whoami --statement FILE` writes it again"
+                "the account was created and has its succession statement, but {error}; save a \
+                 copy with `ourspace whoami --statement FILE`"
             )),
             other => other,
         })
@@ -276,7 +274,7 @@ impl Recovering<'_> {
             successor_words: words.and_then(New::words),
         };
         let mut text = format!(
-            "account      {}\nfingerprint  {}\ncontinues    {}\nstatement    {}\nmay publish  until {}",
+            "account      {}\nfingerprint  {}\ncontinues    {}\nstatement    {}\nauthorized   until {}",
             value.account,
             value.fingerprint,
             value.continues,
@@ -285,7 +283,7 @@ impl Recovering<'_> {
         );
         if let Some(words) = &value.successor_words {
             text = format!(
-                "words of the next successor (shown only now; keep them on paper):\n{}\n\n{text}",
+                "new successor phrase (shown only once; store it on paper):\n{}\n\n{text}",
                 words.join(" ")
             );
         }

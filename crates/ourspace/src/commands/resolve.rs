@@ -23,21 +23,21 @@ use crate::{
   ourspace resolve 0x52908400098527886E0F7030069857D2E4169EE7
   ourspace resolve 0x52908400098527886E0F7030069857D2E4169EE7 --trace
 
-The node that runs on this home is asked. Where none runs, one is there for this question.")]
+Uses your running node, or starts a temporary one for the lookup.")]
 pub(crate) struct Arguments {
-    /// Whose
+    /// Account to look up
     #[arg(value_name = "ADDRESS", value_parser = parse::account)]
     account: Account,
-    /// A web site that may have their feed (may be given again)
+    /// Website that may host their feed (repeatable)
     #[arg(long = "at", value_name = "URL", value_parser = parse::web_url)]
     locations: Vec<String>,
-    /// Begin with this node, when none runs on this home (may be given again)
+    /// Connect to this peer if your node isn't running (repeatable)
     #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer)]
     peers: Vec<String>,
-    /// Ask on this machine only, when no node runs on this home
+    /// Only search this computer if your node isn't running
     #[arg(long)]
     local: bool,
-    /// Show each step
+    /// Show each step of the lookup
     #[arg(long)]
     trace: bool,
 }
@@ -82,8 +82,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let newest = newest.max_by_key(|(record, _)| record.timestamp);
     let Some((record, step)) = newest else {
         return Err(Failure::refused(format!(
-            "nobody who was asked knows {account}; if they have just begun, or their node and \
-             those of their followers are off, try again later"
+            "could not find {account}; the account may be new, or its node and its followers \
+             may be offline: try again later"
         )));
     };
     let answer = Answer {

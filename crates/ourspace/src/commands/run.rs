@@ -37,14 +37,14 @@ const FEED: u16 = 7879;
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 #[group(skip)]
 pub(crate) struct Arguments {
-    /// Serve the app at this port [default: 7878, or any that is free]
-    #[arg(long, value_name = "PORT", value_parser = parse::port)]
+    /// Port for the web app [default: 7878, or any free port]
+    #[arg(long, value_name = "PORT", value_parser = parse::port, help_heading = "Web app options")]
     port: Option<u16>,
-    /// Serve the own feed, as others see it, at this port [default: 7879, or any that is free]
-    #[arg(long, value_name = "PORT", value_parser = parse::port)]
+    /// Port for your feed as others see it [default: 7879, or any free port]
+    #[arg(long, value_name = "PORT", value_parser = parse::port, help_heading = "Web app options")]
     feed_port: Option<u16>,
-    /// Make a new link to the app, and lock out every browser that came by the old one
-    #[arg(long)]
+    /// Create a new sign-in link and sign out all browsers
+    #[arg(long, help_heading = "Web app options")]
     new_link: bool,
     #[command(flatten)]
     network: Network,
@@ -70,27 +70,32 @@ impl Arguments {
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 #[group(skip)]
 pub(crate) struct Network {
-    /// Listen for other nodes at this port [default: 4011, or any that is free]
-    #[arg(long, value_name = "PORT", value_parser = parse::port)]
+    /// Port for peer connections [default: 4011, or any free port]
+    #[arg(long, value_name = "PORT", value_parser = parse::port, help_heading = "Network options")]
     node_port: Option<u16>,
     /// Connect to this peer at startup (repeatable)
     #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer)]
+    #[arg(help_heading = "Network options")]
     peers: Vec<String>,
-    /// Stay within this machine: listen on loopback only, and look for nobody
-    #[arg(long)]
+    /// Only listen on this computer (loopback), and don't search for peers
+    #[arg(long, help_heading = "Network options")]
     local: bool,
-    /// Do not look for nodes in the local network
-    #[arg(long)]
+    /// Don't search for peers on the local network
+    #[arg(long, help_heading = "Peer discovery options")]
     no_mdns: bool,
-    /// Do not ask the router to let others in
-    #[arg(long)]
+    /// Don't ask the router to forward a port
+    #[arg(long, help_heading = "Network options")]
     no_upnp: bool,
-    /// Let nobody reach others through this node
-    #[arg(long)]
+    /// Don't act as a relay for other peers
+    #[arg(long, help_heading = "Network options")]
     no_relay: bool,
-    /// The public address of this node, if a port is forwarded to it: IP or HOST, with :PORT if that
-    /// differs from --node-port, or a multiaddr (repeatable)
-    #[arg(long = "external-address", value_name = "ADDRESS")]
+    /// Public address for port forwarding: IP or HOST (add :PORT if it differs from --node-port),
+    /// or a multiaddr (repeatable)
+    #[arg(
+        long = "external-address",
+        value_name = "ADDRESS",
+        help_heading = "Network options"
+    )]
     external_addresses: Vec<String>,
     #[command(flatten)]
     ipfs: IpfsOptions,
@@ -104,10 +109,15 @@ pub(crate) struct Network {
 struct IpfsOptions {
     /// Join IPFS through this peer instead of the standard bootstrap list (repeatable)
     #[arg(long = "ipfs-peer", value_name = "MULTIADDR", value_parser = parse::peer)]
+    #[arg(help_heading = "Peer discovery options")]
     ipfs_peers: Vec<String>,
-    /// Stay out of the IPFS DHT. Behind NAT, others then find this node only if an OurSpace node
-    /// that both know is reachable
-    #[arg(long, conflicts_with = "ipfs_peers")]
+    /// Don't use the IPFS DHT. Behind NAT, others can then only find you through a reachable
+    /// OurSpace peer that you both know
+    #[arg(
+        long,
+        conflicts_with = "ipfs_peers",
+        help_heading = "Peer discovery options"
+    )]
     no_ipfs: bool,
 }
 
@@ -115,15 +125,16 @@ struct IpfsOptions {
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 #[group(skip)]
 struct Meet {
-    /// Neither look for others on BitTorrent's Mainline DHT when nobody is known, nor say there
-    /// that this node has your feed (which shows your address to who asks)
-    #[arg(long)]
+    /// Don't use BitTorrent's Mainline DHT to find peers or announce your feed (announcing reveals
+    /// your IP address to anyone who looks it up)
+    #[arg(long, help_heading = "Peer discovery options")]
     no_rendezvous: bool,
     /// Join the Mainline DHT through this node (repeatable)
     #[arg(long = "dht-node", value_name = "HOST:PORT", value_parser = parse::host_and_port)]
+    #[arg(help_heading = "Peer discovery options")]
     dht_nodes: Vec<String>,
     /// Never contact the built-in bootstrap hosts of IPFS and Mainline
-    #[arg(long)]
+    #[arg(long, help_heading = "Peer discovery options")]
     no_well_known_hosts: bool,
 }
 
@@ -350,8 +361,8 @@ async fn begin(
 fn empty_log(home: &Home) {
     match home.store().empty_log() {
         Ok(true) => {}
-        Ok(false) => tracing::debug!("the log of changes is still read"),
-        Err(error) => tracing::warn!(%error, "the log of changes is not emptied"),
+        Ok(false) => tracing::debug!("the write-ahead log is still in use"),
+        Err(error) => tracing::warn!(%error, "could not truncate the write-ahead log"),
     }
 }
 
@@ -362,12 +373,12 @@ fn tell(context: &Context, answer: &Answer<'_>) -> Result<(), Failure> {
     }
     let Some(url) = answer.url else {
         return context.output.raw(&format!(
-            "Open this in your browser to begin:\n{}\nStop with Ctrl-C.\n",
+            "Open this link in your browser to get started:\n{}\nPress Ctrl-C to stop.\n",
             answer.app
         ));
     };
     let mut text = format!(
-        "Your place, for the browsers of this machine (the link lets only you in):\n{}\n",
+        "Open OurSpace in a browser on this computer (keep this link private):\n{}\n",
         answer.app
     );
     push(
@@ -376,11 +387,8 @@ fn tell(context: &Context, answer: &Answer<'_>) -> Result<(), Failure> {
     );
     if !answer.listen.is_empty() {
         let all = answer.listen.join("\n");
-        push(
-            &mut text,
-            format_args!("Other nodes reach this one at:\n{all}\n"),
-        );
+        push(&mut text, format_args!("Listening for peers on:\n{all}\n"));
     }
-    push(&mut text, format_args!("Stop with Ctrl-C.\n"));
+    push(&mut text, format_args!("Press Ctrl-C to stop.\n"));
     context.output.raw(&text)
 }

@@ -15,12 +15,12 @@ use crate::{context::Context, failure::Failure, parse, people};
   ourspace search '\"green tea\"' --limit 5
   ourspace search '#garden'
 
-Posts that have all of the words, newest first; the last word may be unfinished.")]
+Shows posts that contain all the words, newest first. The last word also matches as a prefix.")]
 pub(crate) struct Arguments {
-    /// Words, "phrases in quotes", #tags
-    #[arg(required = true)]
+    /// Words, "quoted phrases" or #tags
+    #[arg(required = true, value_name = "QUERY")]
     words: Vec<String>,
-    /// At most so many
+    /// Maximum number of posts to show
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
     limit: usize,
 }
@@ -29,13 +29,13 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if arguments.words.iter().all(|words| words.trim().is_empty()) {
         return Err(Failure::usage(
-            "there is nothing to look for: give words or a #tag",
+            "the search query is empty: enter a word or a #tag",
         ));
     }
     let home = context.open_reader()?;
     let (items, _) = read::search(&home, &arguments.words.join(" "), None, arguments.limit)?;
     let text = match items.as_slice() {
-        [] => "nothing found".to_owned(),
+        [] => "no results".to_owned(),
         items => people::items(items),
     };
     context.output.answer(&items, text)?;

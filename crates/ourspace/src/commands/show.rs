@@ -14,8 +14,8 @@ use crate::{context::Context, people};
   ourspace show k3qx
   ourspace show ourspace:0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266/k3qxw2plmna4tz7c --json")]
 pub(crate) struct Arguments {
-    /// The items: ids or 4 characters of their beginnings, ourspace:ADDRESS/ID, addresses of pages
-    #[arg(required = true)]
+    /// Post IDs (at least the first 4 characters), ourspace:ADDRESS/ID links or page URLs
+    #[arg(required = true, value_name = "POST")]
     items: Vec<String>,
 }
 

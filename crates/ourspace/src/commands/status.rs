@@ -65,24 +65,24 @@ pub(crate) fn run(context: &Context) -> Outcome {
     push(
         &mut text,
         format_args!(
-            "\nfollows   {}, {} of them kept whole",
+            "\nfollows   {}, {} fully mirrored",
             people::counted(answer.follows as u64, "account"),
             answer.mirroring
         ),
     );
     if answer.web_feeds > 0 {
-        let feeds = people::counted(answer.web_feeds as u64, "feed");
-        push(&mut text, format_args!("; {feeds} of the web"));
+        let feeds = people::counted(answer.web_feeds as u64, "web feed");
+        push(&mut text, format_args!("; {feeds}"));
     }
     match answer.listen.first() {
         Some(address) => push(
             &mut text,
             format_args!(
-                "\nnode      {}, reached at {address}",
+                "\nnode      {}, listening on {address}",
                 people::counted(answer.peers as u64, "peer")
             ),
         ),
-        None => push(&mut text, format_args!("\nnode      does not run")),
+        None => push(&mut text, format_args!("\nnode      not running")),
     }
     let RelayedView {
         bytes_in,
@@ -128,22 +128,22 @@ fn describe(status: &Status) -> String {
         ),
     );
     let state = match status.grant.state {
-        GrantState::Valid | GrantState::Ending => "may publish",
-        GrantState::Ended => "may not publish any more",
-        GrantState::NotYet | GrantState::Missing => "may not publish yet",
-        GrantState::Revoked => "may not publish: revoked",
+        GrantState::Valid | GrantState::Ending => "authorized",
+        GrantState::Ended => "authorization expired",
+        GrantState::NotYet | GrantState::Missing => "not authorized yet",
+        GrantState::Revoked => "revoked",
     };
     push(&mut text, format_args!("device    {state}"));
     if let Some(expires) = &status.grant.expires {
         push(
             &mut text,
-            format_args!(", until {}", people::local_date(expires)),
+            format_args!(", expiry date {}", people::local_date(expires)),
         );
     }
     push(
         &mut text,
         format_args!(
-            "\nhome      {}\nversion   {}",
+            "\ndata dir  {}\nversion   {}",
             status.home.display(),
             status.version
         ),

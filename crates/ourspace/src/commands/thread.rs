@@ -24,7 +24,8 @@ use crate::{
   ourspace thread k3qx
   ourspace thread ourspace:0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266/k3qxw2plmna4tz7c --json")]
 pub(crate) struct Arguments {
-    /// The item, or any answer to it: an id or 4 characters of its beginning, ourspace:ADDRESS/ID
+    /// Any post in the thread: its ID (at least the first 4 characters) or ourspace:ADDRESS/ID link
+    #[arg(value_name = "POST")]
     item: String,
 }
 
@@ -33,7 +34,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let home = context.open_reader()?;
     let Target::Item(account, id) = which::target(&home, &arguments.item)? else {
         return Err(Failure::usage(
-            "a page of the web has no thread: name an item",
+            "web pages don't have threads: specify a post ID or link",
         ));
     };
     let thread = notices::thread(&home, account, id)?;
@@ -52,21 +53,21 @@ fn text(thread: &ThreadView, own: Account, names: &BTreeMap<Account, String>) ->
     };
     let mut out = match &thread.item {
         Some(item) => format!("{}\n{}", who(item.account), people::item(item)),
-        None => format!("{} is not here", thread.root),
+        None => format!("{} is not available on this node", thread.root),
     };
     for reply in &thread.replies {
         let indent = "  ".repeat(reply.depth.min(8));
         let name = who(reply.item.account);
         push(&mut out, format_args!("\n\n{indent}{name}"));
         if !reply.near && reply.item.account != own {
-            push(&mut out, format_args!(" (a stranger here)"));
+            push(&mut out, format_args!(" (outside your network)"));
         }
         for line in people::item(&reply.item).lines() {
             push(&mut out, format_args!("\n{indent}{line}"));
         }
     }
     if thread.replies.is_empty() {
-        push(&mut out, format_args!("\n\nno answers are known here"));
+        push(&mut out, format_args!("\n\nno replies found"));
     }
     out
 }

@@ -24,13 +24,13 @@ use crate::{context::Context, failure::Failure, parse, people};
   ourspace timeline --before k3qxw2pl
   ourspace timeline --before 2026-01-01")]
 pub(crate) struct Arguments {
-    /// At most so many
+    /// Maximum number of posts to show
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
     limit: usize,
-    /// Only what is older than this item or date
-    #[arg(long, value_name = "ITEM|DATE")]
+    /// Show only posts older than this post or date
+    #[arg(long, value_name = "POST|DATE")]
     before: Option<String>,
-    /// Only what this account wrote [default: you and those whom you follow]
+    /// Show only this account's posts [default: you and everyone you follow]
     #[arg(long, value_name = "ADDRESS", value_parser = parse::account)]
     account: Option<Account>,
 }
@@ -54,21 +54,22 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
     };
     let text = match items.as_slice() {
-        [] if before.is_some() => "nothing older".to_owned(),
+        [] if before.is_some() => "no older posts".to_owned(),
         [] if arguments.account.is_some_and(|account| account != own) => {
             let reader = home.store().read()?;
             let follow = arguments.account.map(|account| reader.follow(account));
             match follow.transpose()?.flatten() {
-                Some(_) => "nothing of that account is here yet; it comes when a node is reached that has it",
-                None => "nothing of that account is here; `ourspace follow` brings it",
+                Some(_) => {
+                    "no posts from that account yet; they will sync when a peer that has them is \
+                 online"
+                }
+                None => "no posts from that account; use `ourspace follow` to download them",
             }
             .to_owned()
         }
-        [] => {
-            "nothing yet; `ourspace post` publishes something, and what those have posted whom you \
-               follow comes when a node is reached that has it"
-                .to_owned()
-        }
+        [] => "no posts yet; write one with `ourspace post`. Posts from people you follow appear \
+             here after they sync"
+            .to_owned(),
         items => people::timeline(items, own, &read::names(&home, items)?),
     };
     context.output.answer(&items, text)?;
@@ -96,7 +97,7 @@ fn place(home: &Home, before: &str) -> Result<Before, Failure> {
     // Words are no name of an item, even where they have the letters of one.
     if matches!(named, Err(WhichError::Unknown(_))) && before.parse::<ItemId>().is_err() {
         return Err(Failure::usage(format!(
-            "--before {:?} names no item that is here, and is no date",
+            "--before {:?} is not a date or a known post",
             before.escape_debug().to_string()
         )));
     }
@@ -110,6 +111,6 @@ fn place(home: &Home, before: &str) -> Result<Before, Failure> {
             key,
             cursor: Cursor::before(key.date)?,
         }),
-        (None, _) => Err(Failure::refused(format!("there is no item {id} here"))),
+        (None, _) => Err(Failure::refused(format!("post {id} not found"))),
     }
 }

@@ -12,10 +12,10 @@ use crate::{context::Context, parse};
 
 /// What it takes.
 #[derive(Debug, Args)]
-#[command(after_help = "Example:
+#[command(after_help = "Examples:
   ourspace unfollow 0x52908400098527886E0F7030069857D2E4169EE7")]
 pub(crate) struct Arguments {
-    /// Whom: an address, or the URL of a web feed
+    /// Account address or web feed URL
     #[arg(value_name = "ADDRESS|URL", value_parser = parse::followee)]
     whom: Followee,
 }
@@ -40,7 +40,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             url.clone()
         }
     };
-    let text = format!("you no longer follow {whom}; what was kept of their feed is gone");
+    let text = format!("unfollowed {whom} and removed your copy of their feed");
     context.output.done(&Answer { whom: &whom }, &text)?;
     Ok(ExitCode::SUCCESS)
 }

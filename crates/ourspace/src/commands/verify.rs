@@ -11,11 +11,11 @@ use crate::{context::Context, failure::REFUSED};
 
 const EXAMPLES: &str = "\
 Examples:
-  ourspace verify                             the own home
-  ourspace verify site                        a folder that `ourspace export` made, or its copy
-  ourspace verify tree --record record.cbor   a feed's files alone, with a record beside them
+  ourspace verify                             your data directory
+  ourspace verify site                        a site from `ourspace export`, or a copy
+  ourspace verify tree --record record.cbor   feed files with a separate signed record
 
-Nothing is asked of the network. Exit code 0: all is as it was signed; 1: it is not.";
+Works offline. Exits with 0 if everything matches the signed record, and 1 otherwise.";
 
 /// Errors that people are shown; JSON has more.
 const SHOWN: usize = 20;
@@ -24,9 +24,9 @@ const SHOWN: usize = 20;
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// A folder with a feed; without one, the own home is checked
+    /// Directory containing a feed [default: your data directory]
     path: Option<PathBuf>,
-    /// The record that the folder should match, where it is not in the folder
+    /// Signed record to verify against, if it is not in the directory
     #[arg(long, value_name = "FILE", requires = "path")]
     record: Option<PathBuf>,
 }
@@ -84,8 +84,10 @@ fn describe(report: &Report) -> String {
         line("error", Some(format!("and {more} more")));
     }
     text.push_str(match report.state {
-        State::Complete => "valid: everything is as it was signed",
-        State::Unfinished => "not valid yet: another version is being written here; run the export or upload to its end",
+        State::Complete => "valid: everything matches the signed record",
+        State::Unfinished => {
+            "not valid yet: an export or upload is incomplete; let it finish or run it again"
+        }
         State::Damaged => "NOT VALID",
     });
     text

@@ -20,18 +20,24 @@ use crate::{context::Context, control, failure::Failure, file, link, people::pus
 
 /// What it takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "The link holds up to four addresses of your node, when it runs: others follow you with it at \
-once (`ourspace follow LINK`).\n\nExamples:\n  ourspace whoami\n  ourspace whoami --link-qr link.svg\n  ourspace whoami --qr card.svg\n  ourspace whoami --statement succession.cbor\n  ourspace whoami --json"
-)]
+#[command(after_help = "\
+While your node is running, the invite link includes up to four of its network addresses, so
+others can connect to it directly with `ourspace follow LINK`.
+
+Examples:
+  ourspace whoami
+  ourspace whoami --link-qr link.svg
+  ourspace whoami --qr card.svg
+  ourspace whoami --statement succession.cbor
+  ourspace whoami --json")]
 pub(crate) struct Arguments {
-    /// Write the account's QR code into this file (.svg or .png)
+    /// Save your address as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE")]
     qr: Option<PathBuf>,
-    /// Write the QR code of the link to follow you by into this file (.svg or .png)
+    /// Save your invite link as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE")]
     link_qr: Option<PathBuf>,
-    /// Write the statement that this account continues a lost one (`ourspace recover`) into this file
+    /// Save the succession statement created by `ourspace recover`
     #[arg(long, value_name = "FILE")]
     statement: Option<PathBuf>,
 }
@@ -52,8 +58,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if let Some(path) = &arguments.statement {
         let statement = recover::kept(&home)?.ok_or_else(|| {
             Failure::refused(
-                "this account continues no lost one, so there is no statement: `ourspace \
-                 recover` makes an account that does",
+                "this account has no succession statement, because it was not created with \
+                 `ourspace recover`",
             )
         })?;
         file::write_new(path, &statement.to_bytes())?;
@@ -73,18 +79,18 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         text.push_str(&qr.terminal());
     }
     text.push_str(&describe(&whoami));
-    push(&mut text, format_args!("\nlink         {link}"));
+    push(&mut text, format_args!("\ninvite link  {link}"));
     context.output.answer(&Answer { whoami, link }, text)?;
     if let Some(path) = &arguments.link_qr {
-        let said = format!("the QR code of the link is in {}", path.display());
+        let said = format!("saved the invite link QR code to {}", path.display());
         context.output.say(said);
     }
     if let Some(path) = &arguments.qr {
-        let said = format!("the QR code of the account is in {}", path.display());
+        let said = format!("saved the address QR code to {}", path.display());
         context.output.say(said);
     }
     if let Some(path) = &arguments.statement {
-        let said = format!("the statement of the account is in {}", path.display());
+        let said = format!("saved the succession statement to {}", path.display());
         context.output.say(said);
     }
     Ok(ExitCode::SUCCESS)
@@ -97,13 +103,13 @@ fn describe(whoami: &Whoami) -> String {
         whoami.account, whoami.fingerprint, whoami.device
     );
     let wallet = match whoami.wallet {
-        WalletPlace::Here => "in this home, under its password",
-        WalletPlace::Elsewhere => "elsewhere",
+        WalletPlace::Here => "on this computer, encrypted with your password",
+        WalletPlace::Elsewhere => "external",
     };
     // Writing to a `String` cannot fail.
     write!(
         text,
-        "wallet       {wallet}\nmay publish  until {}",
+        "wallet       {wallet}\nauthorized   until {}",
         whoami.grant.expires
     )
     .unwrap_or(());

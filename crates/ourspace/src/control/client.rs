@@ -38,7 +38,7 @@ impl Client {
             Err(error) => match error.kind() {
                 io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused => Ok(None),
                 _ => Err(Failure::refused(format!(
-                    "the node of this home cannot be reached: {error}"
+                    "could not connect to the running node: {error}"
                 ))),
             },
         }
@@ -100,6 +100,6 @@ pub(crate) fn changed(home: &Path) {
     if let Ok(Some(mut client)) = Client::connect(home)
         && client.ask(&Request::Changed, |_| Ok(())).is_err()
     {
-        tracing::debug!("the node will find out by itself");
+        tracing::debug!("could not notify the node; it will detect the change itself");
     }
 }

@@ -55,7 +55,7 @@ pub(crate) fn serve(control: Control) -> Result<(), Failure> {
             let control = control.clone();
             tokio::spawn(async move {
                 if let Err(error) = control.serve(stream).await {
-                    tracing::debug!(%error, "a command has gone");
+                    tracing::debug!(%error, "control client disconnected");
                 }
             });
         }

@@ -164,5 +164,5 @@ impl Maker<'_> {
 }
 
 fn failed(verb: &str, why: &str) -> Failure {
-    Failure::refused(format!("the demo could not be prepared: {verb}: {why}"))
+    Failure::refused(format!("could not set up the demo: {verb}: {why}"))
 }

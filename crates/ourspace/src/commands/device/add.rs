@@ -27,33 +27,40 @@ use crate::{
 
 /// What `device add` takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  ourspace device add ourspace-join:AbCd…\n  ourspace device add ourspace-join:AbCd… --qr answer.png\n  ourspace device add ourspace-join:AbCd… --yes --password-file password.txt --json\n\nThe new device shows six words; they must be the same here. What this prints is given to\n`ourspace device join --answer` there."
-)]
+#[command(after_help = "Examples:
+  ourspace device add ourspace-join:AbCd…
+  ourspace device add ourspace-join:AbCd… --qr confirmation.png
+  ourspace device add ourspace-join:AbCd… --yes --password-file password.txt --json
+
+Check that both devices show the same six verification words. This command then prints a
+confirmation code. Enter it on the new device with `ourspace device join --answer CODE`.")]
 pub(super) struct AddArguments {
-    /// The code that the new device shows
+    /// Link code shown on the new device
     code: String,
     #[command(flatten)]
     wallet: WalletArgs,
-    /// Do not ask whether the new device shows the same words
+    /// Don't ask you to compare the verification words
     #[arg(long)]
     yes: bool,
-    /// Write the answer's QR code into this file (.svg or .png)
+    /// Save the confirmation code as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE")]
     qr: Option<PathBuf>,
 }
 
 /// What `device renew` takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  ourspace device renew\n  ourspace device renew 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266\n\nFor another device it prints an answer, which is given to `ourspace device join --answer`\nthere."
-)]
+#[command(after_help = "Examples:
+  ourspace device renew
+  ourspace device renew 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
+
+Renewing another device prints a confirmation code. Enter it on that device with
+`ourspace device join --answer CODE`.")]
 pub(super) struct RenewArguments {
-    /// Address or code of another device of the account [default: this device]
+    /// Address or link code of the device to renew [default: this device]
     device: Option<String>,
     #[command(flatten)]
     wallet: WalletArgs,
-    /// Write the answer's QR code into this file (.svg or .png)
+    /// Save the confirmation code as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE")]
     qr: Option<PathBuf>,
 }
@@ -83,17 +90,17 @@ pub(super) fn add(arguments: &AddArguments, context: &Context) -> Outcome {
     if !arguments.yes && !arguments.wallet.signed() {
         if !context.can_ask() {
             return Err(Failure::usage(format!(
-                "compare the new device's words with \"{}\" and add --yes",
+                "check that the new device shows the verification words \"{}\", then add --yes",
                 fingerprint(&device)
             )));
         }
         context.output.say(format!(
-            "The new device must show these words: {}\n\
-             If it shows others, somebody put their own device in its place.",
+            "Verification words: {}\n\
+             If the new device shows different words, the link code is from another device.",
             fingerprint(&device)
         ));
-        if !ask::yes("Does it show them?")? {
-            return Err(Failure::refused("the device was not allowed"));
+        if !ask::yes("Do the words match?")? {
+            return Err(Failure::refused("canceled; the device was not authorized"));
         }
     }
     let granting = Granting {
@@ -154,7 +161,7 @@ impl Granting<'_> {
     fn done(&self, grant: &Grant, answer: String) -> Outcome {
         let this = Identity::load(self.home)?.device.address() == grant.device;
         let mut text = format!(
-            "device       {}\nmay publish  until {}",
+            "device       {}\nauthorized   until {}",
             grant.device,
             rfc3339(grant.expires_at)
         );
@@ -162,7 +169,7 @@ impl Granting<'_> {
             if let Some(path) = self.qr {
                 qr::write(&Qr::of(&answer)?, path)?;
             }
-            text.push_str("\n\nGive the new device this answer (it is no secret):\n");
+            text.push_str("\n\nEnter this confirmation code on that device (it is not secret):\n");
             if io::stdout().is_terminal() {
                 text.push_str(&Qr::of(&answer)?.terminal());
             }
@@ -196,14 +203,14 @@ impl Granting<'_> {
             output.say(hint);
         }
         output.say(format!(
-            "Sign this with {} ({}), then: ourspace {command} --signature 0x…",
+            "Sign this with {} ({}), then run: ourspace {command} --signature 0x…",
             grant.account,
             self.wallet.method(),
         ));
         if !self.context.can_ask() {
             return Ok(ExitCode::SUCCESS);
         }
-        let typed = ask::line("Or paste the signature here (Enter: later): ")?;
+        let typed = ask::line("Or paste the signature here (Enter to finish later): ")?;
         if typed.is_empty() {
             return Ok(ExitCode::SUCCESS);
         }

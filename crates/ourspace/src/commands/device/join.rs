@@ -22,17 +22,22 @@ use crate::{ask, context::Context, failure::Failure, qr};
 
 /// What it takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  ourspace --home new-home device join\n  ourspace device join --account 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266 --qr code.png\n  ourspace device join --answer ourspace-grant:AbCd…\n\nFirst without --answer: the code that it shows is given to `ourspace device add` on the first\ndevice, which answers. The answer of a renewal is taken in the same way."
-)]
+#[command(after_help = "Examples:
+  ourspace --home new-device device join
+  ourspace device join --account 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266 --qr code.png
+  ourspace device join --answer ourspace-grant:AbCd…
+
+Run this without --answer to get a link code. Pass that to `ourspace device add` on your
+existing device, then enter its confirmation code here with --answer. Confirmation codes
+from `ourspace device renew` are entered the same way.")]
 pub(super) struct Arguments {
-    /// The answer of the first device (`-`: from standard input)
+    /// Confirmation code from your existing device (`-` for standard input)
     #[arg(long, value_name = "CODE")]
     answer: Option<String>,
-    /// The account to join; answers of others are refused
+    /// Only accept a confirmation code from this account
     #[arg(long, value_name = "ADDRESS")]
     account: Option<String>,
-    /// Write this device's QR code into this file (.svg or .png)
+    /// Save the link code as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE", conflicts_with = "answer")]
     qr: Option<PathBuf>,
 }
@@ -55,7 +60,7 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let expected = arguments.account.as_deref().map(address).transpose()?;
     if let Some(text) = &arguments.answer {
         let answer = match text.as_str() {
-            "-" => ask::piped("an answer")?.to_string(),
+            "a confirmation code" => ask::piped("an answer")?.to_string(),
             text => text.to_owned(),
         };
         return take(&waiting(context)?, &answer, expected, context);
@@ -75,7 +80,7 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if !context.can_ask() {
         return Ok(ExitCode::SUCCESS);
     }
-    let typed = ask::line("Paste the answer here (Enter: later, with --answer): ")?;
+    let typed = ask::line("Paste the confirmation code (Enter to finish later with --answer): ")?;
     match typed.is_empty() {
         true => Ok(ExitCode::SUCCESS),
         false => take(&home, &typed, expected, context),
@@ -87,8 +92,8 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 fn waiting(context: &Context) -> Result<Home, Failure> {
     match account::place(&context.home) {
         Ok(Place::Free) => Err(Failure::refused(format!(
-            "{} waits for no answer: show its code to the first device with `ourspace device \
-             join`",
+            "{} is not waiting for a confirmation code: run `ourspace device join` first to get \
+             a link code",
             context.home.display()
         ))),
         Ok(Place::Begun) => Ok(account::begin(&context.home)?),
@@ -114,9 +119,9 @@ fn show(request: &Request, qr: &Qr, context: &Context) -> Result<(), Failure> {
     };
     context.output.answer(&value, text)?;
     context.output.say(format!(
-        "On the first device: ourspace device add CODE\n\
-         It must show these words: {}\n\
-         Then here: ourspace device join --answer ANSWER",
+        "On your existing device, run: ourspace device add LINK_CODE\n\
+         Check that it shows these verification words: {}\n\
+         Then run here: ourspace device join --answer CONFIRMATION_CODE",
         fingerprint(&device)
     ));
     Ok(())
@@ -134,7 +139,7 @@ fn take(home: &Home, answer: &str, expected: Option<Account>, context: &Context)
         expires: Some(rfc3339(grant.expires_at)),
     };
     let text = format!(
-        "account      {}\nfingerprint  {}\ndevice       {}\nmay publish  until {}",
+        "account      {}\nfingerprint  {}\ndevice       {}\nauthorized   until {}",
         grant.account,
         fingerprint(&grant.account),
         grant.device,
@@ -143,8 +148,8 @@ fn take(home: &Home, answer: &str, expected: Option<Account>, context: &Context)
     context.output.done(&value, &text)?;
     if joined.new {
         context.output.say(
-            "The posts of the account come here over the network when the node runs (`ourspace`). \
-             What you publish here stands beside them: nothing is replaced.",
+            "Start the node (`ourspace`) to sync your existing posts. Anything you post here is \
+             added to them; nothing is replaced.",
         );
     }
     Ok(ExitCode::SUCCESS)

@@ -16,15 +16,14 @@ use crate::{context::Context, failure::Failure};
 const ABOUT: &str = "\
 Examples:
   ourspace device list
-  ourspace device join                 on the new machine: shows a code
-  ourspace device add ourspace-join:…  on the first one: answers it
+  ourspace device join                 on the new device: shows a link code
+  ourspace device add ourspace-join:…  on your existing device: authorizes it
   ourspace device renew
   ourspace device revoke 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
 
-A device may publish, edit and delete posts for a year. It cannot move money, allow other
-devices or change the account. When its year is over, what it published stays valid.
-A lost or stolen device should be revoked: the end of its year does not keep a thief from
-signing posts that bear an earlier date.";
+An authorized device can publish, edit and delete posts for one year. It cannot move funds,
+authorize other devices or change the account. Its posts stay valid after it expires.
+Revoke a lost or stolen device: even after it expires, a thief could sign backdated posts.";
 
 /// What it takes.
 #[derive(Debug, Args)]
@@ -36,18 +35,20 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Show the devices that are known here
-    #[command(
-        after_help = "Examples:\n  ourspace device list\n  ourspace device list --json\n\nThe device that this home is comes with a mark. One that is not here is not known here yet."
-    )]
+    /// List your devices
+    #[command(after_help = "Examples:
+  ourspace device list
+  ourspace device list --json
+
+The current device is marked. Devices that this node has not seen yet are not listed.")]
     List,
-    /// Allow a new device; CODE is what `device join` shows there
+    /// Authorize a new device using its link code
     Add(add::AddArguments),
-    /// Allow a device for another year: this one, or another by its address or code
+    /// Renew a device authorization for another year
     Renew(add::RenewArguments),
-    /// Take a device's permission away
+    /// Revoke a device authorization
     Revoke(revoke::Arguments),
-    /// Make this machine a device of an account that is on another one
+    /// Link this computer to an existing account
     Join(join::Arguments),
 }
 
@@ -72,8 +73,8 @@ fn list(context: &Context) -> Outcome {
 
 fn describe(view: &DeviceView) -> String {
     let state = match view.state {
-        DeviceState::Valid => format!("may publish until {}", view.expires),
-        DeviceState::Expired => format!("may not publish since {}", view.expires),
+        DeviceState::Valid => format!("authorized until {}", view.expires),
+        DeviceState::Expired => format!("expired {}", view.expires),
         DeviceState::Revoked => "revoked".to_owned(),
     };
     let mut text = format!("{}", view.device);

@@ -20,13 +20,16 @@ use crate::{
 
 /// What it takes.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  ourspace device revoke 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266\n  ourspace device revoke 0xf39F… --signature 0x… --signature 0x…   (the wallet is elsewhere)\n\nThe devices that stay get answers, which are given to `ourspace device join --answer` there."
-)]
+#[command(after_help = "Examples:
+  ourspace device revoke 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
+  ourspace device revoke 0xf39F… --signature 0x… --signature 0x…   (external wallet)
+
+This prints a new confirmation code for each of your other devices. Enter it on that
+device with `ourspace device join --answer CODE`.")]
 pub(super) struct Arguments {
-    /// The device's address
+    /// Address of the device to revoke
     device: String,
-    /// Keep the posts as they are here, also where newer ones may be elsewhere
+    /// Use this device's copy of your feed, even if newer posts may exist elsewhere
     #[arg(long)]
     as_here: bool,
     #[command(flatten)]
@@ -56,9 +59,9 @@ struct Answer {
 }
 
 const LIMITS: &str = "\
-Whoever holds that device's key can sign nothing any more that is believed by those who have
-seen this revocation, with whatever date. Until it reaches them, they may be deceived. What
-is in your feed now is kept; posts that only the revoked device had are not.";
+Once a node receives this revocation, it rejects anything new signed by that device, even
+if backdated. Until then, it may still accept it. Everything in your feed now is preserved;
+posts that existed only on the revoked device are lost.";
 
 /// Revokes a device.
 pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
@@ -122,8 +125,9 @@ fn ask(
         context.output.say(hint);
     }
     context.output.say(format!(
-        "Sign each of these {} with {} ({}): the revocation, and a grant for each device that \
-         stays, this one first. Then: ourspace {again} --signature 0x… --signature 0x…",
+        "Sign all {} requests with {} ({}): the revocation, then an authorization for each \
+         remaining device, starting with this one. Then run: ourspace {again} --signature 0x… \
+         --signature 0x…",
         texts.len(),
         revocation.record.account,
         arguments.wallet.method(),
@@ -138,7 +142,9 @@ fn done(
 ) -> Result<ExitCode, Failure> {
     let mut text = format!("revoked  {}\n\n{LIMITS}", revocation.device);
     if !staying.is_empty() {
-        text.push_str("\n\nThe devices that stay need these answers (device join --answer …):");
+        text.push_str(
+            "\n\nEnter each confirmation code on its device (device join --answer CODE):",
+        );
     }
     // Writing to a `String` cannot fail.
     for other in &staying {
@@ -148,7 +154,7 @@ fn done(
         if !staying.iter().any(|other| other.device == grant.device) {
             write!(
                 text,
-                "\nNot signed yet: ourspace device renew {}",
+                "\nStill needs authorization: ourspace device renew {}",
                 grant.device
             )
             .unwrap_or(());

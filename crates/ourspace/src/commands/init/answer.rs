@@ -110,7 +110,7 @@ impl Answer {
         // Writing to a `String` cannot fail.
         write!(
             text,
-            "account      {}\nfingerprint  {}\ndevice       {}\nmay publish  until {}",
+            "account      {}\nfingerprint  {}\ndevice       {}\nauthorized   until {}",
             self.account, self.fingerprint, self.device, self.expires
         )
         .unwrap_or(());
@@ -121,15 +121,16 @@ impl Answer {
     pub(super) fn words_text(&self) -> String {
         let mut text = String::new();
         let lists = [
-            ("words of your account", &self.words),
-            ("words of your successor", &self.successor_words),
+            ("recovery phrase", &self.words),
+            ("successor phrase", &self.successor_words),
         ];
         for (what, list) in lists {
             if let Some(words) = list {
                 let words = words.join(" ");
                 write!(
                     text,
-                    "{what} (shown only now; keep them on paper, apart):\n{words}\n\n"
+                    "{what} (shown only once; store each phrase separately, on paper):\n\
+                     {words}\n\n"
                 )
                 .unwrap_or(());
             }

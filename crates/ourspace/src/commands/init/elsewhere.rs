@@ -22,14 +22,19 @@ use crate::{ask, context::Context, failure::Failure};
 /// The options.
 #[derive(Debug, Args)]
 pub(super) struct Elsewhere {
-    /// The account is in a wallet elsewhere: print what it is to sign
-    #[arg(long, value_name = "ADDRESS")]
+    /// Use an account in an external wallet, and print a request for it to sign
+    #[arg(long, value_name = "ADDRESS", help_heading = "External wallet options")]
     wallet: Option<String>,
-    /// The wallet's signature of what was printed (`-`: from standard input)
-    #[arg(long, value_name = "0x…", requires = "wallet")]
+    /// The wallet's signature of that request (`-` for standard input)
+    #[arg(
+        long,
+        value_name = "0x…",
+        requires = "wallet",
+        help_heading = "External wallet options"
+    )]
     signature: Option<String>,
-    /// Print a text for `personal_sign` instead of typed data
-    #[arg(long, requires = "wallet")]
+    /// Print the request as `personal_sign` text instead of typed data
+    #[arg(long, requires = "wallet", help_heading = "External wallet options")]
     personal_text: bool,
 }
 
@@ -49,8 +54,8 @@ pub(super) fn run(arguments: &Arguments, wallet: Account, context: &Context) -> 
     let tells = arguments.yes || arguments.elsewhere.signature.is_some();
     if !tells && !context.can_ask() {
         return Err(Failure::usage(
-            "nobody can be asked here: add --yes (the words of the successor are then printed \
-             once, on standard error or in the JSON answer)",
+            "cannot prompt in non-interactive mode: add --yes (the successor phrase is then \
+             printed once, to standard error or in the JSON output)",
         ));
     }
     let asks = !tells;
@@ -69,8 +74,8 @@ pub(super) fn run(arguments: &Arguments, wallet: Account, context: &Context) -> 
     };
     match (account::leftover(&home)?, signature) {
         (Leftover::Key(account), _) => Err(Failure::refused(format!(
-            "{} holds the key of {account}, whose making was interrupted: finish it with \
-             `ourspace init`, or move that folder away",
+            "{} contains the key of {account} from an interrupted setup: run `ourspace init` to \
+             finish it, or move that directory away",
             home.path().join("keys").display()
         ))),
         (Leftover::Waiting(grant), Some(text)) if grant.account == wallet => {
@@ -149,7 +154,8 @@ impl Asking<'_> {
         }
         answer.give_as(self.context, &self.request(grant)?)?;
         self.context.output.say(format!(
-            "Sign this with {account} ({}), then: ourspace init --wallet {account} --signature 0x…",
+            "Sign this with {account} ({}), then run: ourspace init --wallet {account} \
+             --signature 0x…",
             method(self.arguments),
             account = grant.account
         ));
@@ -162,8 +168,8 @@ impl Asking<'_> {
         output.raw(&format!("{}\n", self.request(grant)?))?;
         loop {
             let typed = ask::line(&format!(
-                "Sign this in the wallet of {} ({}) and paste the signature \
-                 (Enter: later, with --signature): ",
+                "Sign this with {} ({}) and paste the signature (Enter to finish later with \
+                 --signature): ",
                 grant.account,
                 method(self.arguments)
             ))?;

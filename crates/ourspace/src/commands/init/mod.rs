@@ -27,13 +27,13 @@ const EXAMPLES: &str = "\
 Examples:
   ourspace init
   ourspace init --yes --password-file password.txt --json
-  ourspace init --yes --mnemonic - < words.txt
+  ourspace init --yes --mnemonic - < phrase.txt
   ourspace init --import-keystore UTC--2026-01-01--f39fd6e5
   ourspace init --wallet 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
 
-The words are never taken from the command line, which other programs can read.
---mnemonic - reads them from standard input: the account's list on the first line and, if
-there is one already, the successor list on the second.";
+Phrases are never accepted as arguments, because other programs can read the command line.
+--mnemonic - reads them from standard input: the recovery phrase on the first line and, if
+you already have one, the successor phrase on the second.";
 
 /// What it takes.
 #[derive(Debug, Args)]
@@ -45,11 +45,11 @@ pub(crate) struct Arguments {
     source: source::Source,
     #[command(flatten)]
     elsewhere: elsewhere::Elsewhere,
-    /// Ask nothing; the words are printed once on standard output
+    /// Don't prompt; print new phrases once to standard output
     #[arg(long)]
     yes: bool,
-    /// Name no successor: nobody can continue the account when its key is lost
-    #[arg(long)]
+    /// Don't create a successor phrase (you can't recover the account if its key is lost)
+    #[arg(long, help_heading = "New phrase options")]
     no_successor: bool,
 }
 
@@ -87,8 +87,8 @@ pub(super) fn asks(yes: bool, context: &Context) -> Result<bool, Failure> {
     }
     if !context.can_ask() {
         return Err(Failure::usage(
-            "nobody can be asked here: add --yes, with --password-file FILE or \
-             OURSPACE_PASSWORD (the words are then printed on standard output)",
+            "cannot prompt in non-interactive mode: add --yes, and use --password-file FILE or \
+             OURSPACE_PASSWORD (new phrases are then printed to standard output)",
         ));
     }
     Ok(true)
@@ -111,7 +111,7 @@ impl Making<'_> {
         }
         if let Some(aside) = account::set_aside(self.home)? {
             self.context.output.say(format!(
-                "keys of an earlier try were moved to {}",
+                "moved the keys from an earlier attempt to {}",
                 aside.display()
             ));
         }
@@ -164,17 +164,17 @@ impl Making<'_> {
             None if !self.asks => return Ok(true),
             Some(_) if !self.asks => {
                 return Err(Failure::refused(format!(
-                    "{} holds the key of {account}, whose making was interrupted: move that \
-                     folder away first, or finish it with `ourspace init`",
+                    "{} contains the key of {account} from an interrupted setup: run `ourspace \
+                     init` to finish it, or move that directory away",
                     self.home.path().join("keys").display()
                 )));
             }
             _ => {}
         }
         self.context.output.say(format!(
-            "The making of the account {account} was interrupted after its words were shown."
+            "Setup of account {account} was interrupted after its recovery phrase was shown."
         ));
-        ask::yes("Finish it?")
+        ask::yes("Finish setting it up?")
     }
 
     fn resume(&self, account: Account, given: Option<Zeroizing<String>>) -> Outcome {
@@ -183,15 +183,15 @@ impl Making<'_> {
             None => self
                 .arguments
                 .password
-                .existing(self.context, "The password that you chose for it: ")?,
+                .existing(self.context, "Account password: ")?,
         };
         let now = self.context.signing_time()?;
         match account::resume(self.home, &password, now) {
             Ok(_) => {}
             Err(InitError::Keystore(KeystoreError::WrongPassword)) => {
                 return Err(Failure::refused(format!(
-                    "wrong password: {} holds the key of {account}, whose making was \
-                     interrupted; give its password, or move that folder away to begin anew",
+                    "wrong password: {} contains the key of {account} from an interrupted \
+                     setup; enter its password, or move that directory away to start over",
                     self.home.path().join("keys").display()
                 )));
             }
@@ -206,19 +206,20 @@ impl Making<'_> {
 /// The words are out already: what is to be thought of them.
 fn unfinished(failure: Failure) -> Failure {
     match failure {
-        Failure::Refused(error) => Failure::Refused(
-            error.context("the account was not made, and the words that were printed are of no use unless `ourspace init` finishes it"),
-        ),
+        Failure::Refused(error) => Failure::Refused(error.context(
+            "the account was not created; the phrases printed above are only useful if you \
+             finish setup with `ourspace init`",
+        )),
         other => other,
     }
 }
 
-const QUESTION: &str = "A password for the account's key on this machine: ";
+const QUESTION: &str = "Choose a password to encrypt your account key: ";
 
 const WELCOME: &str = "\
-This makes your account: an Ethereum address that is yours alone. You will see two lists of
-words to write down on paper.
-  1. The list of your account. Whoever has it is you; without it nobody can help you.
-  2. The successor list. It stays in another place, and is needed only when the first one is
-     lost or stolen: it lets another account continue yours, and your followers go along.
+This creates your account, an Ethereum address that only you control. You will see two
+phrases. Write both down on paper.
+  1. Recovery phrase: anyone who has it controls your account. It cannot be reset.
+  2. Successor phrase: store it somewhere else. If your recovery phrase is lost or stolen,
+     it lets a new account continue this one, and your followers move with you.
 ";

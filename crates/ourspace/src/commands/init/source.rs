@@ -43,9 +43,9 @@ impl Unread {
             _ => return Ok(()),
         }
         Err(Failure::usage(
-            "words are not taken from the command line, where other programs see them: use \
-             `--mnemonic -` and give them on standard input (and if these were real words, think \
-             of them as known to others)",
+            "phrases are not accepted as arguments, because other programs can read the command \
+             line: use `--mnemonic -` and standard input (if that was a real phrase, treat it \
+             as compromised)",
         ))
     }
 }
@@ -53,20 +53,24 @@ impl Unread {
 /// The options.
 #[derive(Debug, Args)]
 pub(super) struct Source {
-    /// Read an existing word list from standard input; only `-`
+    /// Read an existing recovery phrase from standard input (only `-` is accepted)
     #[arg(long, value_name = "-", conflicts_with_all = ["import_keystore", "wallet"])]
+    #[arg(help_heading = "Existing key options")]
     mnemonic: Option<Unread>,
-    /// What follows a word list on the command line: taken so that nothing prints it
+    /// Catches a phrase passed as arguments, so that it is never printed
     #[arg(hide = true)]
     rest: Vec<Unread>,
-    /// Take the key out of this key store file (Web3 Secret Storage, version 3)
+    /// Import the account key from a keystore file (Web3 Secret Storage v3)
     #[arg(long, value_name = "FILE", conflicts_with = "wallet")]
+    #[arg(help_heading = "Existing key options")]
     import_keystore: Option<PathBuf>,
-    /// The password of that file, in the first line of another [default: the new password]
+    /// Read the keystore password from this file's first line [default: the new password]
     #[arg(long, value_name = "FILE", requires = "import_keystore")]
+    #[arg(help_heading = "Existing key options")]
     keystore_password_file: Option<PathBuf>,
-    /// Words of a new list: 12 or 24
+    /// Number of words in each new phrase
     #[arg(long, value_name = "NUMBER", default_value = "12", value_parser = ["12", "24"])]
+    #[arg(help_heading = "New phrase options")]
     words: String,
 }
 
@@ -105,7 +109,7 @@ impl Source {
                 Some(file) => PasswordArgs::file(file),
                 None => password.clone(),
             };
-            let password = password.existing(context, "The password of the key store file: ")?;
+            let password = password.existing(context, "Keystore password: ")?;
             let wallet = Some(open(path, &password)?);
             return Ok(Lists {
                 wallet,
@@ -125,8 +129,8 @@ fn open(path: &Path, password: &str) -> Result<SecretKey, Failure> {
     match keystore::open(path, password) {
         Ok(key) => Ok(key),
         Err(KeystoreError::WrongPassword) => Err(Failure::refused(format!(
-            "wrong password for {} (or that file was altered): give the password of that file \
-             with --keystore-password-file FILE",
+            "wrong password for {} (or the file was modified): provide its password with \
+             --keystore-password-file FILE",
             path.display()
         ))),
         Err(error) => Err(error.into()),
@@ -135,10 +139,10 @@ fn open(path: &Path, password: &str) -> Result<SecretKey, Failure> {
 
 /// Both lists from the person at the terminal.
 fn asked() -> Result<Lists, Failure> {
-    let wallet = read_list("The words of the account (not shown): ", false)?;
+    let wallet = read_list("Recovery phrase (input hidden): ", false)?;
     let successor = loop {
         let successor = read_list(
-            "The words of its successor, if there are any yet (not shown; Enter: make new ones): ",
+            "Successor phrase (input hidden; Enter to create a new one): ",
             true,
         )?;
         match differ(wallet.as_ref(), successor.as_ref()) {
@@ -161,7 +165,7 @@ fn differ(wallet: Option<&SecretKey>, successor: Option<&SecretKey>) -> Result<(
 
 /// Both lists from standard input, one a line.
 fn piped() -> Result<Lists, Failure> {
-    let text = ask::piped("words")?;
+    let text = ask::piped("a recovery phrase")?;
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let mut next = |name| -> Result<Option<SecretKey>, Failure> {
         lines
@@ -169,10 +173,10 @@ fn piped() -> Result<Lists, Failure> {
             .map(|line| super::words::key_of(line, name))
             .transpose()
     };
-    let wallet = next("the word list on standard input")?;
-    let successor = next("the second word list on standard input")?;
+    let wallet = next("invalid recovery phrase")?;
+    let successor = next("invalid successor phrase")?;
     if wallet.is_none() {
-        return Err(Failure::usage("standard input holds no words"));
+        return Err(Failure::usage("no recovery phrase on standard input"));
     }
     differ(wallet.as_ref(), successor.as_ref())?;
     Ok(Lists { wallet, successor })

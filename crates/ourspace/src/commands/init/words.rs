@@ -12,11 +12,11 @@ const CONFIRMED: usize = 3;
 const CLEAR: &str = "\x1b[2J\x1b[3J\x1b[H";
 
 const OF_ACCOUNT: &str = "\
-These are the words of your ACCOUNT. Write them down on paper, in this order. They are shown
-only now. Whoever reads them can publish as you and spend what the address holds.";
+This is your RECOVERY PHRASE. Write the words down on paper, in order. They are shown only
+once. Anyone who has them can post as you and spend any funds at your address.";
 const OF_SUCCESSOR: &str = "\
-These are the words of your SUCCESSOR. Write them down on another sheet and keep it in
-another place, as safe as the first: whoever reads them can take your followers away.";
+This is your SUCCESSOR PHRASE. Write it on a separate sheet and store it somewhere else,
+just as safely. Anyone who has it can move your followers to another account.";
 
 /// A key, with its words when they are new and must be shown.
 pub(crate) struct New {
@@ -72,7 +72,7 @@ pub(crate) fn show(new: &New) -> Result<(), Failure> {
     drop(err);
     ask::line("Press Enter when you have written them down. ")?;
     let mut err = io::stderr().lock();
-    write!(err, "{CLEAR}Some of them once more, to be sure.\n\n")?;
+    write!(err, "{CLEAR}Enter a few of the words to confirm.\n\n")?;
     drop(err);
     for place in places(words.len())? {
         confirm(place, words[place])?;
@@ -88,8 +88,8 @@ fn confirm(place: usize, word: &str) -> Result<(), Failure> {
         }
         writeln!(
             io::stderr().lock(),
-            "That is not word {}. Look at what you wrote down and try again; if it is not \
-             there, press Ctrl-C and begin anew: nothing was made yet.",
+            "That is not word {}. Check what you wrote down and try again, or press Ctrl-C to \
+             start over. No account has been created yet.",
             place + 1
         )?;
     }
@@ -99,8 +99,9 @@ fn confirm(place: usize, word: &str) -> Result<(), Failure> {
 fn places(len: usize) -> Result<Vec<usize>, Failure> {
     let mut places = Vec::new();
     while places.len() < CONFIRMED.min(len) {
-        let random = getrandom::u32()
-            .map_err(|_| Failure::refused("the operating system gave no randomness"))?;
+        let random = getrandom::u32().map_err(|_| {
+            Failure::refused("could not get random bytes from the operating system")
+        })?;
         let place = random as usize % len;
         if !places.contains(&place) {
             places.push(place);
