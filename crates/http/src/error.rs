@@ -28,7 +28,7 @@ pub enum HttpError {
         source: io::Error,
     },
     /// The host did not follow HTTP, or the connection broke.
-    #[error("{host} sent an invalid HTTP response: {source}")]
+    #[error("HTTP request to {host} failed: {source}")]
     Http {
         /// The host.
         host: String,

@@ -172,7 +172,7 @@ fn tables_that_lie_are_refused() {
     ));
     let overlap = refused(&[(32, 8), (32, 8), (32, 8)]);
     assert!(overlap.to_string().contains("overlap"), "{overlap}");
-    assert!(refused(&[]).to_string().contains("no video or audio track"));
+    assert!(refused(&[]).to_string().contains("no video or audio data"));
     let elsewhere = Track {
         reference: 0,
         ..pictures(&[(32, 4)])

@@ -7,6 +7,7 @@
 //! way by which a feed changes.
 
 pub mod account;
+pub mod api;
 pub mod aside;
 pub mod attach;
 pub mod backup;
@@ -21,6 +22,7 @@ pub mod identity;
 pub mod import;
 mod mailbox;
 pub mod mirror;
+mod moderation;
 pub mod network;
 pub mod notices;
 pub mod publish;

@@ -6,6 +6,7 @@ use std::{
 };
 
 use ourspace_node::{
+    api::{Daemon, NetworkView, PeerView, Wake},
     connectivity::Connectivity,
     discovery::Discovery,
     network::{Happenings, Input, Player, Playing},
@@ -19,7 +20,6 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::NetworkStore;
-use ourspace_web::{Around, NetworkView, PeerView};
 use tokio::{runtime::Handle, time::timeout};
 
 use crate::{
@@ -64,22 +64,19 @@ impl Surroundings {
     }
 }
 
-impl Around for Surroundings {
+impl Daemon for Surroundings {
     fn now(&self) -> Millis {
         clock::now()
     }
 
-    fn changed(&self) {
-        self.tell(Input::Changed);
-    }
-
-    fn again(&self) {
-        self.tell(Input::Again);
-    }
-
-    fn purged(&self) {
-        self.control.served.forget_past();
-        self.tell(Input::Again);
+    fn wake(&self, why: Wake) {
+        if why == Wake::Purged {
+            self.control.served.forget_past();
+        }
+        self.tell(match why {
+            Wake::Changed => Input::Changed,
+            Wake::Resync | Wake::Purged => Input::Again,
+        });
     }
 
     fn find(&self, account: Account, locations: Vec<String>) {
@@ -87,7 +84,7 @@ impl Around for Surroundings {
         self.tell(Input::Find(account, locations));
     }
 
-    fn meet(&self, nodes: Vec<Address>) {
+    fn dial(&self, nodes: Vec<Address>) {
         let node = self.control.node.clone();
         let home = Arc::clone(&self.control.home);
         self.runtime.spawn(async move {
@@ -110,7 +107,7 @@ impl Around for Surroundings {
         });
     }
 
-    fn play<'a>(
+    fn stream<'a>(
         &'a self,
         account: Account,
         path: &'a str,
@@ -129,7 +126,7 @@ impl Around for Surroundings {
         })
     }
 
-    fn card<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Linked>> {
+    fn link_preview<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Linked>> {
         Box::pin(async {
             let card = timeout(LOOKING, card(&*self.web, url, self.local)).await;
             card.ok().flatten()
@@ -168,7 +165,7 @@ impl Around for Surroundings {
         Some(&self.control.uplink.discovery)
     }
 
-    fn invite(&self) -> BoxFuture<'_, Result<Vec<Account>, String>> {
+    fn start_demo(&self) -> BoxFuture<'_, Result<Vec<Account>, String>> {
         Box::pin(async {
             let _alone = self.inviting.lock().await;
             if let Some(there) = self.neighbours().as_mut().and_then(Neighbours::who) {
@@ -188,68 +185,28 @@ impl Around for Surroundings {
         })
     }
 
-    fn send_away(&self) {
+    fn stop_demo(&self) {
         *self.neighbours() = None;
     }
 
-    fn share(&self, on: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
+    fn set_public_server(&self, on: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
         Box::pin(self.share.set(on))
     }
 
-    fn shared(&self) -> Option<u16> {
+    fn public_port(&self) -> Option<u16> {
         self.share.port()
     }
 
-    fn happened(&self) -> Option<&Happenings> {
+    fn events(&self) -> Option<&Happenings> {
         Some(&self.happened)
     }
 }
 
-/// A home that can only be read: no node runs, and nothing is fetched.
-pub(crate) struct Alone;
+/// The daemon of a data directory that is read-only: nothing runs.
+pub(crate) struct Offline;
 
-impl Around for Alone {
+impl Daemon for Offline {
     fn now(&self) -> Millis {
         clock::now()
-    }
-
-    fn changed(&self) {}
-
-    fn again(&self) {}
-
-    fn purged(&self) {}
-
-    fn find(&self, _: Account, _: Vec<String>) {}
-
-    fn meet(&self, _: Vec<Address>) {}
-
-    fn play<'a>(&'a self, _: Account, _: &'a str, _: (Cid, u64)) -> BoxFuture<'a, Option<Playing>> {
-        Box::pin(async { None })
-    }
-
-    fn card<'a>(&'a self, _: &'a str) -> BoxFuture<'a, Option<Linked>> {
-        Box::pin(async { None })
-    }
-
-    fn network(&self) -> BoxFuture<'_, Option<NetworkView>> {
-        Box::pin(async { None })
-    }
-
-    fn invite(&self) -> BoxFuture<'_, Result<Vec<Account>, String>> {
-        Box::pin(async { Err("the data directory is read-only".to_owned()) })
-    }
-
-    fn send_away(&self) {}
-
-    fn share(&self, _: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
-        Box::pin(async { Ok(None) })
-    }
-
-    fn shared(&self) -> Option<u16> {
-        None
-    }
-
-    fn happened(&self) -> Option<&Happenings> {
-        None
     }
 }

@@ -4,14 +4,15 @@ use std::{
     env,
     io::{self, IsTerminal as _},
     path::PathBuf,
+    sync::Arc,
     time::{SystemTime, UNIX_EPOCH},
 };
 
 use clap::Args;
-use ourspace_node::{Home, HomeError, account};
+use ourspace_node::{Home, HomeError, account, api::Node};
 use ourspace_protocol::time::{Millis, rfc3339};
 
-use crate::{failure::Failure, output::Output};
+use crate::{control::Remote, failure::Failure, output::Output};
 
 /// The environment variable that may say where the home is.
 const VARIABLE: &str = "OURSPACE_HOME";
@@ -46,6 +47,7 @@ pub(crate) struct Context {
     pub(crate) json: bool,
     /// Where answers go.
     pub(crate) output: Output,
+    daemon: Arc<Remote>,
 }
 
 impl Context {
@@ -61,6 +63,7 @@ impl Context {
             home,
             json: global.json,
             output: Output::new(global.json),
+            daemon: Arc::default(),
         })
     }
 
@@ -80,6 +83,31 @@ impl Context {
     /// Whether a person sits at a terminal who can be asked.
     pub(crate) fn can_ask(&self) -> bool {
         !self.json && io::stdin().is_terminal() && io::stderr().is_terminal()
+    }
+
+    /// The node's API, for changes that are not signed. It holds the write lock until it is dropped.
+    pub(crate) fn node(&self) -> Result<Node, Failure> {
+        Ok(Node::new(Arc::new(self.open()?), self.daemon.clone())?)
+    }
+
+    /// The node's API, for changes that are signed with the current time.
+    pub(crate) fn signing_node(&self) -> Result<Node, Failure> {
+        let node = self.node()?;
+        self.signing_time()?;
+        Ok(node)
+    }
+
+    /// The node's API, for reading.
+    pub(crate) fn read_only_node(&self) -> Result<Node, Failure> {
+        Ok(Node::new(
+            Arc::new(self.open_reader()?),
+            self.daemon.clone(),
+        )?)
+    }
+
+    /// Tells a running daemon what the API has changed. Drop the [`Node`] first.
+    pub(crate) fn notify_daemon(&self) -> Result<(), Failure> {
+        self.daemon.flush(&self.home)
     }
 
     /// The home, to read and write.

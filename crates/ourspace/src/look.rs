@@ -112,7 +112,7 @@ impl Lookup for Told {
     fn next(&mut self) -> BoxFuture<'_, Option<Candidate>> {
         let next = self.0.pop().map(|bytes| Candidate {
             bytes,
-            from: "local storage".to_owned(),
+            from: "this home".to_owned(),
         });
         Box::pin(async { next })
     }

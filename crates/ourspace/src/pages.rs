@@ -7,13 +7,18 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use ourspace_node::{Home, mirror::Served, network::Player};
-use ourspace_web::{Around, Front, Hosts, Key, Site};
+use ourspace_node::{
+    Home,
+    api::{Daemon, Node},
+    mirror::Served,
+    network::Player,
+};
+use ourspace_web::{Front, Hosts, Key, Site};
 use tokio::{sync::mpsc, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    around::{Alone, Surroundings},
+    around::{Offline, Surroundings},
     clock,
     control::{self, Control},
     failure::Failure,
@@ -82,10 +87,10 @@ impl Pages {
             None => Arc::new(Served::new(Arc::clone(&home))?),
         };
         let site = Arc::new(Site::new(Arc::clone(&home), served)?);
-        let around: Arc<dyn Around> = match node {
+        let daemon: Arc<dyn Daemon> = match node {
             Some(node) => {
                 let control = Control {
-                    home,
+                    home: Arc::clone(&home),
                     node: node.node.clone(),
                     inputs: node.inputs.clone(),
                     ways: node.parts.ways.clone(),
@@ -107,7 +112,7 @@ impl Pages {
                     inviting: tokio::sync::Mutex::default(),
                 })
             }
-            None => Arc::new(Alone),
+            None => Arc::new(Offline),
         };
         let listener = port.listen(Ipv4Addr::LOCALHOST).await?;
         let address = listener.local_addr()?;
@@ -115,7 +120,7 @@ impl Pages {
         let until = self.stop.clone().cancelled_owned();
         let serving = ourspace_web::serve(listener, router, until);
         self.tasks.push(tokio::spawn(serving));
-        self.front.open(site, around);
+        self.front.serve_app(site, Node::new(home, daemon)?);
         Ok(format!("http://{address}/"))
     }
 

@@ -6,6 +6,7 @@ use std::{
 };
 
 use jiff::{Timestamp, civil, tz::TimeZone};
+use ourspace_node::api::{FollowTarget, TargetError};
 use ourspace_protocol::{
     account::Account,
     feed::{check::forms, clean, model::Followee},
@@ -171,12 +172,21 @@ pub(crate) fn place(text: &str) -> Result<String, String> {
 
 /// Whom one can follow: an account, or the address of a web feed.
 pub(crate) fn followee(text: &str) -> Result<Followee, String> {
-    if text.contains("://") {
-        return clean::url(text)
+    match text
+        .parse()
+        .map_err(|error: TargetError| error.to_string())?
+    {
+        FollowTarget::Account(account) => Ok(Followee::Account(account)),
+        FollowTarget::Invite(link) => Ok(Followee::Account(link.account)),
+        FollowTarget::WebFeed(url) => clean::url(&url)
             .map(Followee::Feed)
-            .ok_or_else(|| "not a valid web feed URL".to_owned());
+            .ok_or_else(|| "not a valid web feed URL".to_owned()),
     }
-    account(text).map(Followee::Account)
+}
+
+/// A pair of opposite flags; `None` if neither was given.
+pub(crate) fn switch(on: bool, off: bool) -> Option<bool> {
+    (on || off).then_some(on)
 }
 
 /// `NAME=VALUE`; an empty text is `None`.

@@ -46,7 +46,7 @@ pub struct Mnemonic {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum MnemonicError {
     /// Not 12, 15, 18, 21 or 24 words.
-    #[error("found {found} words, but a recovery phrase has 12 (or 15, 18, 21 or 24)")]
+    #[error("found {found} words, but a phrase has 12 (or 15, 18, 21 or 24)")]
     Count {
         /// How many there are.
         found: usize,
@@ -388,7 +388,7 @@ mod tests {
         let error = |text: &str| Mnemonic::parse(text).unwrap_err().to_string();
         assert_eq!(
             error("legal winner thank"),
-            "found 3 words, but a recovery phrase has 12 (or 15, 18, 21 or 24)"
+            "found 3 words, but a phrase has 12 (or 15, 18, 21 or 24)"
         );
         for (typed, meant) in [
             ("sausag", "sausage"),

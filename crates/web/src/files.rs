@@ -31,12 +31,16 @@ pub(crate) async fn give(
     let Found::Coming(path, cid, size) = found else {
         return site::found(request, found);
     };
-    let playing = place.around.play(account, &path, (cid, size)).await;
+    let playing = place
+        .node
+        .daemon()
+        .stream(account, &path, (cid, size))
+        .await;
     let playing = playing.map_or(Found::Nothing, |playing| {
         Found::File(Resource {
             path,
             cid,
-            lasting: true,
+            immutable: true,
             content: Content::Playing(Box::new(playing)),
         })
     });

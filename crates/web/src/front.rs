@@ -11,14 +11,13 @@ use axum::{
     http::StatusCode,
     response::{IntoResponse as _, Response},
 };
+use ourspace_node::api::Node;
 use ourspace_protocol::time::Millis;
 use tokio::sync::{mpsc, watch};
 use tower::ServiceExt as _;
 
 use crate::{
-    advice::Lists,
     api,
-    around::Around,
     door::{Door, Hosts, Key},
     moving::Moving,
     pages::{self, beginning, network, start},
@@ -56,7 +55,7 @@ impl Front {
     }
 
     /// Shows the first pages, on which a person makes the account of the home at `home`. Something
-    /// comes when it is made: then [`open`](Self::open) is to be called.
+    /// comes when it is made: then [`serve_app`](Self::serve_app) is to be called.
     pub fn begin(&self, home: PathBuf, clock: fn() -> Millis) -> mpsc::Receiver<()> {
         let (made, told) = mpsc::channel(1);
         let begun = beginning::Beginning::new(home, clock, (made, self.open.subscribe()));
@@ -65,14 +64,13 @@ impl Front {
     }
 
     /// Shows the app.
-    pub fn open(&self, site: Arc<Site>, around: Arc<dyn Around>) {
+    pub fn serve_app(&self, site: Arc<Site>, node: Node) {
         let door = self.door.clone();
         let moving = Moving::default();
         let place = Arc::new(Place {
+            node,
             site,
-            around,
             door,
-            lists: Lists::default(),
             moving,
         });
         tokio::spawn(network::go_on_sharing(Arc::clone(&place)));

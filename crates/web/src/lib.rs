@@ -17,18 +17,14 @@
 //! of its own (DNS rebinding). Sockets are handed in; nothing here opens one, and the time comes
 //! from [`Around`].
 
-mod advice;
 mod api;
-mod around;
 mod assets;
+mod compat;
 mod door;
 mod explain;
 mod files;
-mod following;
 mod front;
-mod lists;
 mod live;
-mod moderation;
 mod moving;
 mod pages;
 mod place;
@@ -39,7 +35,8 @@ mod site;
 mod uploads;
 mod words;
 
-pub use around::{Around, NetworkView, PeerView};
+#[doc(hidden)]
+pub use compat::*;
 pub use door::{Hosts, Key};
 pub use explain::{Explain, Finding};
 pub use front::Front;

@@ -27,7 +27,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "ourspace-web",
         &[
             "ourspace-protocol",
-            "ourspace-store",
             "ourspace-wallet",
             "ourspace-media",
             "ourspace-node",
@@ -131,6 +130,7 @@ mod tests {
             ("ourspace-node", "ourspace-web"),
             ("ourspace-store", "ourspace-node"),
             ("ourspace-web", "ourspace"),
+            ("ourspace-web", "ourspace-store"),
         ] {
             let expected = Some(format!("{from} must not depend on {to}"));
             assert_eq!(wrong(edge(from, to, false)), expected);

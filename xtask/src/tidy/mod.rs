@@ -6,6 +6,7 @@
 mod cycles;
 mod docs;
 mod edges;
+mod frontends;
 mod length;
 mod manifests;
 mod modules;
@@ -59,6 +60,7 @@ fn complaints() -> Result<Complaints> {
     for source in &tree.sources {
         all.extend(length::check(source));
         all.extend(shape::check(source));
+        all.extend(frontends::check(source));
         all.extend(reach::check(source));
     }
     Ok(all)

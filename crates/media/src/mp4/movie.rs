@@ -48,7 +48,7 @@ impl<'a> Movie<'a> {
             fill(&mut tracks, &parts, fragments, units)?;
         }
         if tracks.iter().all(|track| track.chunks.is_empty()) {
-            return Err(damaged("it has no video or audio track"));
+            return Err(damaged("it has no video or audio data"));
         }
         let duration = tracks.iter().map(Track::duration).max().unwrap_or(0);
         if wide {

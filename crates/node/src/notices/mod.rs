@@ -15,7 +15,9 @@ mod view;
 pub use crate::mailbox::unheard;
 pub use echo::{Echo, echo, known};
 pub use room::{Letter, Mailroom};
+pub(crate) use thread::filtered_thread;
 pub use thread::{
     Branch, Outline, ThreadEntry, ThreadError, ThreadView, first_of_thread, outline, thread,
 };
 pub use view::{NotificationView, count_unread, item, mark_read, notifications, unread};
+pub(crate) use view::{filtered, filtered_unread};

@@ -82,15 +82,24 @@ impl<E: Into<ReadError>> From<E> for ThreadError {
 /// # Errors
 /// [`ThreadError`].
 pub fn thread(home: &Home, account: Account, id: ItemId) -> Result<ThreadView, ThreadError> {
-    let reader = home.store().read()?;
-    let root = first_of_thread(&reader, account, id)?;
-    let mut desk = Desk::new(&reader);
+    filtered_thread(&home.store().read()?, (account, id), |_, _| true)
+}
+
+/// A thread with only the replies that are `shown`.
+pub(crate) fn filtered_thread(
+    reader: &Reader<'_>,
+    (account, id): Named,
+    shown: impl Fn(Account, &ourspace_protocol::feed::model::Item) -> bool,
+) -> Result<ThreadView, ThreadError> {
+    let root = first_of_thread(reader, account, id)?;
+    let mut desk = Desk::new(reader);
     let mut view = |(account, id)| {
         let item = desk.find(account, id)?;
+        let item = item.filter(|item| (account, id) == root || shown(account, item));
         Ok::<_, ReadError>(item.map(|item| ItemView::new(account, &item)))
     };
     let item = view(root)?;
-    let answers = answers(&reader, root)?;
+    let answers = answers(reader, root)?;
     let circle = reader.circle(&[root.0])?;
     let mut near = HashMap::from([(root.0, true)]);
     for (whose, _) in answers.keys() {

@@ -50,24 +50,55 @@ pub struct NotificationView {
 /// [`ReadError`].
 pub fn notifications(
     home: &Home,
-    mut before: Option<Cursor>,
+    before: Option<Cursor>,
     limit: usize,
 ) -> Result<Vec<NotificationView>, ReadError> {
-    let reader = home.store().read()?;
+    let (own, all) = (home.account()?, |_: &str, _| Ok(true));
+    filtered(&home.store().read()?, own, (before, limit), all)
+}
+
+/// Notifications that are `shown`, given their reason and item. Mailboxes are bounded, and so is
+/// the search.
+pub(crate) fn filtered(
+    reader: &Reader<'_>,
+    own: Account,
+    (mut before, limit): (Option<Cursor>, usize),
+    shown: impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>,
+) -> Result<Vec<NotificationView>, ReadError> {
     let read: Millis = reader.setting(READ)?.unwrap_or(0);
     let mut found = Vec::new();
-    // Some are not shown: of what was deleted, or taken back with a device.
     while found.len() < limit {
-        let some = reader.notices_before(home.account()?, before, limit)?;
-        let is_last = some.len() < limit;
-        before = some.last().map(cursor);
-        found.extend(views(home, &reader, some, read)?);
+        let batch = reader.notices_before(own, before, limit)?;
+        let is_last = batch.len() < limit;
+        before = batch.last().map(cursor);
+        // This also drops those whose item was deleted, or whose device was revoked.
+        found.extend(views(reader, own, (batch, read), &shown)?);
         if is_last {
             break;
         }
     }
     found.truncate(limit);
     Ok(found)
+}
+
+/// Like [`unread`], with only those that are `shown`.
+pub(crate) fn filtered_unread(
+    reader: &Reader<'_>,
+    own: Account,
+    limit: usize,
+    shown: impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>,
+) -> Result<(Vec<NotificationView>, Millis), ReadError> {
+    let read: Millis = reader.setting(READ)?.unwrap_or(0);
+    let (mut found, mut last) = (Vec::new(), read);
+    while found.len() < limit {
+        let batch = reader.notices_since(own, last, limit - found.len())?;
+        let Some(newest) = batch.last() else {
+            break;
+        };
+        last = newest.came;
+        found.extend(views(reader, own, (batch, read), &shown)?);
+    }
+    Ok((found, last))
 }
 
 fn cursor(kept: &KeptNotice) -> Cursor {
@@ -81,11 +112,8 @@ fn cursor(kept: &KeptNotice) -> Cursor {
 /// # Errors
 /// [`ReadError`].
 pub fn unread(home: &Home, limit: usize) -> Result<(Vec<NotificationView>, Millis), ReadError> {
-    let reader = home.store().read()?;
-    let read: Millis = reader.setting(READ)?.unwrap_or(0);
-    let all = reader.notices_since(home.account()?, read, limit)?;
-    let last = all.last().map_or(read, |kept| kept.came);
-    Ok((views(home, &reader, all, read)?, last))
+    let (own, all) = (home.account()?, |_: &str, _| Ok(true));
+    filtered_unread(&home.store().read()?, own, limit, all)
 }
 
 /// Notices that are looked at for a count.
@@ -118,12 +146,11 @@ pub fn count_unread<E: From<ReadError>>(
 }
 
 fn views(
-    home: &Home,
     reader: &Reader<'_>,
-    all: Vec<KeptNotice>,
-    read: Millis,
+    own: Account,
+    (all, read): (Vec<KeptNotice>, Millis),
+    shown: &impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>,
 ) -> Result<Vec<NotificationView>, ReadError> {
-    let own = home.account()?;
     let circle = reader.circle(&[own])?;
     let mut desk = Desk::new(reader);
     let mut views = Vec::new();
@@ -131,6 +158,9 @@ fn views(
         let Some((reason, about)) = kept.reason else {
             continue;
         };
+        if !shown(reason.name(), kept.key)? {
+            continue;
+        }
         let Some(item) = desk.item(&kept)? else {
             continue;
         };

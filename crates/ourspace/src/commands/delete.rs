@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::{compose, read, which};
+use ourspace_node::{read, which};
 use ourspace_protocol::{account::Account, dag::Cid, feed::model::ItemId, time::Millis};
 use serde::Serialize;
 
@@ -70,9 +70,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
     }
     drop(reader);
-    let home = context.open()?;
-    let now = context.signing_time()?;
-    let published = compose::delete(&home, now, &ids)?;
+    let published = context.signing_node()?.delete(&ids)?;
     let names: Vec<String> = ids.iter().map(ToString::to_string).collect();
     let text = format!(
         "deleted {}; copies that others made may remain",

@@ -98,9 +98,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             warning: arguments.warning,
             alts: arguments.alts,
         };
-        let home = context.open()?;
-        let now = context.signing_time()?;
-        let posted = Posted::new(compose::edit(&home, now, id, edit)?);
+        let posted = Posted::new(context.signing_node()?.edit(id, edit)?);
         let text = match posted.changed {
             true => format!("edited {id}"),
             false => format!("no changes to {id}"),

@@ -4,15 +4,10 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
+    api::{FollowOptions, FollowTarget, Followed, FollowsError, TargetError},
     connectivity::{Dht, DhtState},
-    follows::{self, Wish},
-    webfeeds::{self, WebWish},
 };
-use ourspace_protocol::{
-    account::Account,
-    feed::model::Target,
-    link::{Link, LinkError},
-};
+use ourspace_protocol::account::Account;
 use ourspace_store::NetworkStore;
 use serde::Serialize;
 
@@ -21,7 +16,6 @@ use crate::{
     context::Context,
     control::{Client, Request},
     failure::Failure,
-    link::worth_dialling,
     parse,
     view::NetworkView,
 };
@@ -40,6 +34,7 @@ Examples:
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --quiet
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --at https://example.org/feed/
+  ourspace follow example.org
   ourspace follow https://example.org/podcast.xml
   ourspace follow 'ourspace:0x52908400098527886E0F7030069857D2E4169EE7?peer=/ip4/…'
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --peer /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
@@ -90,17 +85,38 @@ struct Manner {
     title: Option<String>,
 }
 
-impl Manner {
-    fn is_quiet(&self, before: bool) -> bool {
-        self.quiet || (before && !self.public)
-    }
-
-    fn is_text_only(&self, before: bool) -> bool {
-        self.text_only || (before && !self.with_media)
+impl Arguments {
+    /// The options that were given, if they fit the target.
+    fn options(&self, target: &FollowTarget) -> Result<FollowOptions, Failure> {
+        let manner = &self.manner;
+        let is_web = matches!(target, FollowTarget::WebFeed(_));
+        let has_source = !self.locations.is_empty() || !self.peers.is_empty();
+        let misfit = match is_web {
+            true if has_source => Some("--at and --peer only apply to accounts, not to web feeds"),
+            true if manner.pin => Some(
+                "--pin only applies to accounts; for web feeds, the newest episodes are stored",
+            ),
+            false if manner.private => {
+                Some("--private only applies to web feeds, which you follow by URL")
+            }
+            _ => None,
+        };
+        if let Some(why) = misfit {
+            return Err(Failure::usage(why));
+        }
+        Ok(FollowOptions {
+            quiet: parse::switch(manner.quiet, manner.public),
+            text_only: parse::switch(manner.text_only, manner.with_media),
+            pinned: manner.pin.then_some(true),
+            quota: manner.quota.map(Some),
+            title: manner.title.clone(),
+            private: manner.private,
+            locations: self.locations.clone(),
+        })
     }
 }
 
-/// What it answers.
+/// The output with `--json`.
 #[derive(Debug, Serialize)]
 struct Answer {
     account: Account,
@@ -113,53 +129,46 @@ struct Answer {
 
 /// Follows.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let link = match Link::is_meant(&arguments.whom) {
-        true => Some(link(&arguments.whom)?),
-        false => None,
-    };
-    let web = link.is_none() && arguments.whom.contains("://");
-    let (account, quiet) = match web {
-        true => follow_web(arguments, context)?,
-        false => follow(arguments, context, link.as_ref())?,
-    };
-    let mut node = Client::connect(&context.home)?;
-    if let Some(link) = &link {
-        begin_with(link, node.as_mut(), context)?;
-    }
-    if !web && !arguments.locations.is_empty() {
-        follows::found_at(&context.open()?, account, &arguments.locations)?;
-    }
-    // Also where a node runs: one that is away now is dialled by the next start, too.
+    let target = arguments.whom.parse();
+    let target = target.map_err(|error: TargetError| Failure::usage(error.to_string()))?;
+    let options = arguments.options(&target)?;
+    let followed = context.signing_node()?.follow(&target, &options);
+    let Followed {
+        account,
+        url,
+        quiet,
+    } = followed.map_err(|error| match error {
+        FollowsError::QuietTitle => {
+            Failure::usage(format!("{error}: remove --title or add --public"))
+        }
+        error => error.into(),
+    })?;
+    let mut daemon = Client::connect(&context.home)?;
+    // Saved even if the daemon runs: a peer that is offline now is dialed at the next start.
     if !arguments.peers.is_empty() {
         NetworkStore::open(&context.home)?.put_nodes(&arguments.peers, context.now()?)?;
     }
-    if let Some(node) = &mut node {
-        for peer in &arguments.peers {
-            let address = peer.clone();
-            node.one(&Request::Dial { address })?;
-        }
-        node.one(&Request::Changed)?;
-        let locations = arguments.locations.clone();
-        if !web {
-            node.one(&Request::Find { account, locations })?;
+    if let Some(daemon) = &mut daemon {
+        for address in arguments.peers.iter().cloned() {
+            daemon.one(&Request::Dial { address })?;
         }
     }
+    context.notify_daemon()?;
+    let web = url.is_some();
+    let name = url.clone().unwrap_or_else(|| account.to_string());
+    let has_source = !matches!(target, FollowTarget::Account(_))
+        || !arguments.locations.is_empty()
+        || !arguments.peers.is_empty();
+    let mut text = match account == context.read_only_node()?.account() {
+        true => "that is your own account's link: connecting to that device".to_owned(),
+        false => said(&name, daemon.as_mut(), has_source)?,
+    };
     let answer = Answer {
         account,
-        url: web.then(|| arguments.whom.clone()),
+        url,
         quiet,
-        node: node.is_some(),
+        node: daemon.is_some(),
     };
-    let whom = match web {
-        true => arguments.whom.clone(),
-        false => account.to_string(),
-    };
-    let somewhere = web || link.is_some() || !arguments.locations.is_empty();
-    let mut text = said(
-        &whom,
-        node.as_mut(),
-        somewhere || !arguments.peers.is_empty(),
-    )?;
     if quiet && !web {
         text.push_str("\nthis is a quiet follow, so new posts can take up to 25 minutes to arrive");
     }
@@ -190,108 +199,4 @@ fn said(whom: &str, node: Option<&mut Client>, somewhere: bool) -> Result<String
             "following {whom}; searching for their posts: run `ourspace follows` to see progress"
         ),
     })
-}
-
-fn link(text: &str) -> Result<Link, Failure> {
-    if let Ok(Target::Item(author, _)) = text.trim().parse() {
-        return Err(Failure::usage(format!(
-            "that is a link to a post; to follow its author, run `ourspace follow {author}`"
-        )));
-    }
-    text.parse()
-        .map_err(|error: LinkError| Failure::usage(error.to_string()))
-}
-
-/// Connects to the nodes of a link; where no node runs, the next one does it at its start.
-fn begin_with(link: &Link, node: Option<&mut Client>, context: &Context) -> Result<(), Failure> {
-    if let Some(node) = node {
-        let network: NetworkView = serde_json::from_value(node.one(&Request::Network)?)?;
-        for peer in worth_dialling(link.peers(), &network.listen) {
-            let address = peer.as_str().to_owned();
-            node.one(&Request::Dial { address })?;
-        }
-        return Ok(());
-    }
-    // Which of them are worth dialling is seen when it is known where the node listens.
-    let peers = link.peers().iter();
-    let peers: Vec<String> = peers.map(|peer| peer.as_str().to_owned()).collect();
-    NetworkStore::open(&context.home)?.put_linked(&peers)?;
-    Ok(())
-}
-
-/// Why it names nobody, and how a web site is named.
-fn whom_instead(whom: &str, why: String) -> String {
-    match whom.contains('.') && !whom.contains(char::is_whitespace) {
-        true => format!("{why}; to follow a website, use its full URL: https://{whom}"),
-        false => why,
-    }
-}
-
-fn follow(
-    arguments: &Arguments,
-    context: &Context,
-    link: Option<&Link>,
-) -> Result<(Account, bool), Failure> {
-    if arguments.manner.private {
-        return Err(Failure::usage(
-            "--private only applies to web feeds, which you follow by URL",
-        ));
-    }
-    let account = match link {
-        Some(link) => link.account,
-        None => parse::account(&arguments.whom)
-            .map_err(|why| Failure::usage(whom_instead(&arguments.whom, why)))?,
-    };
-    let home = context.open()?;
-    let known = follows::wish_of(&home, account)?.unwrap_or_default();
-    let wish = Wish {
-        quiet: arguments.manner.is_quiet(known.quiet),
-        text_only: arguments.manner.is_text_only(known.text_only),
-        pinned: known.pinned || arguments.manner.pin,
-        quota: arguments.manner.quota.or(known.quota),
-        title: arguments.manner.title.as_deref(),
-    };
-    if wish.quiet && wish.title.is_some() {
-        return Err(untitled());
-    }
-    follows::follow(&home, context.signing_time()?, account, wish)?;
-    Ok((account, wish.quiet))
-}
-
-fn untitled() -> Failure {
-    Failure::usage(
-        "--title cannot be used with a quiet follow, because nicknames are public: remove \
-         --title or add --public",
-    )
-}
-
-/// A feed of the ordinary web.
-fn follow_web(arguments: &Arguments, context: &Context) -> Result<(Account, bool), Failure> {
-    if !arguments.locations.is_empty() || !arguments.peers.is_empty() {
-        return Err(Failure::usage(
-            "--at and --peer only apply to accounts, not to web feeds",
-        ));
-    }
-    if arguments.manner.pin {
-        return Err(Failure::usage(
-            "--pin only applies to accounts; for web feeds, the newest episodes are stored",
-        ));
-    }
-    let home = context.open()?;
-    let known = webfeeds::wish_of(&home, &arguments.whom)?;
-    // An address in a private network is nothing for a public list.
-    let quiet = known.map_or(arguments.manner.private, |known| known.quiet);
-    let known = known.unwrap_or_default();
-    let wish = WebWish {
-        quiet: arguments.manner.is_quiet(quiet),
-        text_only: arguments.manner.is_text_only(known.text_only),
-        quota: arguments.manner.quota.or(known.quota),
-        title: arguments.manner.title.as_deref(),
-        private: known.private || arguments.manner.private,
-    };
-    if wish.quiet && wish.title.is_some() {
-        return Err(untitled());
-    }
-    let account = webfeeds::follow(&home, context.signing_time()?, &arguments.whom, wish)?;
-    Ok((account, wish.quiet))
 }

@@ -10,7 +10,8 @@ use std::{
 use clap::{ArgGroup, Args};
 use ourspace_node::{
     Home,
-    follows::{self, Wish},
+    api::{FollowOptions, FollowTarget},
+    follows,
     mirror::{self, MirrorView, MirrorsView},
 };
 use ourspace_protocol::account::Account;
@@ -101,16 +102,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         change(arguments, whom, context)?;
     }
     if let Some(total) = arguments.total {
-        mirror::limit(&context.open()?, total)?;
+        context.node()?.set_storage_limit(total)?;
     }
     if arguments.pause || arguments.resume {
-        mirror::pause(&context.open()?, arguments.pause)?;
+        context.node()?.pause_media(arguments.pause)?;
     }
-    if (arguments.resume || arguments.total.is_some())
-        && let Some(mut node) = Client::connect(&context.home)?
-    {
-        node.one(&Request::Again)?;
-    }
+    context.notify_daemon()?;
     let home = context.open_reader()?;
     if arguments.wait {
         wait(arguments, &home, context)?;
@@ -156,29 +153,21 @@ fn own(whom: Account) -> Failure {
 }
 
 fn change(arguments: &Arguments, whom: Account, context: &Context) -> Result<(), Failure> {
-    let home = context.open()?;
-    if home.account()? == whom {
+    let node = context.signing_node()?;
+    if node.account() == whom {
         return Err(own(whom));
     }
-    let known = follows::wish_of(&home, whom)?.ok_or_else(|| not_followed(whom))?;
-    let wish = Wish {
-        pinned: (known.pinned || arguments.pin) && !arguments.unpin,
-        text_only: (known.text_only || arguments.text_only) && !arguments.with_media,
-        quota: arguments.quota.or(known.quota),
-        ..known
+    follows::wish_of(node.home(), whom)?.ok_or_else(|| not_followed(whom))?;
+    let options = FollowOptions {
+        pinned: parse::switch(arguments.pin, arguments.unpin),
+        text_only: parse::switch(arguments.text_only, arguments.with_media),
+        quota: arguments.quota.map(Some),
+        ..FollowOptions::default()
     };
-    follows::follow(&home, context.signing_time()?, whom, wish)?;
+    node.follow(&FollowTarget::Account(whom), &options)?;
     if arguments.unpin {
-        // What was over the limit for its sake need not be any more.
-        let total = mirror::mirrors(&home)?.quota;
-        mirror::limit(&home, total)?;
-    }
-    if let Some(mut node) = Client::connect(&context.home)? {
-        node.one(&Request::Changed)?;
-        node.one(&Request::Find {
-            account: whom,
-            locations: Vec::new(),
-        })?;
+        // Its files may now be evicted.
+        node.set_storage_limit(mirror::mirrors(node.home())?.quota)?;
     }
     Ok(())
 }

@@ -175,6 +175,11 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         _ => false,
     };
     let done = dispatch(command, context)?;
+    // The change is made, and the daemon also polls the store, so this is not a failure.
+    if let Err(failure) = context.notify_daemon() {
+        tracing::debug!(error = failure.text(), "could not notify the node");
+    }
+    // For jobs on the whole data directory, such as an import.
     control::changed(&context.home);
     if !told {
         warn(context);

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::notices::{self, NotificationView};
+use ourspace_node::notices::NotificationView;
 
 use super::Outcome;
 use crate::{
@@ -32,19 +32,19 @@ pub(crate) struct Arguments {
 
 /// Shows them.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let home = match arguments.mark_read {
-        true => context.open()?,
-        false => context.open_reader()?,
+    let node = match arguments.mark_read {
+        true => context.node()?,
+        false => context.read_only_node()?,
     };
     let (all, until) = match arguments.unread {
         true => {
-            let (all, until) = notices::unread(&home, arguments.limit)?;
+            let (all, until) = node.snapshot()?.unread_notifications(arguments.limit)?;
             (all, Some(until))
         }
-        false => (notices::notifications(&home, None, arguments.limit)?, None),
+        false => (node.snapshot()?.notifications(None, arguments.limit)?, None),
     };
     if arguments.mark_read {
-        notices::mark_read(&home, until)?;
+        node.mark_notifications_read(until)?;
     }
     let text = match all.as_slice() {
         [] if arguments.unread => "no unread notifications".to_owned(),
@@ -59,12 +59,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 fn text(one: &NotificationView) -> String {
     let did = match one.reason {
         "reply" => "replied to you",
-        "quoted your post" => "quoted you",
-        "reposted your post" => "reposted you",
-        "liked your post" => "likes a post of yours",
-        "voted in your poll" => "voted in a poll of yours",
-        "replied in your thread" => "replied in a thread of yours",
-        "followed you" => "follows you",
+        "quote" => "quoted your post",
+        "repost" => "reposted your post",
+        "like" => "liked your post",
+        "vote" => "voted in your poll",
+        "thread" => "replied in your thread",
+        "follow" => "followed you",
         _ => "mentioned you",
     };
     let new = if one.unread { "* " } else { "" };

@@ -6,7 +6,7 @@ use clap::{ArgGroup, Args};
 use ourspace_node::{
     Home,
     attach::Attacher,
-    compose::{self, Draft, Relation},
+    compose::{Draft, Relation},
     which,
 };
 use ourspace_protocol::{
@@ -182,14 +182,14 @@ fn publish(
             "nothing to publish: provide text, --title or --media FILE",
         ));
     }
-    let home = context.open()?;
-    let now = context.signing_time()?;
+    let node = context.signing_node()?;
+    let (home, now) = (node.home(), node.now());
     let there = match (&relation.like, &relation.repost) {
         (Some(_), _) => "already liked:",
         (_, Some(_)) => "already reposted:",
         _ => "already published:",
     };
-    let (relation, text) = relate(&home, relation, text)?;
+    let (relation, text) = relate(home, relation, text)?;
     let mut draft = Draft {
         relation,
         date: arguments.date,
@@ -205,14 +205,14 @@ fn publish(
     };
     let mut stage = None;
     if !media.is_empty() {
-        let mut attacher = Attacher::new(&home, arguments.date.unwrap_or(now))?;
+        let mut attacher = Attacher::new(home, arguments.date.unwrap_or(now))?;
         for ready in media {
             let attachment = ready.attach(&mut attacher, arguments.original, context)?;
             draft.attachments.push(attachment);
         }
         stage = Some(attacher.finish());
     }
-    let posted = Posted::new(compose::post(&home, now, draft, stage)?);
+    let posted = Posted::new(node.post(draft, stage)?);
     let text = match posted.changed {
         true => format!("published {}", posted.id),
         false => format!("{there} {}", posted.id),

@@ -9,6 +9,7 @@ use std::{
 use clap::Args;
 use ourspace_node::{
     Home,
+    api::Node,
     attach::{self, AttachError, Attacher},
     compose::{self, ProfileEdit},
     read,
@@ -17,7 +18,6 @@ use ourspace_node::{
 use ourspace_protocol::{
     feed::model::{Attachment, Followee, Link, Payment},
     limits,
-    time::Millis,
 };
 
 use super::Outcome;
@@ -128,23 +128,23 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     parse::fits("name", arguments.name.as_ref(), limits::LINE_BYTES)?;
     parse::fits("bio", arguments.bio.as_ref(), limits::BIO_BYTES)?;
     drop(context.open_reader()?);
-    let home = context.open()?;
-    let now = context.signing_time()?;
+    let node = context.signing_node()?;
+    let (home, now) = (node.home(), node.now());
     if arguments.edits() {
-        change(&home, now, arguments)?;
+        change(&node, arguments)?;
     }
     if let Some(places) = &arguments.places {
         let places = places.iter().filter(|place| !place.is_empty());
         let places: Vec<String> = places.cloned().collect();
-        compose::lies_at(&home, now, &places)?;
+        compose::lies_at(home, now, &places)?;
     }
     if let Some(who) = &arguments.follow.follow {
-        compose::follow(&home, now, who, arguments.follow.title.as_deref())?;
+        compose::follow(home, now, who, arguments.follow.title.as_deref())?;
     }
     if let Some(who) = &arguments.follow.unfollow {
-        compose::unfollow(&home, now, who)?;
+        compose::unfollow(home, now, who)?;
     }
-    let profile = read::profile(&home)?;
+    let profile = read::profile(home)?;
     context.output.done(&profile, &describe(&profile))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -172,8 +172,8 @@ impl Arguments {
     }
 }
 
-fn change(home: &Home, now: Millis, arguments: &Arguments) -> Result<(), Failure> {
-    let mut attacher = Attacher::new(home, now)?;
+fn change(node: &Node, arguments: &Arguments) -> Result<(), Failure> {
+    let mut attacher = Attacher::new(node.home(), node.now())?;
     let avatar = picture(arguments.avatar.as_deref(), |file| {
         attacher.add_avatar(file)
     })?;
@@ -199,7 +199,7 @@ fn change(home: &Home, now: Millis, arguments: &Arguments) -> Result<(), Failure
         }),
         language: contact.lang.clone(),
     };
-    compose::edit_profile(home, now, edit, Some(attacher.finish()))?;
+    node.edit_profile(edit, Some(attacher.finish()))?;
     Ok(())
 }
 
@@ -262,7 +262,7 @@ fn describe(profile: &ProfileView) -> String {
         line("pay", &format!("{} {}", payment.kind, payment.address));
     }
     for name in &contact.names {
-        line("domain", name);
+        line("claims", name);
     }
     line("language", contact.language.as_deref().unwrap_or_default());
     for place in &profile.places {

@@ -8,19 +8,14 @@ use std::{
 
 use clap::Args;
 use ourspace_node::{
-    Home, follows,
-    mirror::{self, Purge},
+    api::{Node, Snapshot},
+    mirror::Purge,
 };
 use ourspace_protocol::dag::Cid;
 use serde::Serialize;
 
 use super::Outcome;
-use crate::{
-    context::Context,
-    control::{Client, Request},
-    failure::Failure,
-    parse,
-};
+use crate::{context::Context, failure::Failure, parse};
 
 /// How often it is looked whether the node has dropped the bytes, and for how long.
 const LOOK: Duration = Duration::from_millis(50);
@@ -55,43 +50,32 @@ struct Answer {
 /// Purges.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let what = named(&arguments.what)?;
-    let home = context.open()?;
-    let (denied, is_whole) = known(&home, what)?;
-    match arguments.undo {
-        true => {
-            if !denied {
-                let what = &arguments.what;
-                return Err(Failure::refused(format!("{what} is not blocked")));
-            }
-            mirror::unpurge(&home, what)?;
+    let node = match (what, arguments.undo) {
+        (Purge::Account(_), false) => context.signing_node()?,
+        _ => context.node()?,
+    };
+    let (denied, is_whole) = known(&node.snapshot()?, what)?;
+    let erased = match arguments.undo {
+        true if !denied => {
+            let what = &arguments.what;
+            return Err(Failure::refused(format!("{what} is not blocked")));
         }
+        true => node.unblock(what).map(|()| true)?,
         false => {
-            mirror::purge(&home, what)?;
-            if let Purge::Account(account) = what {
-                follows::unlist(&home, context.signing_time()?, account)?;
-            }
+            node.block(what)?;
+            // The daemon must stop serving it before the slow part.
+            context.notify_daemon()?;
+            node.erase_purged()?
         }
-    }
-    if let Some(mut node) = Client::connect(&context.home)? {
-        node.one(match arguments.undo {
-            true => &Request::Again,
-            false => &Request::Purged,
-        })?;
-    }
+    };
+    // The daemon can erase its part only after this process has released the write lock.
+    drop(node);
+    context.notify_daemon()?;
+    let at_once = arguments.undo || wait(&context.read_only_node()?)? && erased;
     let answer = Answer {
         purged: arguments.what.clone(),
         undone: arguments.undo,
     };
-    let mut at_once = true;
-    if !arguments.undo {
-        // What was deleted was written over in the database, and is still in its log.
-        let emptied = home.store().empty_log()?;
-        // Of a home on which no node runs, what was dropped before goes now.
-        while home.store().free_space()? {}
-        // The node writes when this program has ended its turn.
-        drop(home);
-        at_once = wait(&context.open_reader()?)? && emptied;
-    }
     let text = match arguments.undo {
         true => "unblocked",
         false if !is_whole => {
@@ -106,18 +90,17 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 /// Whether it is on the deny-list, and whether it can be dropped by itself: a page or a piece of a file cannot.
-fn known(home: &Home, what: Purge) -> Result<(bool, bool), Failure> {
-    let reader = home.store().read()?;
+fn known(snapshot: &Snapshot<'_>, what: Purge) -> Result<(bool, bool), Failure> {
     Ok(match what {
-        Purge::Account(account) => (reader.denies_account(account)?, true),
-        Purge::Cid(cid) => (reader.denies(&cid)?, reader.has_file(cid)?),
+        Purge::Account(account) => (snapshot.is_blocked(account)?, true),
+        Purge::Cid(cid) => (snapshot.is_file_blocked(&cid)?, snapshot.has_file(cid)?),
     })
 }
 
 /// Waits until the node that runs has rewritten its packs; says whether it has.
-fn wait(home: &Home) -> Result<bool, Failure> {
+fn wait(node: &Node) -> Result<bool, Failure> {
     let until = Instant::now() + PATIENCE;
-    while home.store().read()?.purges()? > 0 {
+    while node.snapshot()?.has_pending_purges()? {
         if Instant::now() >= until {
             return Ok(false);
         }

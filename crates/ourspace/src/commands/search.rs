@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::read;
+use ourspace_node::api::item_views;
 
 use super::Outcome;
 use crate::{context::Context, failure::Failure, parse, people};
@@ -32,8 +32,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             "the search query is empty: enter a word or a #tag",
         ));
     }
-    let home = context.open_reader()?;
-    let (items, _) = read::search(&home, &arguments.words.join(" "), None, arguments.limit)?;
+    let (node, query) = (context.read_only_node()?, arguments.words.join(" "));
+    let (hits, _) = node.snapshot()?.search(&query, None, arguments.limit)?;
+    let items = item_views(&hits);
     let text = match items.as_slice() {
         [] => "no results".to_owned(),
         items => people::items(items),

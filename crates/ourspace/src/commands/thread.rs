@@ -3,12 +3,7 @@
 use std::{collections::BTreeMap, process::ExitCode};
 
 use clap::Args;
-use ourspace_node::{
-    notices::{self, ThreadView},
-    read,
-    view::ItemView,
-    which,
-};
+use ourspace_node::{notices::ThreadView, read, view::ItemView, which};
 use ourspace_protocol::{account::Account, feed::model::Target};
 
 use super::Outcome;
@@ -31,16 +26,17 @@ pub(crate) struct Arguments {
 
 /// Shows it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let home = context.open_reader()?;
-    let Target::Item(account, id) = which::target(&home, &arguments.item)? else {
+    let node = context.read_only_node()?;
+    let home = node.home();
+    let Target::Item(account, id) = which::target(home, &arguments.item)? else {
         return Err(Failure::usage(
             "web pages don't have threads: specify a post ID or link",
         ));
     };
-    let thread = notices::thread(&home, account, id)?;
+    let thread = node.snapshot()?.thread(account, id)?;
     let replies = thread.replies.iter().map(|reply| &reply.item);
     let items: Vec<ItemView> = thread.item.iter().chain(replies).cloned().collect();
-    let text = text(&thread, home.account()?, &read::names(&home, &items)?);
+    let text = text(&thread, home.account()?, &read::names(home, &items)?);
     context.output.answer(&thread, text)?;
     Ok(ExitCode::SUCCESS)
 }
@@ -60,7 +56,7 @@ fn text(thread: &ThreadView, own: Account, names: &BTreeMap<Account, String>) ->
         let name = who(reply.item.account);
         push(&mut out, format_args!("\n\n{indent}{name}"));
         if !reply.near && reply.item.account != own {
-            push(&mut out, format_args!(" (outside your network)"));
+            push(&mut out, format_args!(" (outside the author's network)"));
         }
         for line in people::item(&reply.item).lines() {
             push(&mut out, format_args!("\n{indent}{line}"));

@@ -4,14 +4,15 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
-    Home, read,
+    Home,
+    api::{AccountQuery, Cursor, item_views},
+    read,
     which::{self, WhichError},
 };
 use ourspace_protocol::{
     account::Account,
     feed::model::{ItemId, ItemKey},
 };
-use ourspace_store::Cursor;
 
 use super::Outcome;
 use crate::{context::Context, failure::Failure, parse, people};
@@ -37,27 +38,31 @@ pub(crate) struct Arguments {
 
 /// Shows it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let home = context.open_reader()?;
-    let own = home.account()?;
+    let node = context.read_only_node()?;
+    let (home, own, limit) = (node.home(), node.account(), arguments.limit);
     let before = match &arguments.before {
-        Some(before) => Some(place(&home, before)?),
+        Some(before) => Some(place(home, before)?),
         None => None,
     };
-    let items = match arguments.account {
+    let snapshot = node.snapshot()?;
+    let page = match arguments.account {
         Some(account) => {
             let before = before.as_ref().map(|place| place.key);
-            read::timeline(&home, Some(account), before, arguments.limit)?
+            let query = AccountQuery {
+                account,
+                before,
+                until: None,
+                limit,
+            };
+            snapshot.account_timeline(query, |_| true)?
         }
-        None => {
-            let from = before.as_ref().map(|place| place.cursor);
-            read::home_timeline(&home, from, arguments.limit)?.0
-        }
+        None => snapshot.home_timeline(before.as_ref().map(|place| place.cursor), limit)?,
     };
+    let items = item_views(&page.hits);
     let text = match items.as_slice() {
         [] if before.is_some() => "no older posts".to_owned(),
         [] if arguments.account.is_some_and(|account| account != own) => {
-            let reader = home.store().read()?;
-            let follow = arguments.account.map(|account| reader.follow(account));
+            let follow = arguments.account.map(|account| snapshot.follow(account));
             match follow.transpose()?.flatten() {
                 Some(_) => {
                     "no posts from that account yet; they will sync when a peer that has them is \
@@ -70,7 +75,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         [] => "no posts yet; write one with `ourspace post`. Posts from people you follow appear \
              here after they sync"
             .to_owned(),
-        items => people::timeline(items, own, &read::names(&home, items)?),
+        items => people::timeline(items, own, &read::names(home, items)?),
     };
     context.output.answer(&items, text)?;
     Ok(ExitCode::SUCCESS)

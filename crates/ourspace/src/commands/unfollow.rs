@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::{follows, webfeeds};
+use ourspace_node::api::FollowTarget;
 use ourspace_protocol::feed::model::Followee;
 use serde::Serialize;
 
@@ -28,18 +28,11 @@ struct Answer<'a> {
 
 /// Forgets.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let home = context.open()?;
-    let now = context.signing_time()?;
-    let whom = match &arguments.whom {
-        Followee::Account(account) => {
-            follows::unfollow(&home, now, *account)?;
-            account.to_string()
-        }
-        Followee::Feed(url) => {
-            webfeeds::unfollow(&home, now, url)?;
-            url.clone()
-        }
+    let (target, whom) = match &arguments.whom {
+        Followee::Account(account) => (FollowTarget::Account(*account), account.to_string()),
+        Followee::Feed(url) => (FollowTarget::WebFeed(url.clone()), url.clone()),
     };
+    context.signing_node()?.unfollow(&target)?;
     let text = format!("unfollowed {whom} and removed your copy of their feed");
     context.output.done(&Answer { whom: &whom }, &text)?;
     Ok(ExitCode::SUCCESS)

@@ -5,9 +5,11 @@
 //! the node is only told that there is something new, or asked what it alone knows.
 
 mod client;
+mod remote;
 mod server;
 
 pub(crate) use client::{Client, changed, network};
+pub(crate) use remote::Remote;
 pub(crate) use server::{Control, serve};
 
 use std::{

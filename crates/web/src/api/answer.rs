@@ -9,12 +9,13 @@ use axum::{
     },
     response::{IntoResponse as _, Response},
 };
+use ourspace_node::api::{FollowsError, ModerationError, TargetError};
 use ourspace_protocol::hash::sha256;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Asked, ROUTES, Route, method};
-use crate::{door::Refusal, following::FollowingError, moderation::ModerationError};
+use crate::door::Refusal;
 
 /// Of those who change something: one of them may do so only where it is as it was read.
 static TURN: Mutex<()> = Mutex::new(());
@@ -239,7 +240,7 @@ macro_rules! problems {
     )*};
 }
 
-problems!(failed: ourspace_node::HomeError, ourspace_store::StoreError, ourspace_node::read::ReadError,
+problems!(failed: ourspace_node::HomeError, ourspace_node::read::ReadError,
     ourspace_node::webfeeds::WebFeedError, std::io::Error);
 problems!(refused: ourspace_node::publish::PublishError, ourspace_node::attach::AttachError,
     ourspace_node::follows::FollowError);
@@ -253,11 +254,17 @@ impl From<ModerationError> for Problem {
     }
 }
 
-impl From<FollowingError> for Problem {
-    fn from(error: FollowingError) -> Self {
+impl From<TargetError> for Problem {
+    fn from(error: TargetError) -> Self {
+        Self::new(StatusCode::NOT_FOUND, error)
+    }
+}
+
+impl From<FollowsError> for Problem {
+    fn from(error: FollowsError) -> Self {
         match error {
-            FollowingError::Store(error) => Self::failed(error),
-            error if error.is_nobody() => Self::new(StatusCode::NOT_FOUND, error),
+            FollowsError::Store(error) => Self::failed(error),
+            error if error.is_unknown_target() => Self::new(StatusCode::NOT_FOUND, error),
             error => Self::refused(error),
         }
     }

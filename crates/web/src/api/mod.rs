@@ -6,6 +6,7 @@
 
 mod answer;
 mod describe;
+mod follow_options;
 mod people;
 mod personal;
 mod read;
@@ -27,7 +28,7 @@ use axum::{
 
 use crate::{door::safe, files, live, place::Place};
 use answer::{Answer, Problem};
-pub(crate) use tokens::{Scope, Token, all as tokens, make as make_token, revoke as revoke_token};
+pub(crate) use tokens::make as make_token;
 
 /// Where it is.
 pub(crate) const ROOT: &str = "/api/v1";
@@ -458,7 +459,7 @@ async fn file(
 
 async fn events(State(place): State<Arc<Place>>, headers: HeaderMap) -> Response {
     let shown = headers.get(AUTHORIZATION).cloned();
-    let happened = place.around.happened().cloned();
+    let happened = place.node.daemon().events().cloned();
     live::events(happened.as_ref(), None, move || {
         let shown = shown.as_ref().and_then(|value| value.to_str().ok());
         shown.is_none_or(|shown| tokens::is_known(&place, shown))

@@ -1,5 +1,6 @@
 //! Other people: whom one might follow, and whom one keeps away.
 
+use ourspace_node::mirror::Purge;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -7,14 +8,14 @@ use super::{
     Asked,
     answer::{Answer, Problem},
 };
-use crate::{advice, moderation, words::Words};
+use crate::words::Words;
 
 /// Accounts of one list in an answer.
 const MOST: usize = 10_000;
 
 pub(super) fn suggestions(asked: &Asked) -> Result<Answer, Problem> {
-    let reader = asked.place.home().store().read()?;
-    let all = reader.suggestions(asked.place.own(), asked.limit()?)?;
+    let snapshot = asked.snapshot()?;
+    let all = snapshot.suggestions(asked.limit()?)?;
     let all = all
         .iter()
         .map(|one| json!({ "account": one.account, "friends": one.friends, "friend": one.friend }));
@@ -22,20 +23,19 @@ pub(super) fn suggestions(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn followers(asked: &Asked) -> Result<Answer, Problem> {
-    let reader = asked.place.home().store().read()?;
-    Answer::of(&json!({ "followers": reader.followers(asked.account()?, MOST)? }))
+    let snapshot = asked.snapshot()?;
+    Answer::of(&json!({ "followers": snapshot.followers(asked.account()?, MOST)? }))
 }
 
 pub(super) fn moderated(asked: &Asked) -> Result<Answer, Problem> {
-    let reader = asked.place.home().store().read()?;
-    let hidden = asked.place.lists.of(&reader)?.all().into_iter();
-    let hidden = hidden.map(
-        |(subject, why)| json!({ "what": subject.written().1, "by": why.by, "reason": why.reason }),
-    );
+    let snapshot = asked.snapshot()?;
+    let hidden = snapshot.listings().into_iter();
+    let hidden = hidden
+        .map(|(subject, why)| json!({ "what": subject.uri(), "by": why.by, "reason": why.reason }));
     Answer::of(&json!({
-        "blocked": reader.denied_accounts(MOST)?,
-        "subscribed": advice::subscribed(&reader)?,
-        "exempt": advice::exempted(&reader)?,
+        "blocked": snapshot.blocked(MOST)?,
+        "subscribed": snapshot.subscriptions()?,
+        "exempt": snapshot.exemptions()?,
         "hidden": hidden.collect::<Vec<_>>(),
     }))
 }
@@ -53,37 +53,35 @@ struct Treatment {
 }
 
 pub(super) fn treat(asked: &Asked) -> Result<Answer, Problem> {
-    let (place, account) = (&asked.place, asked.account()?);
+    let (node, account) = (&asked.place.node, asked.account()?);
     let wanted: Treatment = asked.sent()?;
-    let store = place.home().store();
-    if account == place.own() {
+    if account == node.account() {
         return Err(Problem::refused("you cannot moderate your own account"));
     }
-    if wanted.subscribed == Some(true) && store.read()?.follow(account)?.is_none() {
+    if wanted.subscribed == Some(true) && node.snapshot()?.follow(account)?.is_none() {
         return Err(Problem::refused(
             "follow this account first: its block list is part of its feed",
         ));
     }
     // What may be refused comes first, so that nothing else is done then.
     match wanted.advice {
-        Some(reason) if reason.trim().is_empty() => moderation::retract(place, account)?,
+        Some(reason) if reason.trim().is_empty() => node.remove_from_block_list(account)?,
         Some(reason) => {
             let title = Words::wanted(&asked.headers).x("advised-title", &account.to_string());
-            moderation::advise(place, account, (title, reason))?;
+            node.add_to_block_list(account, title, reason)?;
         }
         None => {}
     }
     match wanted.blocked {
-        Some(true) => moderation::block(place, account)?,
-        Some(false) => moderation::unblock(place, account)?,
+        Some(true) => node.block(Purge::Account(account))?,
+        Some(false) => node.unblock(Purge::Account(account))?,
         None => {}
     }
     if let Some(begins) = wanted.subscribed {
-        store.write(|writer| advice::subscribe(writer, account, begins))?;
+        node.subscribe_to_block_list(account, begins)?;
     }
     if let Some(begins) = wanted.exempt {
-        store.write(|writer| advice::exempt(writer, account, begins))?;
+        node.exempt_from_block_lists(account, begins)?;
     }
-    place.looks_different();
     Ok(Answer::done())
 }

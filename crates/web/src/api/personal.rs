@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use ourspace_node::{
     Home,
+    api::{Lists, Muted},
     attach::Attacher,
-    compose::{ProfileEdit, edit_profile},
+    compose::ProfileEdit,
     devices, notices, read,
 };
 use ourspace_protocol::{
     account::Account,
-    feed::model::{Attachment, ItemId, Link, Payment, Target},
+    feed::model::{Attachment, Link, Payment, Target},
     time::{Millis, rfc3339},
 };
-use ourspace_store::Muted;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 use tokio::runtime::Handle;
@@ -24,7 +24,7 @@ use super::{
     read::page,
     write::File,
 };
-use crate::{lists, uploads::Upload};
+use crate::uploads::Upload;
 
 /// What is to be different in the own profile; what is left out stays, and what is null or empty goes.
 #[derive(Debug, Default, Deserialize)]
@@ -85,7 +85,7 @@ fn attach(
 
 pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
     let change: Change = asked.sent()?;
-    let (home, now) = (asked.place.home(), asked.place.around.now());
+    let (home, now) = (asked.place.node.home(), asked.place.node.now());
     let mut attacher = Attacher::new(home, now)?;
     let mut used = Vec::new();
     let mut taken = |picture: Option<Option<File>>, wide| -> Result<_, Problem> {
@@ -109,53 +109,54 @@ pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
         language: change.language,
     };
     as_read(asked, &profile(asked)?)?;
-    edit_profile(home, now, edit, Some(attacher.finish()))?;
+    asked
+        .place
+        .node
+        .edit_profile(edit, Some(attacher.finish()))?;
     used.iter().for_each(Upload::forget);
-    asked.place.around.changed();
     profile(asked)
 }
 
 pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&read::profile_of(asked.place.home(), asked.place.own())?)
+    Answer::of(&read::profile_of(
+        asked.place.node.home(),
+        asked.place.node.account(),
+    )?)
 }
 
 pub(super) fn bookmarks(asked: &Asked) -> Result<Answer, Problem> {
-    let reader = asked.place.home().store().read()?;
+    let snapshot = asked.snapshot()?;
     let before = asked.query.get("before").map(|text| text.parse::<Millis>());
     let before = before.transpose().map_err(|_| {
         Problem::unreadable("`before` must be the `next` value from the previous page")
     })?;
     let limit = asked.limit()?;
-    let marks = reader.bookmarks(before, limit)?;
+    let marks = snapshot.bookmarks(before, limit)?;
     let last = marks.last().filter(|_| marks.len() == limit);
     let next = last.map(|last| last.since.to_string());
     let mut items = Vec::new();
     for mark in marks {
         // One that was deleted since is not shown.
-        items.extend(notices::item(asked.place.home(), mark.account, mark.id)?);
+        items.extend(notices::item(
+            asked.place.node.home(),
+            mark.account,
+            mark.id,
+        )?);
     }
     page(&items, next)
 }
 
 pub(super) fn bookmark(asked: &Asked) -> Result<Answer, Problem> {
     let (account, id) = (asked.account()?, asked.id()?);
-    let home = asked.place.home();
+    let home = asked.place.node.home();
     notices::item(home, account, id)?.ok_or_else(Problem::absent)?;
-    let now = asked.place.around.now();
-    mark(asked, (account, id), Some(now))
+    asked.place.node.bookmark((account, id), true)?;
+    Ok(Answer::done())
 }
 
 pub(super) fn unmark(asked: &Asked) -> Result<Answer, Problem> {
-    mark(asked, (asked.account()?, asked.id()?), None)
-}
-
-fn mark(
-    asked: &Asked,
-    (account, id): (Account, ItemId),
-    since: Option<Millis>,
-) -> Result<Answer, Problem> {
-    let store = asked.place.home().store();
-    store.write(|writer| writer.bookmark(account, id, since))?;
+    let post = (asked.account()?, asked.id()?);
+    asked.place.node.bookmark(post, false)?;
     Ok(Answer::done())
 }
 
@@ -213,8 +214,8 @@ impl Silence {
 }
 
 pub(super) fn silences(asked: &Asked) -> Result<Answer, Problem> {
-    let reader = asked.place.home().store().read()?;
-    let muted = reader.muted(asked.place.around.now())?;
+    let snapshot = asked.snapshot()?;
+    let muted = snapshot.mutes()?;
     let muted = muted
         .iter()
         .map(|(muted, until)| Silence::of(muted, *until));
@@ -228,22 +229,18 @@ pub(super) fn silence(asked: &Asked) -> Result<Answer, Problem> {
         at.ok_or_else(|| Problem::unreadable("`until` must be an RFC 3339 timestamp"))
     });
     let (muted, until) = (wish.muted()?, until.transpose()?);
-    let store = asked.place.home().store();
-    store.write(|writer| writer.mute(&muted, until))?;
-    asked.place.looks_different();
+    asked.place.node.mute(&muted, until)?;
     Ok(Answer::done())
 }
 
 pub(super) fn unsilence(asked: &Asked) -> Result<Answer, Problem> {
     let muted = asked.object::<Silence>()?.muted()?;
-    let store = asked.place.home().store();
-    store.write(|writer| writer.unmute(&muted))?;
-    asked.place.looks_different();
+    asked.place.node.unmute(&muted)?;
     Ok(Answer::done())
 }
 
 pub(super) fn all_lists(asked: &Asked) -> Result<Answer, Problem> {
-    let lists = lists::all(&asked.place.home().store().read()?)?;
+    let lists = asked.snapshot()?.lists()?;
     let one = |(name, accounts): (&String, &BTreeSet<Account>)| {
         json!({
             "name": name,
@@ -263,11 +260,10 @@ struct Members {
 
 pub(super) fn put_list(asked: &Asked) -> Result<Answer, Problem> {
     let Members { name, accounts } = asked.object()?;
-    let put = |lists: &mut lists::Lists| {
+    let put = |lists: &mut Lists| {
         lists.insert(name.trim().to_owned(), accounts);
     };
-    let store = asked.place.home().store();
-    match store.write(|writer| lists::change(writer, put))? {
+    match asked.place.node.change_lists(put)? {
         true => Ok(Answer::done()),
         false => Err(Problem::refused(
             "a list needs a name of 1 to 40 characters and at most 100 members, and you can have \
@@ -277,14 +273,14 @@ pub(super) fn put_list(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn all_devices(asked: &Asked) -> Result<Answer, Problem> {
-    let now = asked.place.around.now();
-    let all = devices::list(asked.place.home(), now).map_err(Problem::refused)?;
+    let now = asked.place.node.now();
+    let all = devices::list(asked.place.node.home(), now).map_err(Problem::refused)?;
     Answer::of(&all)
 }
 
 pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
     // Calls are done where one may wait.
-    let Some(network) = Handle::current().block_on(asked.place.around.network()) else {
+    let Some(network) = Handle::current().block_on(asked.place.node.daemon().network()) else {
         return Err(Problem::refused("the node is not running"));
     };
     let peers = network.peers.iter().map(|peer| {
@@ -308,10 +304,10 @@ pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
         "link": network.link,
         "peers": peers.collect::<Vec<_>>(),
         "brought": brought.collect::<Vec<_>>(),
-        "connectivity": Handle::current().block_on(asked.place.around.connectivity()),
+        "connectivity": Handle::current().block_on(asked.place.node.daemon().connectivity()),
     }))
 }
 
 pub(super) fn invite(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&Handle::current().block_on(asked.place.invite()))
+    Answer::of(&Handle::current().block_on(asked.place.node.invite()))
 }

@@ -1,11 +1,15 @@
 //! What can be read.
 
-use ourspace_node::{follows as following, notices, read, view::ItemView, webfeeds};
+use ourspace_node::{
+    api::{AccountQuery, Cursor, SearchCursor, Snapshot, Timeline, item_views},
+    follows as following, notices, read,
+    view::ItemView,
+    webfeeds,
+};
 use ourspace_protocol::{
     account::Account,
     feed::model::{ItemId, Target},
 };
-use ourspace_store::{Cursor, SearchCursor};
 use serde_json::json;
 
 use super::{
@@ -14,6 +18,10 @@ use super::{
 };
 
 impl Asked {
+    pub(super) fn snapshot(&self) -> Result<Snapshot<'_>, Problem> {
+        Ok(self.place.node.snapshot()?)
+    }
+
     pub(super) fn account(&self) -> Result<Account, Problem> {
         let account = self.path.get("account").and_then(|text| text.parse().ok());
         account.ok_or_else(Problem::absent)
@@ -42,7 +50,7 @@ impl Asked {
         };
         let place = match (Cursor::parse(text), text.parse()) {
             (Some(place), _) => Some(place),
-            (None, Ok(Target::Item(account, id))) => read::before(self.place.home(), account, id)?,
+            (None, Ok(Target::Item(account, id))) => self.snapshot()?.cursor(account, id)?,
             _ => None,
         };
         let why =
@@ -61,37 +69,42 @@ pub(super) fn page(items: &[ItemView], next: Option<String>) -> Result<Answer, P
 }
 
 pub(super) fn timeline(asked: &Asked) -> Result<Answer, Problem> {
-    let home = asked.place.home();
-    let (items, next) = read::home_timeline(home, asked.before()?, asked.limit()?)?;
-    page(&items, next.map(|next| next.to_string()))
+    let (before, limit) = (asked.before()?, asked.limit()?);
+    posts(&asked.snapshot()?.home_timeline(before, limit)?)
+}
+
+fn posts(found: &Timeline) -> Result<Answer, Problem> {
+    page(
+        &item_views(&found.hits),
+        found.next.map(|next| next.to_string()),
+    )
 }
 
 pub(super) fn item(asked: &Asked) -> Result<Answer, Problem> {
-    let found = notices::item(asked.place.home(), asked.account()?, asked.id()?)?;
+    let found = notices::item(asked.place.node.home(), asked.account()?, asked.id()?)?;
     Answer::of(&found.ok_or_else(Problem::absent)?)
 }
 
 pub(super) fn thread(asked: &Asked) -> Result<Answer, Problem> {
-    let thread = notices::thread(asked.place.home(), asked.account()?, asked.id()?)?;
+    let thread = asked.snapshot()?.thread(asked.account()?, asked.id()?)?;
     Answer::of(&thread)
 }
 
 pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&read::profile_of(asked.place.home(), asked.account()?)?)
+    Answer::of(&read::profile_of(
+        asked.place.node.home(),
+        asked.account()?,
+    )?)
 }
 
 pub(super) fn items(asked: &Asked) -> Result<Answer, Problem> {
-    let (home, account, limit) = (asked.place.home(), asked.account()?, asked.limit()?);
-    let before = asked.before()?.map(|before| before.key());
-    // One more says whether there is another page.
-    let mut items = read::timeline(home, Some(account), before, limit + 1)?;
-    let more = items.len() > limit;
-    items.truncate(limit);
-    let next = match items.last().filter(|_| more) {
-        Some(last) => read::before(home, account, last.id)?,
-        None => None,
+    let query = AccountQuery {
+        account: asked.account()?,
+        limit: asked.limit()?,
+        before: asked.before()?.map(|before| before.key()),
+        until: None,
     };
-    page(&items, next.map(|next| next.to_string()))
+    posts(&asked.snapshot()?.account_timeline(query, |_| true)?)
 }
 
 pub(super) fn search(asked: &Asked) -> Result<Answer, Problem> {
@@ -99,23 +112,21 @@ pub(super) fn search(asked: &Asked) -> Result<Answer, Problem> {
     let from = asked.query.get("from").map(|text| text.parse()).transpose();
     let from = from
         .map_err(|_| Problem::unreadable("`from` must be the `next` value from a previous page"))?;
-    let home = asked.place.home();
-    let (items, next) = read::search(home, query, from.map(SearchCursor), asked.limit()?)?;
-    page(&items, next.map(|next| next.0.to_string()))
+    let (hits, next) = asked
+        .snapshot()?
+        .search(query, from.map(SearchCursor), asked.limit()?)?;
+    page(&item_views(&hits), next.map(|next| next.0.to_string()))
 }
 
 pub(super) fn notifications(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&notices::notifications(
-        asked.place.home(),
-        asked.before()?,
-        asked.limit()?,
-    )?)
+    let (before, limit) = (asked.before()?, asked.limit()?);
+    Answer::of(&asked.snapshot()?.notifications(before, limit)?)
 }
 
 pub(super) fn follows(asked: &Asked) -> Result<Answer, Problem> {
-    let home = asked.place.home();
+    let home = asked.place.node.home();
     let connectivity =
-        tokio::runtime::Handle::current().block_on(asked.place.around.connectivity());
+        tokio::runtime::Handle::current().block_on(asked.place.node.daemon().connectivity());
     Answer::of(&json!({
         "accounts": connectivity.annotate(following::list_all(home)?),
         "feeds": webfeeds::list_all(home)?,

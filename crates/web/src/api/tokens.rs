@@ -1,73 +1,26 @@
-//! Tokens: what lets other programs use the API. Only their hashes are kept.
+//! Bearer authentication of the HTTP API.
 
 use axum::http::{Method, StatusCode, request::Parts};
-use ourspace_protocol::{hash::sha256, time::Millis};
-use ourspace_store::{Reader, StoreError};
-use serde::{Deserialize, Serialize};
+use ourspace_node::{
+    HomeError,
+    api::{Scope, Token},
+};
 
 use super::answer::Problem;
 use crate::place::Place;
 
-/// The setting that holds them.
-const TOKENS: &str = "web.tokens";
-
-/// What a program may do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Scope {
-    /// Read all that the app shows.
-    Read,
-    /// Publish and change, too.
-    Write,
+/// Creates a token and returns its secret, which cannot be shown again.
+pub(crate) fn make(place: &Place, name: &str, scope: Scope) -> Result<String, HomeError> {
+    let secret = place.door.token(place.node.now(), name);
+    place.node.add_token(name, scope, &secret)?;
+    Ok(secret)
 }
 
-/// A program that may use the API.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Token {
-    /// What its person calls it.
-    pub(crate) name: String,
-    pub(crate) scope: Scope,
-    pub(crate) made: Millis,
-    hash: [u8; 32],
-}
-
-/// All of them.
-pub(crate) fn all(reader: &Reader<'_>) -> Result<Vec<Token>, StoreError> {
-    Ok(reader.setting(TOKENS)?.unwrap_or_default())
-}
-
-/// Makes one, and gives what the program has to show. That is told only now.
-pub(crate) fn make(place: &Place, name: &str, scope: Scope) -> Result<String, StoreError> {
-    let made = place.around.now();
-    let text = place.door.token(made, name);
-    let token = Token {
-        name: name.to_owned(),
-        scope,
-        made,
-        hash: sha256(text.as_bytes()),
-    };
-    place.home().store().write(|writer| {
-        let mut tokens: Vec<Token> = writer.setting(TOKENS)?.unwrap_or_default();
-        tokens.push(token);
-        writer.put_setting(TOKENS, &tokens)
-    })?;
-    Ok(text)
-}
-
-/// Takes one back by when it was made.
-pub(crate) fn revoke(place: &Place, made: Millis) -> Result<(), StoreError> {
-    place.home().store().write(|writer| {
-        let mut tokens: Vec<Token> = writer.setting(TOKENS)?.unwrap_or_default();
-        tokens.retain(|token| token.made != made);
-        writer.put_setting(TOKENS, &tokens)
-    })
-}
-
-/// The token that a program shows; `shown` is the whole header.
-fn find(place: &Place, shown: &str) -> Result<Option<Token>, Problem> {
-    let hash = sha256(shown.strip_prefix("Bearer ").unwrap_or_default().as_bytes());
-    let tokens = all(&place.home().store().read()?)?;
-    Ok(tokens.into_iter().find(|token| token.hash == hash))
+/// The token in an `Authorization` header.
+fn find(place: &Place, header: &str) -> Result<Option<Token>, HomeError> {
+    place
+        .node
+        .token(header.strip_prefix("Bearer ").unwrap_or_default())
 }
 
 /// Whether what a program shows was not taken back.

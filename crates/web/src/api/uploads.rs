@@ -78,7 +78,7 @@ async fn abilities() -> Response {
 
 async fn begin(State(place): State<Arc<Place>>, headers: HeaderMap) -> Response {
     let begun = number(&headers, &LENGTH).and_then(|length| {
-        let upload = Upload::begin(place.home().path(), length, place.around.now())?;
+        let upload = Upload::begin(place.node.home().path(), length, place.node.now())?;
         HeaderValue::try_from(format!("{ROOT}{PATH}/{}", upload.id())).map_err(Problem::failed)
     });
     match begun {
@@ -88,7 +88,7 @@ async fn begin(State(place): State<Arc<Place>>, headers: HeaderMap) -> Response 
 }
 
 fn find(place: &Place, id: &str) -> Result<Upload, UploadError> {
-    Upload::find(place.home().path(), id)
+    Upload::find(place.node.home().path(), id)
 }
 
 async fn state(State(place): State<Arc<Place>>, Path(id): Path<String>) -> Response {

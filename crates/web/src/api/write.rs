@@ -5,6 +5,7 @@ use std::io::{Cursor, Read, Seek};
 use data_encoding::BASE64;
 use ourspace_node::{
     Home,
+    api::FollowTarget,
     attach::Attacher,
     compose::{self, Edit, Key, Relation},
     notices,
@@ -16,11 +17,9 @@ use serde_json::json;
 use super::{
     Asked,
     answer::{Answer, Problem},
+    follow_options::SentOptions,
 };
-use crate::{
-    following::{self, How},
-    uploads::Upload,
-};
+use crate::uploads::Upload;
 
 /// The header by which a repeated call is known.
 const KEY: &str = "idempotency-key";
@@ -107,7 +106,7 @@ pub(super) fn removing<'de, D: Deserializer<'de>>(sent: D) -> Result<Option<Stri
 struct Named {
     whom: String,
     #[serde(flatten)]
-    how: How,
+    how: SentOptions,
 }
 
 impl Asked {
@@ -134,16 +133,16 @@ impl Asked {
 
     /// An item of the own feed that is there.
     fn own_id(&self) -> Result<ItemId, Problem> {
-        let (own, id) = (self.place.own(), self.id()?);
+        let (own, id) = (self.place.node.account(), self.id()?);
         if self.account()? != own {
             return Err(Problem::forbidden("this item belongs to another account"));
         }
-        let there = notices::item(self.place.home(), own, id)?;
+        let there = notices::item(self.place.node.home(), own, id)?;
         there.map(|_| id).ok_or_else(Problem::absent)
     }
 
     fn shown(&self, id: ItemId) -> Result<Answer, Problem> {
-        let item = notices::item(self.place.home(), self.place.own(), id)?;
+        let item = notices::item(self.place.node.home(), self.place.node.account(), id)?;
         Answer::of(&item.ok_or_else(Problem::absent)?)
     }
 
@@ -198,13 +197,13 @@ impl Draft {
 }
 
 pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
-    let (home, key) = (asked.place.home(), asked.key());
+    let (home, key) = (asked.place.node.home(), asked.key());
     // The files of the first call may be gone.
     if let Some(id) = compose::published(home, key)? {
         return asked.shown(id);
     }
     let draft: Draft = asked.sent()?;
-    let now = asked.place.around.now();
+    let now = asked.place.node.now();
     let relation = draft.relation()?;
     let mut attacher = Attacher::new(home, now)?;
     let (attachments, uploads) = draft.attach(home, &mut attacher)?;
@@ -222,9 +221,8 @@ pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
         key,
         ..compose::Draft::default()
     };
-    let posted = compose::post(home, now, draft, Some(attacher.finish()))?;
+    let posted = asked.place.node.post(draft, Some(attacher.finish()))?;
     uploads.iter().for_each(Upload::forget);
-    asked.place.around.changed();
     let item = asked.shown(posted.id)?;
     Ok(match posted.published.changed {
         true => item.made(),
@@ -241,40 +239,47 @@ pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
         tags: change.tags,
         ..Edit::default()
     };
-    compose::edit(asked.place.home(), asked.place.around.now(), id, edit)?;
-    asked.place.around.changed();
+    asked.place.node.edit(id, edit)?;
     asked.shown(id)
 }
 
 pub(super) fn delete(asked: &Asked) -> Result<Answer, Problem> {
     let id = asked.own_id()?;
-    compose::delete(asked.place.home(), asked.place.around.now(), &[id])?;
-    asked.place.around.changed();
+    asked.place.node.delete(&[id])?;
     Ok(Answer::done())
 }
 
 pub(super) fn follow(asked: &Asked) -> Result<Answer, Problem> {
-    following::begin_account(&asked.place, asked.account()?, asked.sent()?)?;
+    let target = FollowTarget::Account(asked.account()?);
+    let options: SentOptions = asked.sent()?;
+    asked.place.node.follow(&target, &options.into())?;
     Ok(Answer::done())
 }
 
 pub(super) fn follow_named(asked: &Asked) -> Result<Answer, Problem> {
     let Named { whom, how } = asked.sent()?;
-    let account = following::begin(&asked.place, &whom, how)?;
+    let account = asked
+        .place
+        .node
+        .follow(&whom.parse()?, &how.into())?
+        .account;
     Ok(Answer::of(&json!({ "account": account }))?.made())
 }
 
 pub(super) fn unfollow(asked: &Asked) -> Result<Answer, Problem> {
-    following::end(&asked.place, asked.account()?)?;
+    asked
+        .place
+        .node
+        .unfollow(&FollowTarget::Account(asked.account()?))?;
     Ok(Answer::done())
 }
 
 pub(super) fn retry_follow(asked: &Asked) -> Result<Answer, Problem> {
-    following::retry(&asked.place, asked.account()?)?;
+    asked.place.node.retry_follow(asked.account()?)?;
     Ok(Answer::done())
 }
 
 pub(super) fn read_notifications(asked: &Asked) -> Result<Answer, Problem> {
-    notices::mark_read(asked.place.home(), None)?;
+    asked.place.node.mark_notifications_read(None)?;
     Ok(Answer::done())
 }

@@ -1,12 +1,11 @@
 //! The key of an app: from it follow the code in the link that the program prints, and the
 //! cookie that a browser gets for it. Neither gives away the other, nor the key.
 
-use ourspace_node::Home;
+use ourspace_node::{
+    Home,
+    api::{StoreError, settings},
+};
 use ourspace_protocol::{hash::sha256, time::Millis};
-use ourspace_store::StoreError;
-
-/// The setting that holds it.
-const SETTING: &str = "web.key";
 
 /// The key of an app.
 #[derive(Clone)]
@@ -32,13 +31,7 @@ impl Key {
     /// [`StoreError`] of the database. A home that is open for reading only and has none keeps
     /// none.
     pub fn of(self, home: &Home) -> Result<Self, StoreError> {
-        if let Some(key) = home.store().read()?.setting(SETTING)? {
-            return Ok(Self(key));
-        }
-        match self.replace(home) {
-            Ok(()) | Err(StoreError::ReadersOnly) => Ok(self),
-            Err(error) => Err(error),
-        }
+        settings::app_key(home, self.0).map(Self)
     }
 
     /// Makes this the key of a home: no earlier link or cookie lets anybody in. Tokens of programs stay.
@@ -46,8 +39,7 @@ impl Key {
     /// # Errors
     /// [`StoreError`] of the database, also of one that can only be read.
     pub fn replace(&self, home: &Home) -> Result<(), StoreError> {
-        home.store()
-            .write(|writer| writer.put_setting(SETTING, &self.0))
+        settings::replace_app_key(home, self.0)
     }
 
     /// The code that stands in the link.

@@ -7,27 +7,21 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::{
-    compose::{self, Draft, Relation},
-    notices,
+    api::{FollowOptions, FollowTarget, Muted, Node, Reaction},
+    mirror::Purge,
 };
 use ourspace_protocol::{
     account::Account,
     feed::model::{ItemId, Target},
     time::Millis,
 };
-use ourspace_store::Muted;
 use serde::Deserialize;
 
 use super::{
     call::{Call, GIGABYTE, Shell, go, html, item},
     trouble::Trouble,
 };
-use crate::{
-    advice,
-    following::{self, How},
-    moderation,
-    words::Words,
-};
+use crate::words::Words;
 
 /// What stands in place of a post that was hidden.
 #[derive(Template)]
@@ -75,32 +69,24 @@ pub(super) async fn act(call: Call, Path(what): Path<String>, Form(sent): Form<S
     call.answer(move |call| match what.as_str() {
         "follow" | "unfollow" => {
             let account = sent.account.parse().map_err(|_| Trouble::absent())?;
+            let target = FollowTarget::Account(account);
             match what.as_str() {
-                "follow" => drop(following::begin_account(
-                    &call.place,
-                    account,
-                    How::default(),
-                )?),
-                _ => following::end(&call.place, account)?,
+                "follow" => drop(call.node().follow(&target, &FollowOptions::default())?),
+                _ => call.node().unfollow(&target)?,
             }
             Ok(go(&sent.back))
         }
         "mute" | "unmute" | "block" | "unblock" | "subscribe" | "unsubscribe" | "show-anyway"
         | "show-by-advice" => {
             let account = sent.account.parse().map_err(|_| Trouble::absent())?;
-            match what.as_str() {
-                "mute" | "unmute" | "block" | "unblock" => {
-                    keep_away(call, account, (&what, sent.days))?;
-                }
-                _ => heed(call, account, &what)?,
-            }
+            on_account(call.node(), (&what, sent.days), account)?;
             Ok(go(&sent.back))
         }
         "delete" if !call.swaps && sent.sure.is_none() => {
             let (account, id) = item(&sent.item)?;
-            let reader = call.home().store().read()?;
-            let show = call.show(&reader)?;
-            let post = notices::known(&reader, account, id)?.ok_or_else(Trouble::absent)?;
+            let snapshot = call.node().snapshot()?;
+            let show = call.show(&snapshot)?;
+            let post = snapshot.item(account, id)?.ok_or_else(Trouble::absent)?;
             html(&Sure {
                 shell: call.shell(&show, "", call.words.t("delete"))?,
                 said: show.line(account, &post).excerpt,
@@ -111,10 +97,6 @@ pub(super) async fn act(call: Call, Path(what): Path<String>, Form(sent): Form<S
         _ => {
             let named = item(&sent.item)?;
             let stays = on_post(call, (&what, sent.days), named)?;
-            call.place.around.changed();
-            if !stays {
-                call.place.looks_different();
-            }
             match (call.swaps, stays) {
                 (true, true) => again(call, named, sent.by),
                 (true, false) if what == "hide" => html(&Gone {
@@ -132,103 +114,60 @@ pub(super) async fn act(call: Call, Path(what): Path<String>, Form(sent): Form<S
     .await
 }
 
-/// Takes the advice of somebody, or does not, or not about somebody.
-fn heed(call: &Call, account: Account, what: &str) -> Result<(), Trouble> {
-    call.home().store().write(|writer| match what {
-        "show-anyway" | "show-by-advice" => advice::exempt(writer, account, what == "show-anyway"),
-        _ => advice::subscribe(writer, account, what == "subscribe"),
-    })?;
-    call.place.looks_different();
+/// Mutes or blocks an account, subscribes to its block list, exempts it, or undoes one of these.
+fn on_account(
+    node: &Node,
+    (what, days): (&str, Option<u64>),
+    account: Account,
+) -> Result<(), Trouble> {
+    match what {
+        "mute" => node.mute(&Muted::Account(account), until(node.now(), days))?,
+        "unmute" => {
+            node.unmute(&Muted::Account(account))?;
+            node.remove_from_block_list(account)?;
+        }
+        "block" => node.block(Purge::Account(account))?,
+        "unblock" => node.unblock(Purge::Account(account))?,
+        "subscribe" | "unsubscribe" => {
+            node.subscribe_to_block_list(account, what == "subscribe")?
+        }
+        _ => node.exempt_from_block_lists(account, what == "show-anyway")?,
+    }
     Ok(())
 }
 
-/// Does something with a post; says whether it is still there.
+/// Acts on a post, and returns whether it stays on the page.
 fn on_post(
     call: &Call,
     (what, days): (&str, Option<u64>),
     (account, id): (Account, ItemId),
 ) -> Result<bool, Trouble> {
-    let (home, now) = (call.home(), call.place.around.now());
-    let target = Target::Item(account, id);
-    let relation = match what {
-        "like" => Relation::Like(target, None),
-        "repost" => Relation::Repost(target),
-        "unlike" | "unrepost" => {
-            let echo = notices::echo(&home.store().read()?, call.own(), (account, id))?;
-            let own = match what {
-                "unlike" => echo.own_like,
-                _ => echo.own_repost,
-            };
-            if let Some(own) = own {
-                compose::delete(home, now, &[own])?;
-            }
-            return Ok(true);
-        }
-        "bookmark" | "unbookmark" => {
-            let since = (what == "bookmark").then_some(now);
-            home.store()
-                .write(|writer| writer.bookmark(account, id, since))?;
-            return Ok(true);
-        }
-        "unhide" => {
-            let hidden = Muted::Item(account, id);
-            home.store().write(|writer| writer.unmute(&hidden))?;
-            return Ok(true);
-        }
-        "mute-thread" | "hide" => {
-            let muted = match what {
-                "hide" => Muted::Item(account, id),
-                _ => {
-                    let reader = home.store().read()?;
-                    let (account, id) = notices::first_of_thread(&reader, account, id)?;
-                    Muted::Thread(account, id)
-                }
-            };
-            let until = until(now, days);
-            home.store().write(|writer| writer.mute(&muted, until))?;
-            return Ok(false);
+    let node = call.node();
+    let until = until(node.now(), days);
+    match what {
+        "like" => drop(node.react(Reaction::Like, Target::Item(account, id))?),
+        "repost" => drop(node.react(Reaction::Repost, Target::Item(account, id))?),
+        "unlike" => node.undo_reaction(Reaction::Like, (account, id))?,
+        "unrepost" => node.undo_reaction(Reaction::Repost, (account, id))?,
+        "bookmark" | "unbookmark" => node.bookmark((account, id), what == "bookmark")?,
+        "hide" => node.mute(&Muted::Item(account, id), until)?,
+        "unhide" => node.unmute(&Muted::Item(account, id))?,
+        "mute-thread" => {
+            let (account, id) = node.snapshot()?.thread_root(account, id)?;
+            node.mute(&Muted::Thread(account, id), until)?;
         }
         "delete" if account == call.own() => {
-            compose::delete(home, now, &[id])?;
-            return Ok(false);
+            node.delete(&[id])?;
+            node.refresh_clients();
         }
         _ => return Err(Trouble::absent()),
-    };
-    let draft = Draft {
-        relation,
-        ..Draft::default()
-    };
-    compose::post(home, now, draft, None)?;
-    Ok(true)
+    }
+    Ok(!matches!(what, "hide" | "mute-thread" | "delete"))
 }
 
 /// The end of so many days.
 pub(super) fn until(now: Millis, days: Option<u64>) -> Option<Millis> {
     days.map(|days| now.saturating_add(days.saturating_mul(DAY)))
-}
-
-/// Shows nothing of somebody for some days or for good, or shows it again; or drops all that is here of
-/// them, and takes nothing of theirs any more.
-fn keep_away(
-    call: &Call,
-    account: Account,
-    (what, days): (&str, Option<u64>),
-) -> Result<(), Trouble> {
-    let place = &call.place;
-    match what {
-        "mute" => {
-            let (muted, until) = (Muted::Account(account), until(place.around.now(), days));
-            place
-                .home()
-                .store()
-                .write(|writer| writer.mute(&muted, until))?;
-            place.looks_different();
-        }
-        "unmute" => moderation::unmute(place, account)?,
-        "unblock" => moderation::unblock(place, account)?,
-        _ => moderation::block(place, account)?,
-    }
-    Ok(())
 }
 
 /// The post as it is now.
@@ -237,9 +176,9 @@ fn again(
     (account, id): (Account, ItemId),
     by: Option<Account>,
 ) -> Result<Response, Trouble> {
-    let reader = call.home().store().read()?;
-    let item = notices::known(&reader, account, id)?.ok_or_else(Trouble::absent)?;
-    let show = call.show(&reader)?;
+    let snapshot = call.node().snapshot()?;
+    let item = snapshot.item(account, id)?.ok_or_else(Trouble::absent)?;
+    let show = call.show(&snapshot)?;
     let mut post = show.post(account, &item)?;
     // What one passed on oneself may be taken back by now.
     let by = by.filter(|by| *by != call.own() || post.echo.own_repost.is_some());
@@ -257,11 +196,10 @@ pub(super) struct Row {
 /// Advises those who have subscribed to the own list to hide somebody, and hides them here.
 pub(super) async fn advise(call: Call, Form(row): Form<Row>) -> Response {
     call.answer(move |call| {
-        let whom = call
-            .show(&call.home().store().read()?)?
-            .person(row.account)?;
+        let whom = call.show(&call.node().snapshot()?)?.person(row.account)?;
         let title = call.words.x("advised-title", &whom.name);
-        moderation::advise(&call.place, row.account, (title, row.reason))?;
+        call.node()
+            .add_to_block_list(row.account, title, row.reason)?;
         Ok(go(&format!("/at/{}", row.account)))
     })
     .await
@@ -282,13 +220,17 @@ pub(super) struct Manner {
 pub(super) async fn how(call: Call, Form(wanted): Form<Manner>) -> Response {
     call.answer(move |call| {
         let quota = Some(wanted.quota.saturating_mul(GIGABYTE)).filter(|quota| *quota > 0);
-        let how = How {
+        let options = FollowOptions {
             quiet: Some(wanted.quiet.is_some()),
             text_only: Some(wanted.text_only.is_some()),
             pinned: Some(wanted.pinned.is_some()),
             quota: Some(quota),
+            ..FollowOptions::default()
         };
-        let account = following::begin_account(&call.place, wanted.account, how)?;
+        let account = call
+            .node()
+            .follow(&FollowTarget::Account(wanted.account), &options)?
+            .account;
         Ok(go(&format!("/at/{account}")))
     })
     .await

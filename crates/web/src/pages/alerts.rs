@@ -2,19 +2,17 @@
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Response};
-use ourspace_node::notices::{self, NotificationView};
+use ourspace_node::notices::NotificationView;
 use ourspace_protocol::{feed::model::Target, time::parse_rfc3339};
 
 use super::{
-    call::{Call, Shell, go, html},
-    reasons,
+    call::{Call, Shell, UNREAD, go, html},
     trouble::Trouble,
 };
 use crate::show::{Person, Post, Show};
 
 /// Notifications that are shown, and that are looked through where many are hidden.
 const SHOWN: usize = 100;
-const LOOKED_THROUGH: usize = 2_000;
 
 #[derive(Template)]
 #[template(path = "alerts.html")]
@@ -47,26 +45,10 @@ struct Alert {
 
 pub(super) async fn alerts(call: Call) -> Response {
     call.answer(|call| {
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         let (mut alerts, mut strangers) = (Vec::new(), Vec::new());
-        let hidden = reasons::hidden(&reader)?;
-        let told = |one: &NotificationView| !hidden.iter().any(|hidden| hidden == one.reason);
-        let mut found = notices::notifications(call.home(), None, SHOWN)?;
-        if found.len() == SHOWN && !(hidden.is_empty() && show.hides_nothing()) {
-            found = notices::notifications(call.home(), None, LOOKED_THROUGH)?;
-        }
-        for one in found.iter().filter(|one| told(one)) {
-            if alerts.len() + strangers.len() == SHOWN {
-                break;
-            }
-            let item = match &one.item {
-                Some(item) => notices::known(&reader, one.account, item.id)?,
-                None => None,
-            };
-            if show.hides_notice(one.account, item.as_ref())? {
-                continue;
-            }
+        for one in &snapshot.notifications(None, SHOWN)? {
             let shown = alert(&show, one)?;
             match one.near {
                 true => alerts.push(shown),
@@ -76,13 +58,13 @@ pub(super) async fn alerts(call: Call) -> Response {
         let mut shell = call.shell(&show, "alerts", call.words.t("alerts"))?;
         // Also those that are not shown: else they would be counted for ever.
         if call.visits {
-            notices::mark_read(call.home(), None)?;
+            call.node().mark_notifications_read(None)?;
             if shell.unread > 0 {
-                let nothing_else = call.place.mark() == shell.heard;
-                call.place.looks_different();
+                let nothing_else = call.node().event_position() == shell.heard;
+                call.node().refresh_clients();
                 // This page shows what was new until it is left.
                 if nothing_else {
-                    shell.heard = call.place.mark();
+                    shell.heard = call.node().event_position();
                 }
             }
             shell.unread = 0;
@@ -100,7 +82,7 @@ fn alert(show: &Show<'_>, one: &NotificationView) -> Result<Alert, Trouble> {
     let speaks = matches!(one.reason, "reply" | "quote" | "mention" | "thread");
     let mut post = None;
     if let (true, Some(item)) = (speaks, &one.item)
-        && let Some(known) = notices::known(show.reader, one.account, item.id)?
+        && let Some(known) = show.snapshot.item(one.account, item.id)?
     {
         post = Some(show.post(one.account, &known)?);
     }
@@ -123,11 +105,8 @@ fn alert(show: &Show<'_>, one: &NotificationView) -> Result<Alert, Trouble> {
 /// How many are not read, as a bare number for an open page.
 pub(super) async fn count(call: Call) -> Response {
     call.answer(|call| {
-        let reader = call.home().store().read()?;
-        Ok(call
-            .unread(&call.show(&reader)?)?
-            .to_string()
-            .into_response())
+        let unread = call.node().snapshot()?.unread_count(UNREAD)?;
+        Ok(unread.to_string().into_response())
     })
     .await
 }
@@ -135,8 +114,8 @@ pub(super) async fn count(call: Call) -> Response {
 /// Marks all of them as read.
 pub(super) async fn read(call: Call) -> Response {
     call.answer(|call| {
-        notices::mark_read(call.home(), None)?;
-        call.place.looks_different();
+        call.node().mark_notifications_read(None)?;
+        call.node().refresh_clients();
         Ok(go("/alerts"))
     })
     .await

@@ -37,7 +37,7 @@ pub(super) async fn backup(call: Call, Form(wanted): Form<Wanted>) -> Response {
         let options = Options {
             password: &wanted.password,
             media: true,
-            now: call.place.around.now(),
+            now: call.node().now(),
         };
         backup::backup(home, &path, options, &mut |_, _| {})?;
         // It can be read to its end without its name.

@@ -18,11 +18,11 @@ use ourspace_media::PICTURE_BYTES;
 use ourspace_node::{
     Home, HomeError,
     account::{self, InitError, Unfinished},
+    api::settings::RESTORED,
     attach::{AttachError, Attacher},
     compose::{ProfileEdit, edit_profile},
 };
 use ourspace_protocol::{account::Account, grant::Grant, time::Millis};
-use ourspace_store::Writer;
 use ourspace_wallet::{Mnemonic, SecretKey, successor::Successor};
 use tokio::sync::{mpsc, watch};
 use zeroize::Zeroizing;
@@ -36,8 +36,6 @@ use crate::words::Words;
 
 /// So long a browser waits for the node after the account was made.
 const STARTING: Duration = Duration::from_secs(30);
-/// The setting that says that the account was not made here.
-pub(super) const RETURNED: &str = "web.returned";
 
 /// An account that is being made.
 pub(crate) struct Beginning {
@@ -121,8 +119,7 @@ impl Newcomer {
 
 /// Notes that the account has been elsewhere before, so that its posts may still come.
 pub(super) fn note_return(home: &Home) -> Result<(), HomeError> {
-    let note = |writer: &Writer<'_>| writer.put_setting(RETURNED, &true);
-    Ok(home.store().write(note)?)
+    RESTORED.set(home, &true)
 }
 
 impl Beginning {

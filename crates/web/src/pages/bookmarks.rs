@@ -2,7 +2,6 @@
 
 use askama::Template;
 use axum::{extract::Query, response::Response};
-use ourspace_node::notices;
 use ourspace_protocol::time::Millis;
 use serde::Deserialize;
 
@@ -28,15 +27,15 @@ struct Page {
 
 pub(super) async fn bookmarks(call: Call, Query(place): Query<Where>) -> Response {
     call.answer(move |call| {
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
-        let marks = reader.bookmarks(place.before, POSTS)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
+        let marks = snapshot.bookmarks(place.before, POSTS)?;
         let last = marks.last().filter(|_| marks.len() == POSTS);
         let older = last.map(|last| format!("/bookmarks?before={}", last.since));
         let mut posts = Vec::new();
         for mark in marks {
             // One that was deleted since is not shown.
-            if let Some(item) = notices::known(&reader, mark.account, mark.id)? {
+            if let Some(item) = snapshot.item(mark.account, mark.id)? {
                 posts.push(show.post(mark.account, &item)?);
             }
         }

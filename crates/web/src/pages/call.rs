@@ -14,11 +14,17 @@ use axum::{
     },
     response::{IntoResponse as _, Response},
 };
-use ourspace_node::{Home, discovery::Discovery, notices};
+use ourspace_node::{
+    Home,
+    api::{
+        Node, Snapshot,
+        settings::{LANGUAGE, THEME},
+    },
+    discovery::Discovery,
+};
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
-use ourspace_store::Reader;
 
-use super::{reasons, trouble::Trouble};
+use super::trouble::Trouble;
 use crate::{
     assets,
     explain::Explain,
@@ -27,14 +33,10 @@ use crate::{
     words::Words,
 };
 
-/// The setting that holds the language that a person has chosen.
-pub(super) const LANGUAGE: &str = "web.language";
-/// The setting that says whether pages are light or dark, where that is not the browser's choice.
-pub(super) const LOOK: &str = "web.look";
 /// Forms name room for files in gigabytes.
 pub(super) const GIGABYTE: u64 = 1_000_000_000;
 /// Unread notifications that are counted: who has more has many.
-const UNREAD: usize = 100;
+pub(super) const UNREAD: usize = 100;
 /// For so long it is said that something was published just now.
 const JUST: Millis = 60_000;
 /// With this, a page asks for a part of itself.
@@ -64,10 +66,10 @@ impl FromRequestParts<Arc<Place>> for Call {
 
     async fn from_request_parts(parts: &mut Parts, place: &Arc<Place>) -> Result<Self, Infallible> {
         // Before anything is read: what comes meanwhile, the page asks for.
-        let heard = place.mark();
+        let heard = place.node.event_position();
         let posted = posted(parts.uri.query().unwrap_or_default());
         let network = match posted {
-            Some(_) => place.around.network().await,
+            Some(_) => place.node.daemon().network().await,
             None => None,
         };
         let mut peers = network.iter().flat_map(|network| &network.peers);
@@ -163,25 +165,27 @@ impl Call {
     }
 
     fn trouble_page(&self, text: String) -> Option<String> {
-        let reader = self.home().store().read().ok()?;
+        let snapshot = self.node().snapshot().ok()?;
         let title = self.words.t("trouble-title");
-        let shell = self.shell(&self.show(&reader).ok()?, "", title).ok()?;
+        let shell = self.shell(&self.show(&snapshot).ok()?, "", title).ok()?;
         let back = self.from.clone().filter(|from| from != "/");
         TroublePage { shell, text, back }.render().ok()
     }
 
     fn chosen_words(&self) -> Option<Words> {
-        let reader = self.home().store().read().ok()?;
-        let chosen: Option<String> = reader.setting(LANGUAGE).ok()?;
-        Words::of(&chosen?)
+        Words::of(&LANGUAGE.get(self.home()).ok()?)
+    }
+
+    pub(super) fn node(&self) -> &Node {
+        &self.place.node
     }
 
     pub(super) fn home(&self) -> &Arc<Home> {
-        self.place.home()
+        self.place.node.home()
     }
 
     pub(super) fn own(&self) -> Account {
-        self.place.own()
+        self.place.node.account()
     }
 
     /// Leads to a page, also where a script asks.
@@ -200,7 +204,7 @@ impl Call {
         let Some(id) = self.posted else {
             return Ok(None);
         };
-        let item = show.reader.item(self.own(), id)?;
+        let item = show.snapshot.item(self.own(), id)?;
         let new = item.is_some_and(|item| item.date.saturating_add(JUST) > show.now);
         Ok(new.then_some(Posted {
             words: self.words,
@@ -211,39 +215,22 @@ impl Call {
     }
 
     /// What is shown of a snapshot.
-    pub(super) fn show<'r>(&self, reader: &'r Reader<'r>) -> Result<Show<'r>, Trouble> {
-        let now = self.place.around.now();
-        let advice = self.place.lists.of(reader)?;
-        let mut show = Show::new(reader, self.own(), (self.words, now), advice)?;
-        let discovery = self.place.around.discovery();
+    pub(super) fn show<'r>(&self, snapshot: &'r Snapshot<'r>) -> Result<Show<'r>, Trouble> {
+        let now = self.place.node.now();
+        let mut show = Show::new(snapshot, self.own(), (self.words, now))?;
+        let discovery = self.place.node.daemon().discovery();
         show.relayed = discovery.map(Discovery::limited).unwrap_or_default();
         Ok(show)
     }
 
     /// The follows whose feed has never arrived, each with what was tried.
     pub(super) fn pending(&self) -> Vec<(Account, Vec<String>)> {
-        let (discovery, now) = (self.place.around.discovery(), self.place.around.now());
+        let (discovery, now) = (self.place.node.daemon().discovery(), self.place.node.now());
         let searches = discovery.into_iter().flat_map(Discovery::searches);
         let pending = searches.filter(|search| search.pending);
         pending
             .map(|search| (search.account, Explain(self.words).search(&search, now)))
             .collect()
-    }
-
-    /// Notifications that are not read, of those that are shown; a hundred where there are more.
-    pub(super) fn unread(&self, show: &Show<'_>) -> Result<usize, Trouble> {
-        let hidden = reasons::hidden(show.reader)?;
-        let told = |reason: &str, (account, id)| {
-            if hidden.iter().any(|hidden| hidden == reason) {
-                return Ok(false);
-            }
-            // Most people hide nothing: then no item has to be read for a number.
-            Ok(show.hides_nothing() || {
-                let item = notices::known(show.reader, account, id)?;
-                !show.hides_notice(account, item.as_ref())?
-            })
-        };
-        notices::count_unread(show.reader, self.own(), UNREAD, told)
     }
 
     pub(super) fn shell(
@@ -257,8 +244,8 @@ impl Call {
             title,
             part,
             own: show.person(self.own())?,
-            unread: self.unread(show)?,
-            look: show.reader.setting(LOOK)?.unwrap_or_default(),
+            unread: show.snapshot.unread_count(UNREAD)?,
+            look: show.snapshot.setting(&THEME)?,
             heard: self.heard.clone(),
             posted: self.posted(show)?,
             typed: Typed::default(),

@@ -5,12 +5,11 @@ use std::collections::HashMap;
 
 use askama::Template;
 use axum::response::Response;
+use ourspace_node::api::{Hit, Visit};
 use ourspace_protocol::time::Millis;
-use ourspace_store::Hit;
 
 use super::{
     call::{Call, Shell, html},
-    reading::{self, Visit},
     timeline::Tab,
 };
 use crate::show::{Named, Person};
@@ -40,16 +39,16 @@ struct New {
 
 pub(super) async fn catch_up(call: Call) -> Response {
     call.answer(|call| {
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
-        let Visit { newest, here, .. } = reading::visit(&reader, show.now)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
+        let Visit { newest, seen, .. } = snapshot.visit()?;
         let since = newest.unwrap_or(show.now.saturating_sub(DAY));
-        let is_new = |hit: &&Hit| hit.item.date > here.get(&hit.account).copied().unwrap_or(since);
-        let found = reader.home_timeline(call.own(), None, POSTS)?;
+        let is_new = |hit: &&Hit| hit.item.date > seen.get(&hit.account).copied().unwrap_or(since);
+        let found = snapshot.home_timeline(None, POSTS)?;
         let mut people: Vec<New> = Vec::new();
         let mut places = HashMap::new();
         for hit in found.hits.iter().filter(is_new) {
-            if hit.account == call.own() || show.hides(hit.account, &hit.item)? {
+            if hit.account == call.own() {
                 continue;
             }
             let at = *places.entry(hit.account).or_insert(people.len());
@@ -72,7 +71,7 @@ pub(super) async fn catch_up(call: Call) -> Response {
         people.sort_by_key(|new| new.posts);
         html(&Page {
             shell: call.shell(&show, "timeline", call.words.t("catch-up"))?,
-            tabs: Tab::all(call.words, &reader, "/catch-up")?,
+            tabs: Tab::all(call.words, &snapshot, "/catch-up")?,
             people,
         })
     })

@@ -12,8 +12,7 @@ use axum::{
 use ourspace_node::{
     Home,
     attach::Attacher,
-    compose::{self, Draft, Key, Relation},
-    notices,
+    compose::{Draft, Key, Relation},
     webfeeds::{CARD, Card, Linked},
 };
 use ourspace_protocol::{
@@ -61,12 +60,12 @@ pub(super) async fn page(call: Call, Query(about): Query<About>) -> Response {
 }
 
 fn sheet(call: &Call, relation: Option<(&'static str, String)>) -> Result<Page, Trouble> {
-    let reader = call.home().store().read()?;
-    let show = call.show(&reader)?;
+    let snapshot = call.node().snapshot()?;
+    let show = call.show(&snapshot)?;
     let mut post = None;
     if let Some((_, name)) = &relation {
         let (account, id) = item(name)?;
-        let known = notices::known(&reader, account, id)?;
+        let known = snapshot.item(account, id)?;
         post = Some(show.post(account, &known.ok_or_else(Trouble::absent)?)?);
     }
     let title = match &relation {
@@ -114,7 +113,7 @@ struct Shown {
 
 /// What a linked page is, for a text that is being written. The own node asks it, and no reader has to.
 pub(super) async fn card(call: Call, Fields(link): Fields<Link>) -> Response {
-    let found = call.place.around.card(&link.url).await;
+    let found = call.node().daemon().link_preview(&link.url).await;
     let Some(Linked { card, picture }) = found else {
         return call.answer(|_| Ok("".into_response())).await;
     };
@@ -134,7 +133,7 @@ pub(super) async fn card(call: Call, Fields(link): Fields<Link>) -> Response {
 
 /// Puts a picture with what waits to be published; none where there is no room for it.
 async fn keep(call: &Call, bytes: Vec<u8>) -> Option<String> {
-    let now = call.place.around.now();
+    let now = call.node().now();
     let upload = Upload::begin(call.home().path(), bytes.len() as u64, now).ok()?;
     upload.append(0, Body::from(bytes)).await.ok()?;
     Some(upload.id().to_owned())
@@ -191,7 +190,7 @@ fn post(call: &Call, form: &Form) -> Result<Response, Trouble> {
         return Err(Trouble::known("write-long"));
     }
     let relation = relation(form)?;
-    let now = call.place.around.now();
+    let now = call.node().now();
     let mut attacher = Attacher::new(call.home(), now)?;
     let mut attachments = Vec::new();
     for (file, alt) in &form.files {
@@ -213,9 +212,8 @@ fn post(call: &Call, form: &Form) -> Result<Response, Trouble> {
         more,
         ..Draft::default()
     };
-    let posted = compose::post(call.home(), now, draft, Some(attacher.finish()))?;
+    let posted = call.node().post(draft, Some(attacher.finish()))?;
     form.done();
-    call.place.around.changed();
     let back = form.given("back").unwrap_or("/");
     let more = if back.contains('?') { '&' } else { '?' };
     Ok(call.lead(&format!("{back}{more}posted={}", posted.id)))

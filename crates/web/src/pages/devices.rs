@@ -5,9 +5,12 @@
 use askama::Template;
 use axum::{Form, extract::Query, response::Response};
 use ourspace_media::Qr;
-use ourspace_node::devices::{self, Consent, DeviceState, DeviceView, Keep};
+use ourspace_node::{
+    Home,
+    devices::{self, Consent, DeviceState, DeviceView, Keep},
+};
 use ourspace_protocol::{
-    account::Account, eip712::TypedData, grant::SignedGrant, verify::Verified,
+    account::Account, eip712::TypedData, grant::SignedGrant, time::Millis, verify::Verified,
 };
 use ourspace_wallet::{
     fingerprint::fingerprint,
@@ -86,8 +89,8 @@ impl Page {
 
 pub(super) async fn devices(call: Call, Query(read): Query<Read>) -> Response {
     call.answer(|call| {
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         html(&Page {
             shell: call.shell(&show, "settings", call.words.t("devices"))?,
             devices: devices::list(call.home(), show.now)?,
@@ -131,7 +134,7 @@ struct Asked {
 /// Shows what is going to be signed.
 pub(super) async fn ask(call: Call, Form(wish): Form<Wish>) -> Response {
     call.answer(move |call| {
-        let (home, now, device) = (call.home(), call.place.around.now(), wish.device()?);
+        let (home, now, device) = (call.home(), call.node().now(), wish.device()?);
         let requests = match wish.what {
             What::Revoke => {
                 devices::may_revoke(home, (device, Keep::Newest), now)?;
@@ -151,8 +154,8 @@ pub(super) async fn ask(call: Call, Form(wish): Form<Wish>) -> Response {
                 elsewhere(call, draft, |draft| vec![draft.typed_data()])?
             }
         };
-        let reader = home.store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         html(&Asked {
             shell: call.shell(&show, "settings", call.words.t("devices"))?,
             what: wish.what,
@@ -221,9 +224,10 @@ pub(super) async fn consent(call: Call, Form(given): Form<Given>) -> Response {
             Some(key) => Consent::Key(key),
             None => Consent::Signatures(&signatures),
         };
-        let granted = done(call, &given.wish, consent)?;
-        call.place.around.changed();
-        let this = devices::list(call.home(), call.place.around.now())?;
+        let granted = call
+            .node()
+            .publish_with(|home, now| done((home, now), &given.wish, consent))?;
+        let this = devices::list(call.home(), call.node().now())?;
         let this = this
             .iter()
             .find(|device| device.this)
@@ -234,8 +238,8 @@ pub(super) async fn consent(call: Call, Form(given): Form<Given>) -> Response {
         if answers.is_empty() {
             return Ok(go("/devices"));
         }
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         html(&Answers {
             shell: call.shell(&show, "settings", call.words.t("devices"))?,
             answers,
@@ -246,11 +250,11 @@ pub(super) async fn consent(call: Call, Form(given): Form<Given>) -> Response {
 
 /// Gives what was granted.
 fn done(
-    call: &Call,
+    (home, now): (&Home, Millis),
     wish: &Wish,
     consent: Consent<'_>,
 ) -> Result<Vec<Verified<SignedGrant>>, Trouble> {
-    let (home, now, device) = (call.home(), call.place.around.now(), wish.device()?);
+    let device = wish.device()?;
     if wish.what == What::Revoke {
         let draft = devices::draft_revocation(home, (device, Keep::Newest), now)?;
         return Ok(devices::revoke(home, &draft, consent, now)?);

@@ -8,12 +8,9 @@ use axum::{
     extract::Path,
     response::{IntoResponse as _, Response},
 };
-use ourspace_node::compose::{self, Edit};
+use ourspace_node::compose::Edit;
 use ourspace_protocol::{
-    feed::{
-        model::{Item, ItemId},
-        state::FeedState as _,
-    },
+    feed::model::{Item, ItemId},
     time::{Millis, rfc3339},
 };
 
@@ -54,9 +51,9 @@ struct Version {
 pub(super) async fn edit(call: Call, Path(id): Path<String>) -> Response {
     call.answer(move |call| {
         let id: ItemId = id.parse().map_err(|_| Trouble::absent())?;
-        let reader = call.home().store().read()?;
-        let item = reader.item(call.own(), id)?.ok_or_else(Trouble::absent)?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let item = snapshot.item(call.own(), id)?.ok_or_else(Trouble::absent)?;
+        let show = call.show(&snapshot)?;
         html(&Page {
             shell: call.shell(&show, "", call.words.t("edit"))?,
             item,
@@ -100,8 +97,8 @@ fn wanted(sent: &Fields) -> Edit {
 /// The form once more, with what was typed and why it could not be published. It shows the post's newest version to
 /// be changed: whoever sends it again has seen that there is another one.
 fn again(call: &Call, id: ItemId, sent: &Fields, trouble: Trouble) -> Result<Response, Trouble> {
-    let reader = call.home().store().read()?;
-    let mut item = reader.item(call.own(), id)?.ok_or_else(Trouble::absent)?;
+    let snapshot = call.node().snapshot()?;
+    let mut item = snapshot.item(call.own(), id)?.ok_or_else(Trouble::absent)?;
     let edit = wanted(sent);
     item.text = edit.text.unwrap_or(item.text);
     item.title = edit.title.or(item.title);
@@ -112,7 +109,7 @@ fn again(call: &Call, id: ItemId, sent: &Fields, trouble: Trouble) -> Result<Res
         }
     }
     let (status, why) = trouble.said(call.words);
-    let show = call.show(&reader)?;
+    let show = call.show(&snapshot)?;
     let page = html(&Page {
         shell: call.shell(&show, "", call.words.t("edit"))?,
         item,
@@ -124,7 +121,7 @@ fn again(call: &Call, id: ItemId, sent: &Fields, trouble: Trouble) -> Result<Res
 fn change(call: &Call, id: ItemId, sent: &Fields) -> Result<Response, Trouble> {
     let edit = wanted(sent);
     let bare = |text: &Option<String>| text.as_ref().is_none_or(|text| text.trim().is_empty());
-    let item = call.home().store().read()?.item(call.own(), id)?;
+    let item = call.node().snapshot()?.item(call.own(), id)?;
     if item.is_none() {
         return Err(Trouble::known("edit-gone"));
     }
@@ -139,8 +136,7 @@ fn change(call: &Call, id: ItemId, sent: &Fields) -> Result<Response, Trouble> {
     if bare(&edit.text) && bare(&edit.title) && !files {
         return Err(Trouble::known("write-nothing"));
     }
-    compose::edit(call.home(), call.place.around.now(), id, edit)?;
-    call.place.around.changed();
+    call.node().edit(id, edit)?;
     Ok(go(&format!("/at/{}/{id}", call.own())))
 }
 
@@ -148,10 +144,10 @@ fn change(call: &Call, id: ItemId, sent: &Fields) -> Result<Response, Trouble> {
 pub(super) async fn history(call: Call, Path((account, id)): Path<(String, String)>) -> Response {
     call.answer(move |call| {
         let (account, id) = item(&format!("{account}/{id}"))?;
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         let mut versions = Vec::new();
-        for version in reader.feed(account)?.versions(id)? {
+        for version in snapshot.versions(account, id)? {
             versions.push(Version {
                 words: call.words,
                 written: rfc3339(version.written()),

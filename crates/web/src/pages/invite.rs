@@ -23,10 +23,10 @@ struct Page {
 }
 
 pub(super) async fn invite(call: Call) -> Response {
-    let invite = call.place.invite().await;
+    let invite = call.node().invite().await;
     call.answer(move |call| {
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         html(&Page {
             shell: call.shell(&show, "people", call.words.t("invite"))?,
             scope: Explain(call.words).invite(invite.reach),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::{Form, response::Response};
+use ourspace_node::api::{LIST_MEMBERS, LIST_NAME_CHARS, Lists};
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
@@ -10,7 +11,6 @@ use super::{
     call::{Call, go},
     trouble::Trouble,
 };
-use crate::lists::{self, Lists, NAME, PEOPLE};
 
 /// On which lists somebody shall be: those that are ticked, and one with a new name.
 #[derive(Debug, Deserialize)]
@@ -28,8 +28,8 @@ const ON: &str = "on-";
 pub(super) async fn put(call: Call, Form(wish): Form<Wish>) -> Response {
     call.answer(move |call| {
         let new = wish.new.trim();
-        if new.chars().count() > NAME {
-            return Err(Trouble::refused(call.words.n("list-long", NAME)));
+        if new.chars().count() > LIST_NAME_CHARS {
+            return Err(Trouble::refused(call.words.n("list-long", LIST_NAME_CHARS)));
         }
         let ticked = wish.ticked.keys().filter_map(|name| name.strip_prefix(ON));
         let mut wanted: BTreeSet<&str> = ticked.collect();
@@ -45,11 +45,16 @@ pub(super) async fn put(call: Call, Form(wish): Form<Wish>) -> Response {
                 };
             }
         };
-        let store = call.home().store();
-        match store.write(|writer| lists::change(writer, put))? {
+        match call.node().change_lists(put)? {
             true => Ok(go(&format!("/at/{}", wish.account))),
-            false => Err(Trouble::refused(call.words.n("list-full", PEOPLE))),
+            false => Err(Trouble::refused(call.words.n("list-full", LIST_MEMBERS))),
         }
     })
     .await
+}
+
+/// The path of a list's timeline.
+pub(super) fn address(name: &str) -> String {
+    let name: String = url::form_urlencoded::byte_serialize(name.as_bytes()).collect();
+    format!("/?list={name}")
 }

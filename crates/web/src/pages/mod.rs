@@ -20,7 +20,6 @@ pub(crate) mod network;
 mod people;
 mod profile;
 mod reading;
-mod reasons;
 mod returning;
 mod scan;
 mod search;
@@ -233,7 +232,9 @@ struct Heard {
 }
 
 async fn hear(State(place): State<Arc<Place>>, Query(heard): Query<Heard>) -> Response {
-    live::events(place.around.happened(), heard.after.as_deref(), || true)
+    live::events(place.node.daemon().events(), heard.after.as_deref(), || {
+        true
+    })
 }
 
 /// What a form was sent to has no page of its own: whoever comes back to it, or has its address from somewhere, finds the

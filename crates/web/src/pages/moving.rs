@@ -34,8 +34,8 @@ pub(super) async fn page(call: Call) -> Response {
     call.answer(|call| {
         let state = call.place.moving.state().clone();
         let going = matches!(state, State::Going { .. });
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         let page = html(&Page {
             shell: call.shell(&show, "settings", call.words.t("moving"))?,
             state,
@@ -72,8 +72,8 @@ pub(super) async fn pack(call: Call) -> Response {
                 }
                 ControlFlow::Continue(())
             };
-            let above = place.home().path().parent().unwrap_or(Path::new("."));
-            match site::archive(place.home(), above, &mut watch) {
+            let above = place.node.home().path().parent().unwrap_or(Path::new("."));
+            match site::archive(place.node.home(), above, &mut watch) {
                 Ok(file) => State::Packed(Arc::new(file)),
                 Err(error) => State::Failed(error.to_string()),
             }
@@ -115,9 +115,9 @@ pub(super) async fn take(call: Call, body: Multipart) -> Response {
                 profile,
                 ..Options::default()
             };
-            let (home, now) = (place.home(), place.around.now());
-            let taken = import::import(home, now, Source::Pipe(&mut file), options, &mut progress);
-            place.around.changed();
+            let taken = place.node.publish_with(|home, now| {
+                import::import(home, now, Source::Pipe(&mut file), options, &mut progress)
+            });
             match taken {
                 Ok(report) => State::Taken(report),
                 Err(error) => State::Failed(Trouble::from(error).said(words).1),

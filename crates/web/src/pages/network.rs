@@ -8,6 +8,7 @@ use std::{
 use askama::Template;
 use axum::{Form, response::Response};
 use ourspace_node::{
+    api::{NetworkView, settings::PUBLIC_SERVER},
     mirror,
     network::{NEWS, Transfer},
     notices,
@@ -20,7 +21,6 @@ use super::{
     trouble::Trouble,
 };
 use crate::{
-    around::NetworkView,
     explain::{Explain, Finding},
     place::Place,
     show::{Person, Show},
@@ -51,8 +51,6 @@ struct Page {
 
 /// Followers that are counted.
 const FOLLOWERS: usize = 2_000;
-/// The setting that says whether everybody may read the public side.
-const PUBLIC: &str = "web.public";
 /// The page that checks the feed in anybody's browser.
 const READER: &str = ".well-known/ourspace/reader/";
 
@@ -65,11 +63,10 @@ pub(super) struct Sharing {
 /// Switches the public side on or off, for good.
 pub(super) async fn share(call: Call, Form(wish): Form<Sharing>) -> Response {
     let on = wish.on.is_some();
-    let shared = call.place.around.share(on).await;
+    let shared = call.node().daemon().set_public_server(on).await;
     call.answer(move |call| {
         shared.map_err(Trouble::refused)?;
-        let home = call.home().store();
-        home.write(|writer| writer.put_setting(PUBLIC, &on))?;
+        PUBLIC_SERVER.set(call.home(), &on)?;
         Ok(go("/network"))
     })
     .await
@@ -77,12 +74,10 @@ pub(super) async fn share(call: Call, Form(wish): Form<Sharing>) -> Response {
 
 /// Switches it on where it was on when the program ended.
 pub(crate) async fn go_on_sharing(place: Arc<Place>) {
-    let known = place.home().store().read();
-    let known = known.and_then(|reader| reader.setting(PUBLIC));
-    if !matches!(known, Ok(Some(true))) {
+    if !matches!(PUBLIC_SERVER.get(place.node.home()), Ok(true)) {
         return;
     }
-    if let Err(error) = place.around.share(true).await {
+    if let Err(error) = place.node.daemon().set_public_server(true).await {
         tracing::warn!(error, "could not start the public web server");
     }
 }
@@ -180,15 +175,15 @@ fn brought<'t>(words: Words, transfers: impl Iterator<Item = &'t Transfer>) -> V
 }
 
 pub(super) async fn network(call: Call) -> Response {
-    let network = call.place.around.network().await;
-    let connectivity = call.place.around.connectivity().await;
+    let network = call.node().daemon().network().await;
+    let connectivity = call.node().daemon().connectivity().await;
     call.answer(move |call| {
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         let transfers = network.as_ref().map(|network| &network.transfers);
         let kept = Kept::new(call, &show, transfers, &connectivity.media_waiting)?;
-        let port = call.place.around.shared();
-        let followers = reader.followers(call.own(), FOLLOWERS)?;
+        let port = call.node().daemon().public_port();
+        let followers = snapshot.followers(call.own(), FOLLOWERS)?;
         let told = notices::notifications(call.home(), None, FOLLOWERS)?.into_iter();
         let told = told.filter(|one| one.reason == "follow");
         let keep: BTreeSet<_> = told.map(|one| one.account).chain(followers).collect();
@@ -202,7 +197,7 @@ pub(super) async fn network(call: Call) -> Response {
             friends: peers.filter(|peer| peer.overlap > 0).count(),
             network,
             kept_by: keep.len(),
-            waits: !reader.outbox(1)?.is_empty(),
+            waits: snapshot.has_unsent()?,
             kept,
             shared,
         })

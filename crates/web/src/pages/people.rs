@@ -7,12 +7,10 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_media::Qr;
+use ourspace_node::api::FollowOptions;
 use ourspace_protocol::{
     account::Account,
-    feed::{
-        model::{Followee, Target},
-        state::FeedState as _,
-    },
+    feed::model::{Followee, Target},
 };
 use serde::Deserialize;
 
@@ -21,10 +19,7 @@ use super::{
     devices,
     trouble::Trouble,
 };
-use crate::{
-    following::{self, How},
-    show::{Person, Show},
-};
+use crate::show::{Person, Show};
 
 /// People who are suggested.
 const SUGGESTED: usize = 8;
@@ -65,13 +60,13 @@ pub(super) struct Whom {
 
 pub(super) async fn people(call: Call) -> Response {
     call.answer(move |call| {
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         let mut people = Vec::new();
-        for follow in reader.follows_and_web_feeds()? {
+        for follow in snapshot.follows()? {
             let person = show.person(follow.account)?;
             people.push(Followed {
-                here: reader.root(follow.account)?.is_some() || person.web.is_some(),
+                here: snapshot.has_feed(follow.account)? || person.web.is_some(),
                 person,
                 quiet: follow.quiet,
             });
@@ -97,13 +92,10 @@ pub(super) async fn people(call: Call) -> Response {
 /// otherwise.
 fn suggested(show: &Show<'_>) -> Result<Vec<Suggested>, Trouble> {
     let mut all = Vec::new();
-    for one in show.reader.suggestions(show.own, SUGGESTED)? {
-        if show.hides_person(one.account) {
-            continue;
-        }
+    for one in show.snapshot.suggestions(SUGGESTED)? {
         let (mut person, friend) = (show.person(one.account)?, show.person(one.friend)?);
         if person.name == person.short {
-            let follows = show.reader.feed(one.friend)?.follows()?;
+            let follows = show.snapshot.public_follows(one.friend)?;
             let row = follows.get(&Followee::Account(one.account));
             let title = row.and_then(|row| row.value.title.clone());
             person.name = title.unwrap_or(person.name);
@@ -121,8 +113,8 @@ fn suggested(show: &Show<'_>) -> Result<Vec<Suggested>, Trouble> {
 fn spoken_of(show: &Show<'_>, suggested: &[Suggested]) -> Result<Vec<Suggested>, Trouble> {
     let known = |account| suggested.iter().any(|one| one.person.account == account);
     let mut all = Vec::new();
-    for (account, people) in show.reader.spoken_of(show.own, SUGGESTED)? {
-        if !known(account) && !show.hides_person(account) {
+    for (account, people) in show.snapshot.talked_about(SUGGESTED)? {
+        if !known(account) {
             let why = show.words.n("spoken-of-why", people);
             let person = show.person(account)?;
             all.push(Suggested { person, why });
@@ -133,7 +125,7 @@ fn spoken_of(show: &Show<'_>, suggested: &[Suggested]) -> Result<Vec<Suggested>,
 
 /// The own link as a QR code.
 pub(super) async fn qr(call: Call) -> Response {
-    match call.place.around.network().await {
+    match call.node().daemon().network().await {
         Some(network) => picture(&network.link),
         None => StatusCode::NOT_FOUND.into_response(),
     }
@@ -156,7 +148,7 @@ pub(super) struct Retry {
 /// Searches for a followed account again.
 pub(super) async fn retry(call: Call, Form(sent): Form<Retry>) -> Response {
     call.answer(move |call| {
-        following::retry(&call.place, sent.account)?;
+        call.node().retry_follow(sent.account)?;
         Ok(call.back(&format!("/at/{}", sent.account)))
     })
     .await
@@ -171,7 +163,10 @@ pub(super) async fn follow(call: Call, Form(sent): Form<Whom>) -> Response {
         if let Some(address) = devices::address(sent.whom.trim()) {
             return Ok(go(&address));
         }
-        let account = following::begin(&call.place, &sent.whom, How::default())?;
+        let account = call
+            .node()
+            .follow(&sent.whom.parse()?, &FollowOptions::default())?
+            .account;
         Ok(go(&format!("/at/{account}")))
     })
     .await

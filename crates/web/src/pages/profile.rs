@@ -5,15 +5,14 @@ use axum::{
     extract::{Path, Query},
     response::Response,
 };
+use ourspace_node::api::{AccountQuery, Follow, Subject};
 use ourspace_protocol::{
     account::Account,
     feed::{
         markdown,
         model::{Followee, Item, Profile},
-        state::FeedState as _,
     },
 };
-use ourspace_store::{Cursor, Follow};
 use serde::Deserialize;
 
 use super::{
@@ -23,14 +22,14 @@ use super::{
     trouble::Trouble,
 };
 use crate::{
-    advice, lists,
     show::{Person, Show},
     words::Words,
 };
 
-/// Posts of a page, and posts that are looked through for those with pictures.
+/// Posts of a page.
 const POSTS: usize = 20;
-const LOOKED_THROUGH: usize = 400;
+/// The most posts of a page that has grown while it was open.
+const MAX_GROWN: usize = 400;
 /// Followers that are shown.
 const FOLLOWERS: usize = 500;
 
@@ -176,13 +175,13 @@ pub(super) async fn profile(
     call.answer(move |call| {
         let account: Account = account.parse().map_err(|_| Trouble::absent())?;
         let tab = Tab::of(place.tab.as_deref());
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         let posts = posts(&show, account, (tab, &place))?;
         if call.swaps && place.before.is_some() {
             return html(&posts);
         }
-        let profile = reader.feed(account)?.profile()?;
+        let profile = snapshot.profile(account)?;
         let person = show.with_profile(account, &profile)?;
         let tried = call.pending().into_iter().find(|(who, _)| *who == account);
         html(&Page {
@@ -197,23 +196,27 @@ pub(super) async fn profile(
                     .replace("href=\"ourspace:", "href=\"/at/"),
                 links: links(&profile),
                 own: account == call.own(),
-                advised: match show.advice.on_person(account) {
+                advised: match snapshot.listing(Subject::Account(account)) {
                     Some(why) => Some(thread::advice(&show, &why)?),
                     None => None,
                 },
-                subscribed: advice::subscribed(&reader)?.contains(&account),
-                follow: reader.follow(account)?,
-                away: match (reader.denies_account(account)?, show.hides_person(account)) {
+                subscribed: snapshot.subscriptions()?.contains(&account),
+                follow: snapshot.follow(account)?,
+                away: match (
+                    snapshot.is_blocked(account)?,
+                    show.snapshot.is_muted(account),
+                ) {
                     (true, _) => Away::Blocked,
                     (false, true) => Away::Muted,
                     (false, false) => Away::Not,
                 },
                 nothing: nothing(&show, account, tab)?,
-                posts: match reader.root(account)?.is_some() || person.web.is_some() {
-                    true => Some(reader.counts(account)?.posts),
+                posts: match snapshot.has_feed(account)? || person.web.is_some() {
+                    true => Some(snapshot.post_count(account)?),
                     false => None,
                 },
-                lists: lists::all(&reader)?
+                lists: snapshot
+                    .lists()?
                     .into_iter()
                     .map(|(name, people)| (name, people.contains(&account)))
                     .collect(),
@@ -234,13 +237,13 @@ pub(super) async fn profile(
 
 /// Why there is no post of somebody.
 fn nothing(show: &Show<'_>, account: Account, tab: Tab) -> Result<String, Trouble> {
-    let (reader, words) = (show.reader, show.words);
+    let (snapshot, words) = (show.snapshot, show.words);
     match tab {
         Tab::Follows => return Ok(words.t("follows-none")),
         Tab::Followers => return Ok(words.t("followers-none")),
         Tab::Posts | Tab::Replies | Tab::Media => {}
     }
-    if let Some(feed) = reader.web_feed(account)? {
+    if let Some(feed) = snapshot.web_feed(account)? {
         return Ok(match (&feed.error, feed.next) {
             (Some(error), _) => words.x("profile-unread", error),
             // It is being asked.
@@ -248,12 +251,13 @@ fn nothing(show: &Show<'_>, account: Account, tab: Tab) -> Result<String, Troubl
             (None, _) => words.t("profile-empty"),
         });
     }
-    Ok(words.t(match reader.root(account)? {
-        Some(_) => "profile-empty",
-        None if reader.denies_account(account)? => "profile-empty",
-        None if reader.follow(account)?.is_some() => "profile-coming",
-        None => "profile-unknown",
-    }))
+    Ok(words.t(
+        match snapshot.has_feed(account)? || snapshot.is_blocked(account)? {
+            true => "profile-empty",
+            false if snapshot.follow(account)?.is_some() => "profile-coming",
+            false => "profile-unknown",
+        },
+    ))
 }
 
 /// Links that lead to the web: whatever else stands there is shown by its name only.
@@ -267,37 +271,27 @@ fn links(profile: &Profile) -> Vec<(String, String)> {
 
 fn posts(show: &Show<'_>, account: Account, (tab, place): (Tab, &Where)) -> Result<Posts, Trouble> {
     let key = |place: &Option<String>| -> Result<_, Trouble> {
-        let place = place.as_deref().map(|place| cursor(show.reader, place));
+        let place = place.as_deref().map(|place| cursor(show.snapshot, place));
         Ok(place.transpose()?.map(|place| place.key()))
     };
-    let (mut from, until) = (key(&place.before)?, key(&place.until)?);
-    let mut found = Vec::new();
-    let (mut looked, mut more) = (0, !matches!(tab, Tab::Follows | Tab::Followers));
-    while more && (found.len() < POSTS || until.is_some()) && looked < LOOKED_THROUGH {
-        let some = show.reader.timeline(account, from, POSTS)?;
-        looked += some.len();
-        more = some.len() == POSTS;
-        for item in some {
-            if until.is_some_and(|until| item.key() < until) {
-                more = false;
-                break;
-            }
-            if found.len() == POSTS && until.is_none() {
-                more = true;
-                break;
-            }
-            from = Some(item.key());
-            if tab.has(&item) && !show.leaves_out(account, &item)? {
-                found.push(item);
-            }
+    let until = key(&place.until)?;
+    let query = AccountQuery {
+        account,
+        before: key(&place.before)?,
+        until,
+        limit: if until.is_some() { MAX_GROWN } else { POSTS },
+    };
+    let (hits, next) = match tab {
+        Tab::Follows | Tab::Followers => (Vec::new(), None),
+        _ => {
+            let page = show
+                .snapshot
+                .account_timeline(query, |item| tab.has(item))?;
+            (page.hits, page.next)
         }
-    }
-    let last = from.filter(|_| more);
-    let older = last.map(|last| {
-        let last = Cursor::new(account, last);
-        format!("/at/{account}?tab={}&{BEFORE}{last}", tab.name())
-    });
-    let posts = found.iter().map(|item| show.post(account, item));
+    };
+    let older = next.map(|next| format!("/at/{account}?tab={}&{BEFORE}{next}", tab.name()));
+    let posts = hits.iter().map(|hit| show.post(account, &hit.item));
     Ok(Posts {
         words: show.words,
         posts: posts.collect::<Result<_, _>>()?,
@@ -307,7 +301,7 @@ fn posts(show: &Show<'_>, account: Account, (tab, place): (Tab, &Where)) -> Resu
 }
 
 fn follows(show: &Show<'_>, account: Account) -> Result<Vec<Person>, Trouble> {
-    let rows = show.reader.feed(account)?.follows()?;
+    let rows = show.snapshot.public_follows(account)?;
     let rows = rows.iter().filter(|(_, row)| row.value.following);
     let accounts = rows.filter_map(|(who, _)| match who {
         Followee::Account(account) => Some(*account),
@@ -318,5 +312,5 @@ fn follows(show: &Show<'_>, account: Account) -> Result<Vec<Person>, Trouble> {
 
 /// Those whose feeds are here.
 fn followers(show: &Show<'_>, account: Account) -> Result<Vec<Person>, Trouble> {
-    Ok(show.people(show.reader.followers(account, FOLLOWERS)?)?)
+    Ok(show.people(show.snapshot.followers(account, FOLLOWERS)?)?)
 }

@@ -8,9 +8,9 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_media::{PICTURE_BYTES, read_code};
+use ourspace_node::api::FollowOptions;
 
 use super::{call::Call, devices, trouble::Trouble, upload::Form};
-use crate::following::{self, How};
 
 /// The text of the code in the photo of a form; none where no code is in it.
 pub(super) fn code(mut form: Form) -> Result<Option<String>, Trouble> {
@@ -35,7 +35,10 @@ pub(super) async fn scan(call: Call, body: Multipart) -> Response {
         if let Some(address) = devices::address(&text) {
             return Ok(call.lead(&address));
         }
-        let account = following::begin(&call.place, &text, How::default())?;
+        let account = call
+            .node()
+            .follow(&text.parse()?, &FollowOptions::default())?
+            .account;
         Ok(call.lead(&format!("/at/{account}")))
     })
     .await

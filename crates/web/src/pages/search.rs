@@ -4,8 +4,8 @@ use std::collections::HashSet;
 
 use askama::Template;
 use axum::{extract::Query, response::Response};
+use ourspace_node::api::SearchCursor;
 use ourspace_protocol::{account::Account, feed::model::Target};
-use ourspace_store::{Search, SearchCursor};
 use serde::Deserialize;
 
 use super::{
@@ -45,8 +45,8 @@ pub(super) async fn search(call: Call, Query(asked): Query<Asked>) -> Response {
         if let Ok(Target::Item(account, id)) = asked.q.trim().parse() {
             return Ok(go(&format!("/at/{account}/{id}")));
         }
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         let posts = posts(&show, &asked)?;
         if call.swaps && asked.from.is_some() {
             return html(&posts);
@@ -62,26 +62,16 @@ pub(super) async fn search(call: Call, Query(asked): Query<Asked>) -> Response {
 }
 
 fn posts(show: &Show<'_>, asked: &Asked) -> Result<Posts, Trouble> {
-    let found = show.reader.search(&Search {
-        query: &asked.q,
-        account: None,
-        from: asked.from.map(SearchCursor),
-        limit: POSTS,
-    })?;
+    let from = asked.from.map(SearchCursor);
+    let (hits, next) = show.snapshot.search(&asked.q, from, POSTS)?;
     let query: String = url::form_urlencoded::byte_serialize(asked.q.as_bytes()).collect();
-    let mut posts = Vec::new();
-    for hit in &found.hits {
-        if !show.hides(hit.account, &hit.item)? {
-            posts.push(show.post(hit.account, &hit.item)?);
-        }
-    }
+    let posts = hits.iter().map(|hit| show.post(hit.account, &hit.item));
+    let posts = posts.collect::<Result<_, _>>()?;
     Ok(Posts {
         words: show.words,
         posts,
         read: None,
-        older: found
-            .next
-            .map(|next| format!("/search?q={query}&from={}", next.0)),
+        older: next.map(|next| format!("/search?q={query}&from={}", next.0)),
     })
 }
 
@@ -94,8 +84,8 @@ struct Names {
 
 pub(super) async fn names(call: Call, Query(asked): Query<Asked>) -> Response {
     call.answer(move |call| {
-        let reader = call.home().store().read()?;
-        let mut people = people(&call.show(&reader)?, &asked.q)?;
+        let snapshot = call.node().snapshot()?;
+        let mut people = people(&call.show(&snapshot)?, &asked.q)?;
         people.truncate(NAMES);
         html(&Names { people })
     })
@@ -111,10 +101,10 @@ fn people(show: &Show<'_>, query: &str) -> Result<Vec<Person>, Trouble> {
     if query.is_empty() {
         return Ok(Vec::new());
     }
-    let follows = show.reader.follows_and_web_feeds()?.into_iter();
+    let follows = show.snapshot.follows()?.into_iter();
     let known = follows.map(|follow| follow.account).chain([show.own]);
     let (mut found, mut seen) = (Vec::new(), HashSet::new());
-    for account in known.chain(show.reader.named_strangers(STRANGERS)?) {
+    for account in known.chain(show.snapshot.named_strangers(STRANGERS)?) {
         if !seen.insert(account) {
             continue;
         }

@@ -5,28 +5,29 @@ use std::collections::BTreeMap;
 use askama::Template;
 use axum::{Form as Fields, extract::Multipart, response::Response};
 use ourspace_node::{
+    api::{
+        Muted, Scope, Token,
+        settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
+    },
     attach::Attacher,
-    compose::{ProfileEdit, edit_profile},
-    mirror, notices,
+    compose::ProfileEdit,
+    mirror,
     status::{self, Status},
 };
 use ourspace_protocol::{
-    feed::{model::Profile, state::FeedState as _},
+    feed::model::Profile,
     time::{Millis, rfc3339},
 };
-use ourspace_store::Muted;
 use serde::Deserialize;
 
 use super::{
     act::until,
-    call::{Call, GIGABYTE, LANGUAGE, LOOK, Shell, go, html, item},
-    reasons,
+    call::{Call, GIGABYTE, Shell, go, html, item},
     trouble::Trouble,
     upload::Form,
 };
 use crate::{
-    advice,
-    api::{self, Scope, Token},
+    api,
     show::{Person, Show},
     words::Words,
 };
@@ -87,12 +88,12 @@ impl Page {
 
 pub(super) async fn settings(call: Call) -> Response {
     call.answer(|call| {
-        let status = status::status(call.home(), call.place.around.now());
+        let status = status::status(call.home(), call.node().now());
         let kept = mirror::mirrors(call.home())?;
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
-        let profile = reader.feed(call.own())?.profile()?;
-        let quiet = reasons::hidden(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
+        let profile = snapshot.profile(call.own())?;
+        let quiet = snapshot.setting(&HIDDEN_NOTIFICATIONS)?;
         html(&Page {
             shell: call.shell(&show, "settings", call.words.t("settings"))?,
             profile,
@@ -102,15 +103,15 @@ pub(super) async fn settings(call: Call) -> Response {
             has_key: call.home().keystore_path().exists(),
             unseen: Unseen {
                 muted: hidden(&show)?,
-                blocked: show.people(reader.denied_accounts(BLOCKED)?)?,
-                advisers: show.people(advice::subscribed(&reader)?)?,
-                exempted: show.people(advice::exempted(&reader)?)?,
+                blocked: show.people(snapshot.blocked(BLOCKED)?)?,
+                advisers: show.people(snapshot.subscriptions()?)?,
+                exempted: show.people(snapshot.exemptions()?)?,
             },
-            alerts: reasons::ALL
+            alerts: NOTIFICATION_REASONS
                 .map(|reason| (reason, !quiet.iter().any(|quiet| quiet == reason)))
                 .to_vec(),
-            tokens: api::tokens(&reader)?,
-            language: reader.setting(LANGUAGE)?.unwrap_or_default(),
+            tokens: call.node().tokens()?,
+            language: snapshot.setting(&LANGUAGE)?,
         })
     })
     .await
@@ -118,7 +119,7 @@ pub(super) async fn settings(call: Call) -> Response {
 
 fn hidden(show: &Show<'_>) -> Result<Vec<Hidden>, Trouble> {
     let mut all = Vec::new();
-    for (muted, ends) in show.reader.muted(show.now)? {
+    for (muted, ends) in show.snapshot.mutes()? {
         let (name, what) = match muted {
             Muted::Account(account) => (show.person(account)?.name, format!("ourspace:{account}")),
             Muted::Word(word) => (word.clone(), word),
@@ -128,7 +129,7 @@ fn hidden(show: &Show<'_>) -> Result<Vec<Hidden>, Trouble> {
             ),
             Muted::Item(account, id) => {
                 let name = show.words.x("post-of", &show.person(account)?.name);
-                let item = notices::known(show.reader, account, id)?;
+                let item = show.snapshot.item(account, id)?;
                 let said = item.map(|item| show.line(account, &item).excerpt);
                 let said = said.filter(|said| !said.is_empty());
                 let said = said.map_or_else(String::new, |said| format!(": {said}"));
@@ -171,13 +172,12 @@ pub(super) async fn mute(call: Call, Fields(sent): Fields<Mute>) -> Response {
     call.answer(move |call| {
         let what = sent.what.trim();
         let muted = named(what).unwrap_or_else(|| Muted::Word(what.to_owned()));
-        let until = until(call.place.around.now(), sent.days.parse().ok());
-        call.home().store().write(|writer| match sent.again {
-            Some(_) => writer.unmute(&muted),
-            None if what.is_empty() => Ok(()),
-            None => writer.mute(&muted, until),
-        })?;
-        call.place.looks_different();
+        let until = until(call.node().now(), sent.days.parse().ok());
+        match sent.again {
+            Some(_) => call.node().unmute(&muted)?,
+            None if what.is_empty() => {}
+            None => call.node().mute(&muted, until)?,
+        }
         Ok(go("/settings"))
     })
     .await
@@ -188,7 +188,7 @@ pub(super) async fn save(call: Call, body: Multipart) -> Response {
     let form = Form::read(body, call.home().path()).await;
     call.answer(move |call| {
         let form = form?;
-        let now = call.place.around.now();
+        let now = call.node().now();
         let mut attacher = Attacher::new(call.home(), now)?;
         let avatar = match form.files.first() {
             Some((file, _)) => Some(Some(attacher.add_avatar(file)?)),
@@ -205,19 +205,16 @@ pub(super) async fn save(call: Call, body: Multipart) -> Response {
             avatar,
             ..ProfileEdit::default()
         };
-        edit_profile(call.home(), now, edit, Some(attacher.finish()))?;
+        call.node().edit_profile(edit, Some(attacher.finish()))?;
         // None: as the browser says.
         let language = form.text("language");
         if language.is_empty() || Words::of(language).is_some() {
-            let home = call.home().store();
-            home.write(|writer| writer.put_setting(LANGUAGE, &language))?;
+            LANGUAGE.set(call.home(), &language.to_owned())?;
         }
         let look = form.text("look");
         if ["", "light", "dark"].contains(&look) {
-            let home = call.home().store();
-            home.write(|writer| writer.put_setting(LOOK, &look))?;
+            THEME.set(call.home(), &look.to_owned())?;
         }
-        call.place.around.changed();
         Ok(go("/settings"))
     })
     .await
@@ -229,11 +226,9 @@ pub(super) async fn alerts(
     Fields(ticked): Fields<BTreeMap<String, String>>,
 ) -> Response {
     call.answer(move |call| {
-        let all = reasons::ALL.iter().copied();
-        let hidden: Vec<_> = all.filter(|reason| !ticked.contains_key(*reason)).collect();
-        call.home()
-            .store()
-            .write(|writer| reasons::hide(writer, &hidden))?;
+        let mut hidden = NOTIFICATION_REASONS.map(str::to_owned).to_vec();
+        hidden.retain(|reason| !ticked.contains_key(reason));
+        HIDDEN_NOTIFICATIONS.set(call.home(), &hidden)?;
         Ok(go("/settings"))
     })
     .await
@@ -256,12 +251,11 @@ pub(super) async fn storage(call: Call, Fields(sent): Fields<Storage>) -> Respon
         let quota = sent.quota.clamp(1, MOST).saturating_mul(GIGABYTE);
         let before = mirror::mirrors(call.home())?;
         if before.quota.div_ceil(GIGABYTE) != sent.quota {
-            mirror::limit(call.home(), quota)?;
+            call.node().set_storage_limit(quota)?;
         }
         if before.paused != sent.paused.is_some() {
-            mirror::pause(call.home(), sent.paused.is_some())?;
+            call.node().pause_media(sent.paused.is_some())?;
         }
-        call.place.around.again();
         Ok(go("/settings"))
     })
     .await
@@ -288,7 +282,7 @@ struct Made {
 pub(super) async fn token(call: Call, Fields(sent): Fields<TokenWish>) -> Response {
     call.answer(move |call| {
         if let Some(made) = sent.revoke {
-            api::revoke_token(&call.place, made)?;
+            call.node().revoke_token(made)?;
             return Ok(go("/settings"));
         }
         let scope = match sent.writes {
@@ -296,8 +290,8 @@ pub(super) async fn token(call: Call, Fields(sent): Fields<TokenWish>) -> Respon
             None => Scope::Read,
         };
         let token = api::make_token(&call.place, sent.name.trim(), scope)?;
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         html(&Made {
             shell: call.shell(&show, "settings", call.words.t("token-made"))?,
             token,

@@ -7,18 +7,17 @@ use axum::{
     extract::{Path, Query},
     response::Response,
 };
-use ourspace_node::notices::{self, Branch, Outline, ThreadError};
-use ourspace_protocol::{
-    account::Account,
-    feed::{model::ItemId, state::FeedState as _},
+use ourspace_node::{
+    api::{Circle, Listing, Subject},
+    notices::{Branch, Outline, ThreadError},
+    read::ReadError,
 };
-use ourspace_store::Circle;
+use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::Deserialize;
 
 use super::call::{Call, Shell, html, item};
 use crate::{
-    advice::Advised,
-    show::{Post, Show, ShowError},
+    show::{Post, Show},
     words::Words,
 };
 
@@ -88,7 +87,7 @@ pub(super) struct Part {
 type Named = (Account, ItemId);
 
 /// Who advises to hide something, and why, in words.
-pub(super) fn advice(show: &Show<'_>, why: &Advised) -> Result<String, ShowError> {
+pub(super) fn advice(show: &Show<'_>, why: &Listing) -> Result<String, ReadError> {
     let by = show.words.x("advised-by", &show.person(why.by)?.name);
     Ok(format!("{by} {}", why.reason))
 }
@@ -100,16 +99,16 @@ pub(super) async fn thread(
 ) -> Response {
     call.answer(move |call| {
         let asked = item(&format!("{account}/{id}"))?;
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
-        let outline = notices::outline(&reader, asked.0, asked.1)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
+        let outline = snapshot.thread_outline(asked.0, asked.1)?;
         // What passes on something that is not here stands by itself.
         let root = match post(&show, outline.root)? {
             None if outline.replies.is_empty() => post(&show, asked)?,
             root => root,
         };
         let (whose, first) = outline.root;
-        let deleted = reader.feed(whose)?.tombstone(first)?.is_some();
+        let deleted = snapshot.is_deleted(whose, first)?;
         if root.is_none() && outline.replies.is_empty() && !deleted {
             return Err(ThreadError::Unknown(whose, first).into());
         }
@@ -170,9 +169,9 @@ fn parted(all: Vec<Branch>, by: impl Fn(Account) -> bool) -> (Vec<Branch>, Vec<B
 }
 
 impl Ranked {
-    fn new(show: &Show<'_>, asked: Named, outline: Outline) -> Result<Self, ShowError> {
+    fn new(show: &Show<'_>, asked: Named, outline: Outline) -> Result<Self, ReadError> {
         let (own, others) = parted(outline.replies, |whose| whose == show.own);
-        let follows = show.reader.follows()?.into_iter();
+        let follows = show.snapshot.follows()?.into_iter();
         let follows: HashSet<Account> = follows.map(|follow| follow.account).collect();
         let author = outline.root.0;
         let is_close = |whose| whose == author || follows.contains(&whose);
@@ -184,7 +183,7 @@ impl Ranked {
             near: Vec::new(),
             far: Vec::new(),
             follows,
-            circle: show.reader.circle(&[show.own, outline.root.0])?,
+            circle: show.snapshot.network_of(&[show.own, outline.root.0])?,
             rest: own.into_iter(),
         };
         while ranked.next(show)? {}
@@ -193,7 +192,7 @@ impl Ranked {
     }
 
     /// Looks at one more; false when there is none.
-    fn next(&mut self, show: &Show<'_>) -> Result<bool, ShowError> {
+    fn next(&mut self, show: &Show<'_>) -> Result<bool, ReadError> {
         let Some(branch) = self.rest.next() else {
             return Ok(false);
         };
@@ -201,7 +200,7 @@ impl Ranked {
         let known = whose == show.own
             || whose == self.root.0
             || self.follows.contains(&whose)
-            || show.reader.is_in(&self.circle, whose)?;
+            || show.snapshot.is_in(&self.circle, whose)?;
         match known {
             true => self.near.push(branch),
             false => self.far.push(branch),
@@ -210,7 +209,7 @@ impl Ranked {
     }
 
     /// Where a part begins: with an answer that was named, or so that the one that was asked for is in it.
-    fn start(&mut self, show: &Show<'_>, from: Option<Named>) -> Result<usize, ShowError> {
+    fn start(&mut self, show: &Show<'_>, from: Option<Named>) -> Result<usize, ReadError> {
         let wanted = from.unwrap_or(self.asked);
         if wanted == self.root {
             return Ok(0);
@@ -238,7 +237,7 @@ impl Ranked {
         show: &Show<'_>,
         (start, count): (usize, usize),
         folded: bool,
-    ) -> Result<Answers, ShowError> {
+    ) -> Result<Answers, ReadError> {
         let (words, end) = (show.words, start + count);
         while self.near.len() <= end && self.next(show)? {}
         if let Some(next) = self.near.get(end) {
@@ -283,19 +282,19 @@ impl Ranked {
         format!("/at/{account}/{id}?from={whose}/{which}")
     }
 
-    fn shown(&self, show: &Show<'_>, part: Option<&[Branch]>) -> Result<Vec<Answer>, ShowError> {
+    fn shown(&self, show: &Show<'_>, part: Option<&[Branch]>) -> Result<Vec<Answer>, ReadError> {
         let mut list = Vec::new();
         for branch in part.unwrap_or_default() {
             let (whose, which) = branch.key;
-            let Some(item) = notices::known(show.reader, whose, which)? else {
+            let asked = branch.key == self.asked;
+            let item = match asked {
+                true => show.snapshot.item(whose, which)?,
+                false => show.snapshot.reply(whose, which)?,
+            };
+            let Some(item) = item else {
                 continue;
             };
-            let asked = branch.key == self.asked;
-            if !asked && show.mutes(whose, &item) {
-                continue;
-            }
-            let advised = show.advice.on(whose, which);
-            let advised = advised.filter(|_| whose != show.own);
+            let advised = show.snapshot.listing(Subject::Item(whose, which));
             list.push(Answer {
                 depth: branch.depth.min(DEEPEST),
                 post: show.post(whose, &item)?,
@@ -307,7 +306,7 @@ impl Ranked {
     }
 }
 
-fn post(show: &Show<'_>, (account, id): Named) -> Result<Option<Post>, ShowError> {
-    let known = notices::known(show.reader, account, id)?;
+fn post(show: &Show<'_>, (account, id): Named) -> Result<Option<Post>, ReadError> {
+    let known = show.snapshot.item(account, id)?;
     known.map(|item| show.post(account, &item)).transpose()
 }

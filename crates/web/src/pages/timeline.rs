@@ -2,21 +2,25 @@
 
 use askama::Template;
 use axum::{extract::Query, response::Response};
+use ourspace_node::{
+    api::{
+        Cursor, Hit, Snapshot,
+        settings::{DEMO_ACCOUNTS, RESTORED},
+    },
+    read::ReadError,
+};
 use ourspace_protocol::{
     feed::model::{Kind, Target},
     time::{Millis, rfc3339},
 };
-use ourspace_store::{Cursor, Hit, Reader, StoreError};
 use serde::Deserialize;
 
 use super::{
-    beginning::RETURNED,
     call::{Call, Posted, Shell, html, item},
-    look, reading,
+    lists,
     trouble::Trouble,
 };
 use crate::{
-    lists,
     show::{Post, Show},
     words::Words,
 };
@@ -49,10 +53,10 @@ impl Tab {
     /// All of them; the one at `open` is.
     pub(super) fn all(
         words: Words,
-        reader: &Reader<'_>,
+        snapshot: &Snapshot<'_>,
         open: &str,
-    ) -> Result<Vec<Self>, StoreError> {
-        let lists = lists::all(reader)?;
+    ) -> Result<Vec<Self>, ReadError> {
+        let lists = snapshot.lists()?;
         let lists = lists.into_keys().map(|name| (lists::address(&name), name));
         let first = [
             ("/".to_owned(), words.t("following")),
@@ -112,10 +116,10 @@ struct Fresh {
 /// The timeline, or more of it for a page that has come to its end.
 pub(super) async fn timeline(call: Call, Query(place): Query<Where>) -> Response {
     call.answer(move |call| {
-        let reader = call.home().store().read()?;
-        let show = call.show(&reader)?;
+        let snapshot = call.node().snapshot()?;
+        let show = call.show(&snapshot)?;
         if let (true, Some(posted)) = (call.swaps, call.posted(&show)?) {
-            let item = reader.item(call.own(), posted.id)?;
+            let item = snapshot.item(call.own(), posted.id)?;
             let item = item.ok_or_else(Trouble::absent)?;
             let post = show.post(call.own(), &item)?;
             return html(&Fresh { posted, post });
@@ -126,24 +130,24 @@ pub(super) async fn timeline(call: Call, Query(place): Query<Where>) -> Response
         }
         let at = place.list.as_deref().map_or("/".to_owned(), lists::address);
         let newest = place.before.is_none() && place.from.is_none() && place.list.is_none();
-        let read = reading::read(&reader)?.filter(|_| newest);
+        let read = snapshot.read_position()?.filter(|_| newest);
         if let Some(read) = read {
             posts.note_read(read.newest);
         }
         let left = match read.and_then(|read| read.at) {
-            Some((account, id)) if reader.cursor(account, id)?.is_some() => Some((account, id)),
+            Some((account, id)) if snapshot.cursor(account, id)?.is_some() => Some((account, id)),
             _ => None,
         };
-        let neighbours = !look::neighbours(&reader)?.is_empty();
-        let returned = reader.setting(RETURNED)?.unwrap_or(false);
+        let neighbours = !snapshot.setting(&DEMO_ACCOUNTS)?.is_empty();
+        let returned = snapshot.setting(&RESTORED)?;
         html(&Page {
             shell: call.shell(&show, "timeline", call.words.t("timeline"))?,
-            tabs: Tab::all(call.words, &reader, &at)?,
+            tabs: Tab::all(call.words, &snapshot, &at)?,
             posts,
             newest,
             notes: place.before.is_none() && place.list.is_none(),
             left: left.map(|(account, id)| format!("/?from={account}/{id}")),
-            alone: reader.follows_and_web_feeds()?.is_empty(),
+            alone: snapshot.follows()?.is_empty(),
             neighbours,
             empty: match (neighbours, returned) {
                 (true, _) => ("look-coming", "look-coming-text"),
@@ -158,24 +162,22 @@ pub(super) async fn timeline(call: Call, Query(place): Query<Where>) -> Response
 
 fn posts(call: &Call, show: &Show<'_>, place: &Where) -> Result<Posts, Trouble> {
     let from = match (&place.before, &place.from) {
-        (Some(place), _) => Some(cursor(show.reader, place)?),
-        (None, Some(place)) => Some(cursor(show.reader, place)?.with_itself()),
+        (Some(place), _) => Some(cursor(show.snapshot, place)?),
+        (None, Some(place)) => Some(cursor(show.snapshot, place)?.with_itself()),
         (None, None) => None,
     };
     let until = place.until.as_deref();
-    let until = until.map(|place| cursor(show.reader, place)).transpose()?;
+    let until = until
+        .map(|place| cursor(show.snapshot, place))
+        .transpose()?;
     let most = if until.is_some() { GROWN } else { POSTS };
     let (mut found, more) = match &place.list {
         Some(name) => {
-            let people = lists::all(show.reader)?.remove(name);
-            let people: Vec<_> = people.ok_or_else(Trouble::absent)?.into_iter().collect();
-            let found = show.reader.people_timeline(&people, from, most)?;
+            let found = show.snapshot.list_timeline(name, from, most)?;
+            let found = found.ok_or_else(Trouble::absent)?;
             (found, format!("{}&", lists::address(name)))
         }
-        None => (
-            show.reader.home_timeline(call.own(), from, most)?,
-            "/?".to_owned(),
-        ),
+        None => (show.snapshot.home_timeline(from, most)?, "/?".to_owned()),
     };
     if let Some(until) = until {
         let all = found.hits.len();
@@ -190,7 +192,7 @@ fn posts(call: &Call, show: &Show<'_>, place: &Where) -> Result<Posts, Trouble> 
         let about = hit.item.about.as_ref().map(|about| &about.target);
         let is_own = matches!(about, Some(Target::Item(whose, _)) if *whose == call.own());
         let own = hit.item.kind == Kind::Repost && (hit.account == call.own() || is_own);
-        if !own && !show.hides(hit.account, &hit.item)? {
+        if !own {
             posts.push(show.post(hit.account, &hit.item)?);
         }
     }
@@ -206,12 +208,12 @@ fn posts(call: &Call, show: &Show<'_>, place: &Where) -> Result<Posts, Trouble> 
 pub(super) const BEFORE: &str = "before=";
 
 /// The place that an address names: a [`Cursor`], or a post.
-pub(super) fn cursor(reader: &Reader<'_>, place: &str) -> Result<Cursor, Trouble> {
+pub(super) fn cursor(snapshot: &Snapshot<'_>, place: &str) -> Result<Cursor, Trouble> {
     let known = match Cursor::parse(place) {
         Some(place) => Some(place),
         None => {
             let (account, id) = item(place)?;
-            reader.cursor(account, id)?
+            snapshot.cursor(account, id)?
         }
     };
     known.ok_or_else(Trouble::absent)
@@ -247,8 +249,8 @@ impl Posts {
 /// The newest posts alone, for a page that is open.
 pub(super) async fn newest(call: Call, Query(place): Query<Where>) -> Response {
     call.answer(move |call| {
-        let reader = call.home().store().read()?;
-        html(&posts(call, &call.show(&reader)?, &place)?)
+        let snapshot = call.node().snapshot()?;
+        html(&posts(call, &call.show(&snapshot)?, &place)?)
     })
     .await
 }

@@ -4,18 +4,23 @@
 use axum::http::StatusCode;
 use ourspace_media::MediaError;
 use ourspace_node::{
-    HomeError, attach::AttachError, backup::BackupError, devices::DevicesError,
-    follows::FollowError, import::ImportError, mirror::MirrorError, notices::ThreadError,
-    publish::PublishError, read::ReadError, webfeeds::WebFeedError,
+    HomeError,
+    api::{FollowsError, ModerationError, ReactionError, TargetError},
+    attach::AttachError,
+    backup::BackupError,
+    devices::DevicesError,
+    follows::FollowError,
+    import::ImportError,
+    mirror::MirrorError,
+    notices::ThreadError,
+    publish::PublishError,
+    read::ReadError,
+    webfeeds::WebFeedError,
 };
-use ourspace_protocol::{feed::state::StateError, verify::Refusal};
-use ourspace_store::StoreError;
+use ourspace_protocol::verify::Refusal;
 use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::JoinError};
 
-use crate::{
-    following::FollowingError, moderation::ModerationError, show::ShowError, site::FindError,
-    uploads::UploadError, words::Words,
-};
+use crate::{site::FindError, uploads::UploadError, words::Words};
 
 /// Why there is no page, or why something was not done.
 #[derive(Debug)]
@@ -111,15 +116,7 @@ macro_rules! refusals {
     )*};
 }
 
-failures!(
-    HomeError,
-    StoreError,
-    ReadError,
-    ShowError,
-    StateError,
-    FindError,
-    std::io::Error
-);
+failures!(HomeError, ReadError, FindError, std::io::Error);
 refusals!(FollowError, MirrorError);
 
 /// Errors that people meet, each with the key of its text. What is rare says it in English.
@@ -198,20 +195,34 @@ impl From<AttachError> for Trouble {
 impl From<ModerationError> for Trouble {
     fn from(error: ModerationError) -> Self {
         match error {
-            ModerationError::Store(error) => error.into(),
+            ModerationError::Store(error) => Self::failed(error),
             ModerationError::Publish(error) => error.into(),
             error => Self::refused(error),
         }
     }
 }
 
-impl From<FollowingError> for Trouble {
-    fn from(error: FollowingError) -> Self {
+impl From<ReactionError> for Trouble {
+    fn from(error: ReactionError) -> Self {
         match error {
-            FollowingError::Store(error) => Self::failed(error),
-            FollowingError::Web(error) => error.into(),
-            FollowingError::Nobody | FollowingError::Link(_) => Self::known("people-nobody"),
-            error @ FollowingError::Follow(_) => Self::refused(error),
+            ReactionError::Read(error) => error.into(),
+            ReactionError::Publish(error) => error.into(),
+        }
+    }
+}
+
+impl From<TargetError> for Trouble {
+    fn from(_: TargetError) -> Self {
+        Self::known("people-nobody")
+    }
+}
+
+impl From<FollowsError> for Trouble {
+    fn from(error: FollowsError) -> Self {
+        match error {
+            FollowsError::Store(error) => Self::failed(error),
+            FollowsError::Web(error) => error.into(),
+            error => Self::refused(error),
         }
     }
 }

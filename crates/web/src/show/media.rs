@@ -1,5 +1,6 @@
 //! Pictures, sound and video of a post, and whether they are here yet.
 
+use ourspace_node::{api::Snapshot, read::ReadError};
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
@@ -8,7 +9,6 @@ use ourspace_protocol::{
         model::{Attachment, File},
     },
 };
-use ourspace_store::{Reader, StoreError};
 
 /// How something is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,19 +41,19 @@ pub(crate) struct Media {
 
 impl Media {
     pub(super) fn new(
-        reader: &Reader<'_>,
+        snapshot: &Snapshot<'_>,
         account: Account,
         attachment: &Attachment,
-    ) -> Result<Self, StoreError> {
+    ) -> Result<Self, ReadError> {
         let file = &attachment.file;
         let mut sizes = Vec::new();
         for variant in &attachment.variants {
-            if let (Some((width, _)), true) = (variant.pixels, is_here(reader, variant)?) {
+            if let (Some((width, _)), true) = (variant.pixels, is_here(snapshot, variant)?) {
                 sizes.push((width, url(account, variant)));
             }
         }
         let poster = match &attachment.poster {
-            Some(poster) if is_here(reader, poster)? => Some(url(account, poster)),
+            Some(poster) if is_here(snapshot, poster)? => Some(url(account, poster)),
             _ => None,
         };
         Ok(Self {
@@ -66,7 +66,7 @@ impl Media {
             length: attachment.duration.map(|millis| time(millis / 1000)),
             sizes,
             poster,
-            absent: match is_here(reader, file)? {
+            absent: match is_here(snapshot, file)? {
                 true => None,
                 false => Some(preview(attachment)),
             },
@@ -134,9 +134,9 @@ fn shape(mime: &str) -> Shape {
     }
 }
 
-fn is_here(reader: &Reader<'_>, file: &File) -> Result<bool, StoreError> {
+fn is_here(snapshot: &Snapshot<'_>, file: &File) -> Result<bool, ReadError> {
     let cid = media_cid(&file.path).and_then(|cid| cid.parse::<Cid>().ok());
-    cid.map_or(Ok(false), |cid| reader.has_file(cid))
+    cid.map_or(Ok(false), |cid| snapshot.has_file(cid))
 }
 
 /// `media/2026/11/CID.webp` of an account, under the app's own address.

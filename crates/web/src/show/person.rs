@@ -1,11 +1,9 @@
 //! People: their names, faces and addresses.
 
-use ourspace_protocol::{
-    account::Account,
-    feed::{model::Profile, state::FeedState as _},
-};
+use ourspace_node::read::ReadError;
+use ourspace_protocol::{account::Account, feed::model::Profile};
 
-use super::{Show, ShowError, media::Media};
+use super::{Show, media::Media};
 
 /// The least width of a face in pixels, so that it is sharp on a good screen.
 const FACE: u32 = 96;
@@ -33,11 +31,11 @@ impl Person {
 
 impl Show<'_> {
     /// Somebody, as far as they are known here.
-    pub(crate) fn person(&self, account: Account) -> Result<Person, ShowError> {
+    pub(crate) fn person(&self, account: Account) -> Result<Person, ReadError> {
         if let Some(known) = self.people.borrow().get(&account) {
             return Ok(known.clone());
         }
-        let profile = self.reader.feed(account)?.profile()?;
+        let profile = self.snapshot.profile(account)?;
         let person = self.with_profile(account, &profile)?;
         self.people.borrow_mut().insert(account, person.clone());
         Ok(person)
@@ -47,7 +45,7 @@ impl Show<'_> {
     pub(crate) fn people(
         &self,
         accounts: impl IntoIterator<Item = Account>,
-    ) -> Result<Vec<Person>, ShowError> {
+    ) -> Result<Vec<Person>, ReadError> {
         let people = accounts.into_iter().map(|account| self.person(account));
         people.collect()
     }
@@ -57,19 +55,19 @@ impl Show<'_> {
         &self,
         account: Account,
         profile: &Profile,
-    ) -> Result<Person, ShowError> {
-        let web = self.reader.web_feed(account)?.map(|feed| feed.url);
+    ) -> Result<Person, ReadError> {
+        let web = self.snapshot.web_feed(account)?.map(|feed| feed.url);
         let short = match &web {
             Some(url) => host(url).to_owned(),
             None => account.short(),
         };
         let told = match profile.display_name.value.is_empty() {
-            true => self.reader.told_name(account)?,
+            true => self.snapshot.announced_name(account)?,
             false => None,
         };
         let name = told.as_ref().unwrap_or(&profile.display_name.value).trim();
         let picture = profile.avatar.value.as_ref();
-        let picture = picture.map(|picture| Media::new(self.reader, account, picture));
+        let picture = picture.map(|picture| Media::new(self.snapshot, account, picture));
         let here = picture.transpose()?.filter(|picture| picture.here());
         let face = here.map_or_else(|| format!("/face/{account}"), |here| here.at_least(FACE));
         Ok(Person {

@@ -4,8 +4,9 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use askama::Template;
 use ourspace_node::{
-    notices::{self, Echo},
+    notices::Echo,
     reached::UNDER_WAY,
+    read::ReadError,
     webfeeds::{CARD, CHAPTERS, Card, Chapter},
 };
 use ourspace_protocol::{
@@ -18,7 +19,11 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 
-use super::{Person, Show, ShowError, linked::linked, media::Media, media::Shape, media::time};
+use super::{
+    Person, Show,
+    linked::linked,
+    media::{Media, Shape, time},
+};
 use crate::{assets, words::Words};
 
 /// Before the path of a picture in a text that was made from Markdown.
@@ -161,8 +166,8 @@ impl Body {
 impl Show<'_> {
     /// A post with all that stands around it. A repost is shown as what it passes on, where that is
     /// here.
-    pub(crate) fn post(&self, account: Account, item: &Item) -> Result<Post, ShowError> {
-        if let Some((whose, passed)) = self.passed_on(item)? {
+    pub(crate) fn post(&self, account: Account, item: &Item) -> Result<Post, ReadError> {
+        if let Some((whose, passed)) = self.snapshot.reposted(item)? {
             let mut post = self.post(whose, &passed)?;
             post.by = Some(self.person(account)?);
             return Ok(post);
@@ -175,8 +180,8 @@ impl Show<'_> {
             _ => None,
         };
         let about = about.zip(target(item));
-        let about = about.map(|(how, target)| Ok::<_, ShowError>((how, self.named(target)?)));
-        let echo = notices::echo(self.reader, self.own, (account, item.id))?;
+        let about = about.map(|(how, target)| Ok::<_, ReadError>((how, self.named(target)?)));
+        let echo = self.snapshot.reactions((account, item.id))?;
         // Whoever has answered has it.
         let heard = echo.replies + echo.passed_on + echo.likes > 0;
         Ok(Post {
@@ -191,7 +196,7 @@ impl Show<'_> {
             echo,
             mine: Mine {
                 own: account == self.own,
-                bookmarked: self.reader.is_bookmarked(account, item.id)?,
+                bookmarked: self.snapshot.is_bookmarked(account, item.id)?,
                 waits: account == self.own && !heard && self.waits(item.date),
             },
         })
@@ -206,18 +211,8 @@ impl Show<'_> {
         waits
     }
 
-    /// What a repost passes on, where that is here.
-    pub(super) fn passed_on(&self, item: &Item) -> Result<Option<(Account, Item)>, ShowError> {
-        let (Kind::Repost, Some(Target::Item(whose, id))) = (item.kind, target(item)) else {
-            return Ok(None);
-        };
-        let passed = notices::known(self.reader, *whose, *id)?;
-        let passed = passed.filter(|passed| passed.kind != Kind::Repost);
-        Ok(passed.map(|passed| (*whose, passed)))
-    }
-
     /// A version of a post by itself.
-    pub(crate) fn body(&self, account: Account, item: &Item) -> Result<Body, ShowError> {
+    pub(crate) fn body(&self, account: Account, item: &Item) -> Result<Body, ReadError> {
         let html = html(account, item);
         let name = |account| {
             self.person(account)
@@ -227,7 +222,7 @@ impl Show<'_> {
         let of_card = card.as_ref().and_then(|card| card.picture.as_deref());
         let (mut media, mut card_picture) = (Vec::new(), None);
         for attachment in &item.attachments {
-            let one = Media::new(self.reader, account, attachment)?;
+            let one = Media::new(self.snapshot, account, attachment)?;
             if of_card == Some(&attachment.file.path) {
                 card_picture = Some(one).filter(Media::here);
                 continue;
@@ -257,14 +252,14 @@ impl Show<'_> {
     }
 
     /// Whose post, or which page of the web.
-    fn named(&self, target: &Target) -> Result<Named, ShowError> {
+    fn named(&self, target: &Target) -> Result<Named, ReadError> {
         Ok(match target {
             Target::Item(account, id) => {
-                let known = notices::known(self.reader, *account, *id)?;
+                let known = self.snapshot.item(*account, *id)?;
                 // What is behind a warning stays there, and what is hidden is.
                 let shown = |item: &Item| {
-                    Ok::<_, ShowError>(
-                        item.labels.warning.is_none() && !self.hides(*account, item)?,
+                    Ok::<_, ReadError>(
+                        item.labels.warning.is_none() && !self.snapshot.hides(*account, item)?,
                     )
                 };
                 let known = match known {
@@ -285,16 +280,16 @@ impl Show<'_> {
         })
     }
 
-    fn quoted(&self, item: &Item) -> Result<Option<Box<Quoted>>, ShowError> {
+    fn quoted(&self, item: &Item) -> Result<Option<Box<Quoted>>, ReadError> {
         let (Kind::Quote | Kind::Repost, Some(Target::Item(account, id))) =
             (item.kind, target(item))
         else {
             return Ok(None);
         };
-        let Some(quoted) = notices::known(self.reader, *account, *id)? else {
+        let Some(quoted) = self.snapshot.item(*account, *id)? else {
             return Ok(None);
         };
-        if self.hides(*account, &quoted)? {
+        if self.snapshot.hides(*account, &quoted)? {
             return Ok(None);
         }
         Ok(Some(Box::new(Quoted {

@@ -7,37 +7,33 @@
 //! the record and the blocks, as in an exported site (`spec/07-static-site.md`). Nothing can be
 //! changed through this room: only GET and HEAD are answered.
 
-mod error;
-mod find;
 mod kinds;
 mod reader;
 mod reply;
 mod stream;
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use axum::{
     Router,
+    body::Bytes,
     extract::{Request, State},
     response::Response,
 };
-use ourspace_node::{Home, HomeError, mirror::Served};
+pub(crate) use ourspace_node::api::{Content, FindError, Found, Resource};
+use ourspace_node::{Home, HomeError, api::PublicFiles, mirror::Served};
 use ourspace_protocol::account::Account;
 
 use crate::door::Hosts;
-pub(crate) use error::FindError;
-use find::Live;
-pub(crate) use find::{Content, Found, Resource};
+use reader::READER;
 pub(crate) use reply::found;
+
+/// Browsers ask for it beside any page; it is not part of the feed.
+static ICON: &[u8] = include_bytes!("../../assets/favicon.ico");
 
 /// The feed of one home.
 #[derive(Debug)]
-pub struct Site {
-    home: Arc<Home>,
-    account: Account,
-    live: Mutex<Option<Live>>,
-    served: Arc<Served>,
-}
+pub struct Site(PublicFiles);
 
 impl Site {
     /// The feed of `home`, which may be open for reading only, and the blocks that it gives to others.
@@ -45,25 +41,19 @@ impl Site {
     /// # Errors
     /// [`HomeError::NoAccount`].
     pub fn new(home: Arc<Home>, served: Arc<Served>) -> Result<Self, HomeError> {
-        let account = home.account()?;
-        Ok(Self {
-            home,
-            account,
-            live: Mutex::new(None),
-            served,
-        })
+        PublicFiles::new(home, served).map(Self)
     }
 
     /// The home.
     #[must_use]
     pub fn home(&self) -> &Arc<Home> {
-        &self.home
+        self.0.home()
     }
 
     /// Whose feed it is.
     #[must_use]
     pub fn account(&self) -> Account {
-        self.account
+        self.0.account()
     }
 
     /// What answers requests, to those who call it by one of `hosts`.
@@ -78,7 +68,18 @@ impl Site {
     /// # Errors
     /// [`FindError`].
     pub(crate) fn media(&self, account: Account, path: &str) -> Result<Found, FindError> {
-        self.find_media(account, path)
+        self.0.media(account, path)
+    }
+
+    /// A file of the verifying reader, the icon, or a file of a feed.
+    fn find(&self, path: &str, public: bool) -> Result<Found, FindError> {
+        if let Some((name, bytes)) = path.strip_prefix(READER).and_then(reader::part) {
+            return Ok(Found::in_memory(&format!("{READER}{name}"), bytes));
+        }
+        match path {
+            "favicon.ico" => Ok(Found::in_memory(path, Bytes::from_static(ICON))),
+            _ => self.0.find(path, public),
+        }
     }
 }
 

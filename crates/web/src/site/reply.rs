@@ -17,11 +17,7 @@ use axum::{
     response::Response,
 };
 
-use super::{
-    find::{Content, Found, Resource},
-    kinds::kind,
-    stream,
-};
+use super::{Content, Found, Resource, kinds::kind, stream};
 
 /// What the pages of a feed may do: load what lies beside them.
 const OWN_PAGES: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; \
@@ -90,7 +86,7 @@ fn file(request: &Parts, resource: Resource) -> Response {
         }
     };
     put(ETAG, &tag);
-    let caching = if resource.lasting {
+    let caching = if resource.immutable {
         LASTING
     } else {
         "no-cache"

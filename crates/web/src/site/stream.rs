@@ -11,8 +11,7 @@ use std::{
 use axum::body::{Body, Bytes};
 use futures::stream;
 use http_body::Frame;
-use ourspace_node::network::Playing;
-use ourspace_store::KeptFile;
+use ourspace_node::{api::KeptFile, network::Playing};
 use tokio::sync::mpsc;
 
 /// Bytes that are sent at once.

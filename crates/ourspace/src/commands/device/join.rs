@@ -60,7 +60,7 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let expected = arguments.account.as_deref().map(address).transpose()?;
     if let Some(text) = &arguments.answer {
         let answer = match text.as_str() {
-            "a confirmation code" => ask::piped("an answer")?.to_string(),
+            "-" => ask::piped("a confirmation code")?.to_string(),
             text => text.to_owned(),
         };
         return take(&waiting(context)?, &answer, expected, context);

@@ -1,86 +1,167 @@
-//! What lies at a path.
+//! Feeds as files, for HTTP servers. Pages are rendered from the store on request, and the record
+//! and the blocks lie beside them as in an exported site (`spec/07-static-site.md`).
 
-use std::sync::PoisonError;
+use std::sync::{Arc, Mutex, PoisonError};
 
-use axum::body::Bytes;
-use ourspace_node::{
-    network::Playing,
-    recover,
-    site::{BLOCKS, RECORD, RECORD_JSON, SUCCESSION, record::record_json},
-};
+use bytes::Bytes;
 use ourspace_protocol::{
     account::Account,
-    dag::{Block, BlockSource, Cid, Codec, Link, entries, file::tsize_of, update_tree},
+    dag::{
+        Block, BlockSource, Cid, Codec, DagError, Link, SourceError, entries, file::tsize_of,
+        update_tree,
+    },
     feed::{
-        all, check::forms, model::ItemId, read::rendered, state::FeedState as _, tree::link_of,
+        all,
+        check::forms,
+        error::TreeError,
+        model::ItemId,
+        read::rendered,
+        state::{FeedState as _, StateError},
+        tree::link_of,
     },
     record::SignedRecord,
     verify::Verified,
 };
-use ourspace_store::{KeptFile, Place, Reader};
+use ourspace_store::{KeptFile, Place, Reader, StoreError};
 
-use super::{
-    Site,
-    error::FindError,
-    reader::{self, READER},
+use crate::{
+    home::{Home, HomeError},
+    mirror::Served,
+    network::Playing,
+    recover,
+    site::{BLOCKS, RECORD, RECORD_JSON, SUCCESSION, record::record_json},
 };
 
-/// Before the CID of a block, as gateways have it (<https://specs.ipfs.tech/http-gateways/trustless-gateway/>).
+/// The prefix of a block's CID (<https://specs.ipfs.tech/http-gateways/trustless-gateway/>).
 const GATEWAY: &str = "ipfs/";
-/// Before the account of a feed that is kept here.
+/// The prefix of a mirrored feed's account.
 const FEEDS: &str = "feeds/";
-/// What browsers ask for beside any page; no part of the tree.
-const ICON: &str = "favicon.ico";
-/// The program's own mark: a page with a picture of its author names that as its icon.
-static ICON_BYTES: &[u8] = include_bytes!("../../assets/favicon.ico");
 
-/// What lies at a path.
+/// A file exists but cannot be served.
+#[derive(Debug, thiserror::Error)]
+pub enum FindError {
+    /// See [`HomeError`].
+    #[error(transparent)]
+    Home(#[from] HomeError),
+    /// See [`StoreError`].
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// See [`TreeError`].
+    #[error(transparent)]
+    Tree(#[from] TreeError),
+    /// See [`DagError`].
+    #[error(transparent)]
+    Dag(#[from] DagError),
+    /// See [`SourceError`].
+    #[error(transparent)]
+    Source(#[from] SourceError),
+}
+
+impl From<StateError> for FindError {
+    fn from(error: StateError) -> Self {
+        Self::Tree(error.into())
+    }
+}
+
+/// The result of looking up a path.
 #[derive(Debug)]
-pub(crate) enum Found {
+pub enum Found {
+    /// No such file.
     Nothing,
-    /// The tree names it, and it is not here yet: its path, CID and size.
+    /// The feed has the file, but it is not downloaded yet: its path, CID and size.
     Coming(String, Cid, u64),
-    /// A folder was asked for without the slash at its end.
+    /// A folder was requested without its trailing slash.
     Folder(String),
+    /// A file.
     File(Resource),
+}
+
+impl Found {
+    /// A file in memory, whose path may have other content later.
+    #[must_use]
+    pub fn in_memory(path: &str, bytes: Bytes) -> Self {
+        Self::File(Resource {
+            path: path.to_owned(),
+            cid: link_of(&bytes).cid,
+            immutable: false,
+            content: Content::Bytes(bytes),
+        })
+    }
 }
 
 /// A file.
 #[derive(Debug)]
-pub(crate) struct Resource {
-    /// Its path, with the name that a folder's address stands for.
-    pub(crate) path: String,
-    /// The CID of its bytes: the entity tag.
-    pub(crate) cid: Cid,
-    /// Whether other bytes can never lie at this path.
-    pub(crate) lasting: bool,
-    pub(crate) content: Content,
+pub struct Resource {
+    /// Its path; for a folder, that of its index page.
+    pub path: String,
+    /// The CID of its content, which serves as its entity tag.
+    pub cid: Cid,
+    /// Whether the content at this path can never change.
+    pub immutable: bool,
+    /// Its content.
+    pub content: Content,
 }
 
-/// The bytes of a file.
+/// The content of a file.
 #[derive(Debug)]
-pub(crate) enum Content {
+pub enum Content {
+    /// In memory.
     Bytes(Bytes),
+    /// In the store.
     Kept(KeptFile),
-    /// They come while they are read.
+    /// Downloaded while it is read.
     Playing(Box<Playing>),
 }
 
-/// The files at the top of the tree with this root.
+/// The rendered top-level files of the tree with this root.
 #[derive(Debug)]
-pub(crate) struct Live {
+struct Live {
     root: Cid,
     files: Vec<(String, Bytes)>,
 }
 
-impl Site {
-    /// What lies at `path` (without the slash at its beginning). Feeds of others, and blocks, are there only
-    /// for those who come `openly`.
-    pub(crate) fn find(&self, path: &str, openly: bool) -> Result<Found, FindError> {
-        if let Some((name, bytes)) = path.strip_prefix(READER).and_then(reader::part) {
-            return Ok(file(&format!("{READER}{name}"), bytes, false));
-        }
-        if let (true, Some(name)) = (openly, path.strip_prefix(GATEWAY)) {
+/// The files of the user's feed and of its mirrors.
+#[derive(Debug)]
+pub struct PublicFiles {
+    home: Arc<Home>,
+    account: Account,
+    live: Mutex<Option<Live>>,
+    served: Arc<Served>,
+}
+
+impl PublicFiles {
+    /// The files of `home`, which may be open for reading only.
+    ///
+    /// # Errors
+    /// [`HomeError::NoAccount`].
+    pub fn new(home: Arc<Home>, served: Arc<Served>) -> Result<Self, HomeError> {
+        Ok(Self {
+            account: home.account()?,
+            home,
+            live: Mutex::new(None),
+            served,
+        })
+    }
+
+    /// The data directory.
+    #[must_use]
+    pub fn home(&self) -> &Arc<Home> {
+        &self.home
+    }
+
+    /// The user's account.
+    #[must_use]
+    pub fn account(&self) -> Account {
+        self.account
+    }
+
+    /// Looks up a path, given without its leading slash. Only the `public` server gets raw blocks
+    /// and mirrored feeds: on loopback they would tell every local program who the user follows.
+    ///
+    /// # Errors
+    /// [`FindError`].
+    pub fn find(&self, path: &str, public: bool) -> Result<Found, FindError> {
+        if let (true, Some(name)) = (public, path.strip_prefix(GATEWAY)) {
             return match name.parse() {
                 Ok(cid) => self.any_block(cid, path),
                 Err(_) => Ok(Found::Nothing),
@@ -91,7 +172,7 @@ impl Site {
             Some(rest) => {
                 let (account, path) = rest.split_once('/').unwrap_or((rest, ""));
                 match account.parse() {
-                    Ok(account) if self.gives(&reader, account, openly)? => (account, path),
+                    Ok(account) if self.gives(&reader, account, public)? => (account, path),
                     _ => return Ok(Found::Nothing),
                 }
             }
@@ -108,25 +189,25 @@ impl Site {
             Found::Coming(_, cid, _) => *cid,
             _ => return Ok(found),
         };
-        // What was purged is nowhere given, whoever has it in their feed.
+        // A blocked file is not served from any feed.
         match reader.denies(&cid)? {
             true => Ok(Found::Nothing),
             false => Ok(found),
         }
     }
 
-    /// Whether somebody's feed is given here: the own one, and those that are pinned in public.
+    /// Whether a feed is served: the user's own, or one that is pinned and followed publicly.
     fn gives(
         &self,
         reader: &Reader<'_>,
         account: Account,
-        openly: bool,
+        public: bool,
     ) -> Result<bool, FindError> {
         if account == self.account() {
             return Ok(true);
         }
         let follow = reader.follow(account)?;
-        Ok(openly && follow.is_some_and(|follow| follow.pinned && !follow.quiet))
+        Ok(public && follow.is_some_and(|follow| follow.pinned && !follow.quiet))
     }
 
     /// A block that this node gives to the network of IPFS, too.
@@ -136,14 +217,17 @@ impl Site {
             Found::File(Resource {
                 path: path.to_owned(),
                 cid,
-                lasting: true,
+                immutable: true,
                 content: Content::Bytes(Bytes::from(bytes)),
             })
         }))
     }
 
-    /// A picture, sound or video of somebody's feed.
-    pub(super) fn find_media(&self, account: Account, path: &str) -> Result<Found, FindError> {
+    /// A media file of any stored feed, for the signed-in user.
+    ///
+    /// # Errors
+    /// [`FindError`].
+    pub fn media(&self, account: Account, path: &str) -> Result<Found, FindError> {
         let reader = self.home.store().read()?;
         let Some(root) = reader.root(account)? else {
             return web_media(&reader, account, path);
@@ -174,22 +258,19 @@ fn kept_file(path: &str, cid: Cid, kept: KeptFile) -> Found {
     Found::File(Resource {
         path: path.to_owned(),
         cid,
-        lasting: true,
+        immutable: true,
         content: Content::Kept(kept),
     })
 }
 
 struct Find<'f> {
-    site: &'f Site,
+    site: &'f PublicFiles,
     reader: &'f Reader<'f>,
     account: Account,
 }
 
 impl Find<'_> {
     fn path(&self, path: &str) -> Result<Found, FindError> {
-        if path == ICON {
-            return Ok(file(path, Bytes::from_static(ICON_BYTES), false));
-        }
         let Some(root) = self.reader.root(self.account)? else {
             return Ok(Found::Nothing);
         };
@@ -224,7 +305,7 @@ impl Find<'_> {
         let files = live.iter().flat_map(|live| &live.files);
         let mut found = files.filter(|(name, _)| name == path);
         Ok(match found.next() {
-            Some((_, bytes)) => file(path, bytes.clone(), false),
+            Some((_, bytes)) => Found::in_memory(path, bytes.clone()),
             None => Found::Nothing,
         })
     }
@@ -232,7 +313,7 @@ impl Find<'_> {
     fn rendered(&self, path: &str) -> Result<Found, FindError> {
         let feed = self.reader.feed(self.account)?;
         Ok(match rendered(&feed, self.account, path)? {
-            Some(bytes) => file(path, Bytes::from(bytes), false),
+            Some(bytes) => Found::in_memory(path, Bytes::from(bytes)),
             None => Found::Nothing,
         })
     }
@@ -274,7 +355,7 @@ impl Find<'_> {
         if path == SUCCESSION && self.account == self.site.account() {
             let statement = recover::kept_in(self.reader)?;
             return Ok(statement.map_or(Found::Nothing, |statement| {
-                file(path, Bytes::from(statement.to_bytes()), false)
+                Found::in_memory(path, Bytes::from(statement.to_bytes()))
             }));
         }
         let heads = self.reader.heads(self.account)?;
@@ -287,7 +368,7 @@ impl Find<'_> {
             (RECORD_JSON, Some(record)) => record_json(record),
             _ => return Ok(Found::Nothing),
         };
-        Ok(file(path, Bytes::from(bytes), false))
+        Ok(Found::in_memory(path, Bytes::from(bytes)))
     }
 
     fn block(&self, root: Cid, cid: Cid, path: &str) -> Result<Found, FindError> {
@@ -302,7 +383,7 @@ impl Find<'_> {
             Some(bytes) if cid.matches(&bytes) => Found::File(Resource {
                 path: path.to_owned(),
                 cid,
-                lasting: true,
+                immutable: true,
                 content: Content::Bytes(Bytes::from(bytes)),
             }),
             _ => Found::Nothing,
@@ -384,13 +465,4 @@ fn size_by(tsize: u64) -> Option<u64> {
         }
     }
     (tsize_of(least) == tsize).then_some(least)
-}
-
-fn file(path: &str, bytes: Bytes, lasting: bool) -> Found {
-    Found::File(Resource {
-        path: path.to_owned(),
-        cid: link_of(&bytes).cid,
-        lasting,
-        content: Content::Bytes(bytes),
-    })
 }

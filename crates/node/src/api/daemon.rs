@@ -1,0 +1,123 @@
+//! The running daemon, as the API sees it.
+
+use std::collections::BTreeMap;
+
+use ourspace_protocol::{
+    account::Account, dag::Cid, link::Address, seams::BoxFuture, time::Millis,
+};
+
+use crate::{
+    connectivity::Connectivity,
+    discovery::Discovery,
+    network::{Happenings, Playing, Transfer},
+    webfeeds::Linked,
+};
+
+/// Why the daemon should look at the store again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wake {
+    /// Something was published, or a follow changed.
+    Changed,
+    /// There may be more to download from every followed feed.
+    Resync,
+    /// Content was purged and must not be served any more.
+    Purged,
+}
+
+/// The clock and the network behind a [`Node`](super::Node). The defaults describe a node that is
+/// not running. No method blocks.
+pub trait Daemon: Send + Sync + 'static {
+    /// The current time.
+    fn now(&self) -> Millis;
+
+    /// Reports a change in the store.
+    fn wake(&self, _why: Wake) {}
+
+    /// Looks up an account's newest records, also at these web hosts, and syncs its feed.
+    fn find(&self, _account: Account, _locations: Vec<String>) {}
+
+    /// Dials those addresses of an invite link that are safe to dial.
+    fn dial(&self, _peers: Vec<Address>) {}
+
+    /// Streams a file of a feed that is not stored yet, given its path, CID and size. `None` if
+    /// no peer has it.
+    fn stream<'a>(
+        &'a self,
+        _account: Account,
+        _path: &'a str,
+        _file: (Cid, u64),
+    ) -> BoxFuture<'a, Option<Playing>> {
+        Box::pin(async { None })
+    }
+
+    /// Fetches the title, description and image of a web page.
+    fn link_preview<'a>(&'a self, _url: &'a str) -> BoxFuture<'a, Option<Linked>> {
+        Box::pin(async { None })
+    }
+
+    /// Addresses, peers and transfers.
+    fn network(&self) -> BoxFuture<'_, Option<NetworkView>> {
+        Box::pin(async { None })
+    }
+
+    /// How the node is reached, and which hosts it contacts.
+    fn connectivity(&self) -> BoxFuture<'_, Connectivity> {
+        Box::pin(async { Connectivity::default() })
+    }
+
+    /// The searches for followed accounts.
+    fn discovery(&self) -> Option<&Discovery> {
+        None
+    }
+
+    /// Starts the demo accounts' nodes on loopback and connects to them. The error is for users.
+    fn start_demo(&self) -> BoxFuture<'_, Result<Vec<Account>, String>> {
+        Box::pin(async { Err("the data directory is read-only".to_owned()) })
+    }
+
+    /// Stops the demo accounts' nodes.
+    fn stop_demo(&self) {}
+
+    /// Starts or stops the public web server, and returns its port. The error is for users.
+    fn set_public_server(&self, _on: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
+        Box::pin(async { Ok(None) })
+    }
+
+    /// The port of the public web server, while it runs.
+    fn public_port(&self) -> Option<u16> {
+        None
+    }
+
+    /// The daemon's events.
+    fn events(&self) -> Option<&Happenings> {
+        None
+    }
+}
+
+/// The network state of a running node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NetworkView {
+    /// The node's multiaddrs, with its peer ID.
+    pub listen: Vec<String>,
+    /// The invite link.
+    pub link: String,
+    /// Connected peers.
+    pub peers: Vec<PeerView>,
+    /// Downloads per account since the node started.
+    pub transfers: BTreeMap<Account, Transfer>,
+}
+
+/// A connected peer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerView {
+    /// Its multiaddr.
+    pub address: String,
+    /// The agent version that it reports.
+    pub agent: String,
+    /// Whether it speaks the OurSpace protocols, and not only those of IPFS.
+    pub ourspace: bool,
+    /// Whether the connection goes through a relay.
+    pub relayed: bool,
+    /// How many accounts both nodes follow publicly.
+    pub overlap: usize,
+}

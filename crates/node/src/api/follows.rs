@@ -1,0 +1,219 @@
+//! Following and unfollowing accounts and web feeds, and the storage that their mirrors use.
+
+use ourspace_protocol::account::Account;
+use ourspace_store::StoreError;
+
+use super::{daemon::Wake, node::Node, target::FollowTarget};
+use crate::{
+    follows::{self, FollowError, Wish},
+    mirror::{self, MirrorError},
+    webfeeds::{self, WebFeedError, WebWish},
+};
+
+/// A follow could not be started, changed or ended.
+#[derive(Debug, thiserror::Error)]
+pub enum FollowsError {
+    /// Nicknames are part of the public follow list.
+    #[error("a quiet follow cannot have a nickname, because nicknames are public")]
+    QuietTitle,
+    /// See [`FollowError`].
+    #[error(transparent)]
+    Follow(#[from] FollowError),
+    /// See [`WebFeedError`].
+    #[error(transparent)]
+    Web(#[from] WebFeedError),
+    /// The store failed.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
+impl FollowsError {
+    /// Whether the target is malformed or not followed.
+    #[must_use]
+    pub fn is_unknown_target(&self) -> bool {
+        matches!(
+            self,
+            Self::Follow(FollowError::Unknown(_))
+                | Self::Web(WebFeedError::Unknown(_) | WebFeedError::Address(_))
+        )
+    }
+}
+
+/// How to follow. For an existing follow, options that are `None` stay as they are.
+#[derive(Clone, Debug, Default)]
+pub struct FollowOptions {
+    /// Neither publish nor announce the follow.
+    pub quiet: Option<bool>,
+    /// Download no media.
+    pub text_only: Option<bool>,
+    /// Never evict its files. Ignored for web feeds.
+    pub pinned: Option<bool>,
+    /// The storage limit for its media in bytes; `Some(None)` restores the default.
+    pub quota: Option<Option<u64>>,
+    /// A nickname for the public follow list.
+    pub title: Option<String>,
+    /// Allow a web feed on a private network. Such a follow is quiet by default.
+    pub private: bool,
+    /// Web hosts that serve the account's feed.
+    pub locations: Vec<String>,
+}
+
+/// What [`Node::follow`] did.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Followed {
+    /// The account, or the placeholder account of a web feed. It is the user's own if the target
+    /// was the invite link of another of their devices, which is only dialed.
+    pub account: Account,
+    /// The URL of a web feed.
+    pub url: Option<String>,
+    /// Whether the follow is quiet.
+    pub quiet: bool,
+}
+
+impl Node {
+    /// Follows a target, or changes the options of an existing follow.
+    ///
+    /// # Errors
+    /// [`FollowsError`].
+    pub fn follow(
+        &self,
+        target: &FollowTarget,
+        options: &FollowOptions,
+    ) -> Result<Followed, FollowsError> {
+        match target {
+            FollowTarget::WebFeed(url) => self.follow_web_feed(url, options),
+            FollowTarget::Account(account) => self.follow_account(*account, options),
+            FollowTarget::Invite(link) => {
+                self.daemon().dial(link.peers().to_vec());
+                if link.account != self.account() || link.peers().is_empty() {
+                    return self.follow_account(link.account, options);
+                }
+                self.daemon().find(link.account, Vec::new());
+                Ok(Followed {
+                    account: link.account,
+                    url: None,
+                    quiet: false,
+                })
+            }
+        }
+    }
+
+    fn follow_account(
+        &self,
+        account: Account,
+        options: &FollowOptions,
+    ) -> Result<Followed, FollowsError> {
+        if let Some(url) = self.web_feed_url(account)? {
+            return self.follow_web_feed(&url, options);
+        }
+        let known = follows::wish_of(self.home(), account)?.unwrap_or_default();
+        let quiet = quiet(options, known.quiet)?;
+        let merged = Wish {
+            quiet,
+            text_only: options.text_only.unwrap_or(known.text_only),
+            pinned: options.pinned.unwrap_or(known.pinned),
+            quota: options.quota.unwrap_or(known.quota),
+            title: options.title.as_deref(),
+        };
+        follows::follow(self.home(), self.now(), account, merged)?;
+        if !options.locations.is_empty() {
+            follows::found_at(self.home(), account, &options.locations)?;
+        }
+        self.daemon().wake(Wake::Changed);
+        self.daemon().find(account, options.locations.clone());
+        Ok(Followed {
+            account,
+            url: None,
+            quiet,
+        })
+    }
+
+    fn follow_web_feed(
+        &self,
+        url: &str,
+        options: &FollowOptions,
+    ) -> Result<Followed, FollowsError> {
+        let known = webfeeds::wish_of(self.home(), url)?;
+        let quiet = quiet(options, known.map_or(options.private, |known| known.quiet))?;
+        let known = known.unwrap_or_default();
+        let merged = WebWish {
+            quiet,
+            text_only: options.text_only.unwrap_or(known.text_only),
+            quota: options.quota.unwrap_or(known.quota),
+            title: options.title.as_deref(),
+            private: known.private || options.private,
+        };
+        let account = webfeeds::follow(self.home(), self.now(), url, merged)?;
+        self.daemon().wake(Wake::Changed);
+        Ok(Followed {
+            account,
+            url: Some(url.to_owned()),
+            quiet,
+        })
+    }
+
+    /// Ends a follow and deletes its mirror.
+    ///
+    /// # Errors
+    /// [`FollowsError`].
+    pub fn unfollow(&self, target: &FollowTarget) -> Result<(), FollowsError> {
+        let (home, now) = (self.home(), self.now());
+        let unfollow_account = |account| match self.web_feed_url(account)? {
+            Some(url) => Ok::<_, FollowsError>(webfeeds::unfollow(home, now, &url)?),
+            None => Ok(follows::unfollow(home, now, account)?),
+        };
+        match target {
+            FollowTarget::WebFeed(url) => webfeeds::unfollow(home, now, url)?,
+            FollowTarget::Account(account) => unfollow_account(*account)?,
+            FollowTarget::Invite(link) => unfollow_account(link.account)?,
+        }
+        self.daemon().wake(Wake::Changed);
+        Ok(())
+    }
+
+    /// Searches for a followed account again now.
+    ///
+    /// # Errors
+    /// [`FollowError::Unknown`] if it is not followed.
+    pub fn retry_follow(&self, account: Account) -> Result<(), FollowsError> {
+        follows::wish_of(self.home(), account)?.ok_or(FollowError::Unknown(account))?;
+        if let Some(discovery) = self.daemon().discovery() {
+            discovery.retry(account);
+        }
+        Ok(())
+    }
+
+    /// Sets the storage limit for all media, in bytes, and evicts what exceeds it.
+    ///
+    /// # Errors
+    /// [`MirrorError`].
+    pub fn set_storage_limit(&self, bytes: u64) -> Result<(), MirrorError> {
+        mirror::limit(self.home(), bytes)?;
+        self.daemon().wake(Wake::Resync);
+        Ok(())
+    }
+
+    /// Pauses or resumes media downloads.
+    ///
+    /// # Errors
+    /// [`MirrorError`].
+    pub fn pause_media(&self, paused: bool) -> Result<(), MirrorError> {
+        mirror::pause(self.home(), paused)?;
+        if !paused {
+            self.daemon().wake(Wake::Resync);
+        }
+        Ok(())
+    }
+
+    fn web_feed_url(&self, account: Account) -> Result<Option<String>, StoreError> {
+        let feed = self.home().store().read()?.web_feed(account)?;
+        Ok(feed.map(|feed| feed.url))
+    }
+}
+
+fn quiet(options: &FollowOptions, before: bool) -> Result<bool, FollowsError> {
+    match options.quiet.unwrap_or(before) {
+        true if options.title.is_some() => Err(FollowsError::QuietTitle),
+        quiet => Ok(quiet),
+    }
+}

@@ -1,0 +1,43 @@
+//! The node's API: the one handle behind the CLI, the HTTP API and the web app.
+//!
+//! A [`Node`] makes changes and wakes the [`Daemon`] itself. Reads go through a [`Snapshot`],
+//! which applies mutes and subscribed block lists to every timeline, thread, profile, search and
+//! notification list. [`FollowTarget`] parses what a user typed.
+//!
+//! Methods block on the store, so async callers use `spawn_blocking`.
+
+mod daemon;
+mod demo;
+mod follows;
+mod moderation;
+mod node;
+mod people;
+mod posts;
+mod public;
+mod read_position;
+pub mod settings;
+mod snapshot;
+mod target;
+mod timelines;
+mod tokens;
+
+pub use daemon::{Daemon, NetworkView, PeerView, Wake};
+pub use follows::{FollowOptions, Followed, FollowsError};
+pub use moderation::ModerationError;
+pub use node::Node;
+pub use ourspace_store::{
+    Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
+    Timeline, WebFeed,
+};
+pub use posts::{Reaction, ReactionError};
+pub use public::{Content, FindError, Found, PublicFiles, Resource};
+pub use read_position::{ReadPosition, Visit};
+pub use snapshot::Snapshot;
+pub use target::{FollowTarget, TargetError};
+pub use timelines::{AccountQuery, item_views};
+pub use tokens::{Scope, Token};
+
+pub use crate::moderation::{
+    block_lists::{Listing, Subject},
+    lists::{LIST_MEMBERS, LIST_NAME_CHARS, Lists},
+};

@@ -1,0 +1,116 @@
+//! The handle itself. The other modules of `api` add its methods by topic.
+
+use std::{fmt, sync::Arc};
+
+use ourspace_protocol::{account::Account, time::Millis};
+
+use super::{
+    daemon::{Daemon, Wake},
+    snapshot::Snapshot,
+};
+use crate::{
+    connectivity::Invite,
+    home::{Home, HomeError},
+    moderation::block_lists,
+    network::{Happened, Happenings},
+    read::ReadError,
+};
+
+/// An account's data directory, and the daemon that syncs it.
+pub struct Node {
+    home: Arc<Home>,
+    daemon: Arc<dyn Daemon>,
+    account: Account,
+    block_lists: block_lists::Cache,
+}
+
+impl fmt::Debug for Node {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Node({})", self.account)
+    }
+}
+
+impl Node {
+    /// A handle on `home`, which may be open for reading only.
+    ///
+    /// # Errors
+    /// [`HomeError::NoAccount`].
+    pub fn new(home: Arc<Home>, daemon: Arc<dyn Daemon>) -> Result<Self, HomeError> {
+        let account = home.account()?;
+        Ok(Self::with_account(home, account, daemon))
+    }
+
+    /// Like [`new`](Self::new), for a caller that has already read [`Home::account`].
+    #[must_use]
+    pub fn with_account(home: Arc<Home>, account: Account, daemon: Arc<dyn Daemon>) -> Self {
+        Self {
+            home,
+            daemon,
+            account,
+            block_lists: block_lists::Cache::default(),
+        }
+    }
+
+    /// The data directory, for jobs on it as a whole: backup, import, export, devices.
+    #[must_use]
+    pub fn home(&self) -> &Arc<Home> {
+        &self.home
+    }
+
+    /// The daemon, for network status, streaming and link previews.
+    #[must_use]
+    pub fn daemon(&self) -> &dyn Daemon {
+        &*self.daemon
+    }
+
+    /// The user's account.
+    #[must_use]
+    pub fn account(&self) -> Account {
+        self.account
+    }
+
+    /// The current time.
+    #[must_use]
+    pub fn now(&self) -> Millis {
+        self.daemon.now()
+    }
+
+    /// A consistent view of the store, with the user's mutes and block lists.
+    ///
+    /// # Errors
+    /// [`ReadError`].
+    pub fn snapshot(&self) -> Result<Snapshot<'_>, ReadError> {
+        Snapshot::new(&self.home, self.now(), &self.block_lists)
+    }
+
+    /// Runs a job that publishes through the data directory (an import, a device change), then
+    /// wakes the daemon. It wakes it after a failure too, because a job may be partly done.
+    pub fn publish_with<T>(&self, job: impl FnOnce(&Home, Millis) -> T) -> T {
+        let result = job(&self.home, self.now());
+        self.daemon.wake(Wake::Changed);
+        result
+    }
+
+    /// The invite link, with the node's current addresses.
+    pub async fn invite(&self) -> Invite {
+        // Reachability first: the link then has at least the addresses that it promises.
+        let reach = self.daemon.connectivity().await.reach;
+        let link = self.daemon.network().await.map(|network| network.link);
+        let bare = || format!("ourspace:{}", self.account);
+        Invite::new(link.unwrap_or_else(bare), reach)
+    }
+
+    /// The position in the event stream; it differs after every event.
+    #[must_use]
+    pub fn event_position(&self) -> String {
+        let position = self.daemon.events().map(Happenings::mark);
+        position.unwrap_or_default()
+    }
+
+    /// Makes open pages reload after a local change that no peer hears of, such as a mute.
+    pub fn refresh_clients(&self) {
+        if let Some(events) = self.daemon.events() {
+            events.tell(Happened::Notices(self.account));
+        }
+    }
+}

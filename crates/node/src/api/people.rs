@@ -1,0 +1,90 @@
+//! Profiles, follows, followers and suggestions.
+
+use ourspace_protocol::{
+    account::Account,
+    feed::{
+        model::{Follows, Profile},
+        state::FeedState as _,
+    },
+};
+use ourspace_store::{Circle, Follow, Suggestion, WebFeed};
+
+use super::snapshot::Snapshot;
+use crate::read::ReadError;
+
+impl Snapshot<'_> {
+    /// An account's profile; empty if its feed is not stored.
+    pub fn profile(&self, account: Account) -> Result<Profile, ReadError> {
+        Ok(self.reader.feed(account)?.profile()?)
+    }
+
+    /// The name that an account sent with a reply or a mention.
+    pub fn announced_name(&self, account: Account) -> Result<Option<String>, ReadError> {
+        Ok(self.reader.told_name(account)?)
+    }
+
+    /// Accounts that are known only by such a name, at most `limit`.
+    pub fn named_strangers(&self, limit: usize) -> Result<Vec<Account>, ReadError> {
+        Ok(self.reader.named_strangers(limit)?)
+    }
+
+    /// Whether a complete version of an account's feed is stored.
+    pub fn has_feed(&self, account: Account) -> Result<bool, ReadError> {
+        Ok(self.reader.root(account)?.is_some())
+    }
+
+    /// The number of an account's stored posts.
+    pub fn post_count(&self, account: Account) -> Result<u64, ReadError> {
+        Ok(self.reader.counts(account)?.posts)
+    }
+
+    /// The web feed behind a placeholder account.
+    pub fn web_feed(&self, account: Account) -> Result<Option<WebFeed>, ReadError> {
+        Ok(self.reader.web_feed(account)?)
+    }
+
+    /// The user's follow of an account.
+    pub fn follow(&self, account: Account) -> Result<Option<Follow>, ReadError> {
+        Ok(self.reader.follow(account)?)
+    }
+
+    /// Everything that the user follows, including quiet follows and web feeds.
+    pub fn follows(&self) -> Result<Vec<Follow>, ReadError> {
+        Ok(self.reader.follows_and_web_feeds()?)
+    }
+
+    /// An account's public follow list.
+    pub fn public_follows(&self, account: Account) -> Result<Follows, ReadError> {
+        Ok(self.reader.feed(account)?.follows()?)
+    }
+
+    /// The known public followers of an account, at most `limit`.
+    pub fn followers(&self, account: Account, limit: usize) -> Result<Vec<Account>, ReadError> {
+        Ok(self.reader.followers(account, limit)?)
+    }
+
+    /// Accounts that the user's follows follow, without muted ones.
+    pub fn suggestions(&self, limit: usize) -> Result<Vec<Suggestion>, ReadError> {
+        let mut all = self.reader.suggestions(self.own, limit)?;
+        all.retain(|one| !self.filter.mutes_account(one.account));
+        Ok(all)
+    }
+
+    /// Accounts that stored posts reply to or repost, without muted ones. Each comes with the
+    /// number of people who did so.
+    pub fn talked_about(&self, limit: usize) -> Result<Vec<(Account, u64)>, ReadError> {
+        let mut all = self.reader.spoken_of(self.own, limit)?;
+        all.retain(|(account, _)| !self.filter.mutes_account(*account));
+        Ok(all)
+    }
+
+    /// The network of some accounts: those they follow, and those that these follow.
+    pub fn network_of(&self, accounts: &[Account]) -> Result<Circle, ReadError> {
+        Ok(self.reader.circle(accounts)?)
+    }
+
+    /// Whether an account is in such a network.
+    pub fn is_in(&self, network: &Circle, account: Account) -> Result<bool, ReadError> {
+        Ok(self.reader.is_in(network, account)?)
+    }
+}

@@ -1,0 +1,90 @@
+//! Local preferences. They are stored in the data directory and its backups, and never published.
+
+use std::marker::PhantomData;
+
+use ourspace_protocol::account::Account;
+use ourspace_store::StoreError;
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::snapshot::Snapshot;
+use crate::{
+    home::{Home, HomeError},
+    read::ReadError,
+};
+
+/// The key of a preference of type `T`.
+#[derive(Debug)]
+pub struct Setting<T>(&'static str, PhantomData<T>);
+
+/// The language of the web app; empty for the browser's.
+pub const LANGUAGE: Setting<String> = Setting("web.language", PhantomData);
+/// `light` or `dark`; empty for the system's theme.
+pub const THEME: Setting<String> = Setting("web.look", PhantomData);
+/// The [`NOTIFICATION_REASONS`] that are turned off.
+pub const HIDDEN_NOTIFICATIONS: Setting<Vec<String>> = Setting("web.alerts", PhantomData);
+/// Whether the public web server starts with the node.
+pub const PUBLIC_SERVER: Setting<bool> = Setting("web.public", PhantomData);
+/// Whether the account was created elsewhere, so that its posts may still arrive.
+pub const RESTORED: Setting<bool> = Setting("web.returned", PhantomData);
+/// The demo accounts that are followed.
+pub const DEMO_ACCOUNTS: Setting<Vec<Account>> = Setting("web.neighbours", PhantomData);
+
+/// The secret from which the web app derives its sign-in link and cookie.
+const APP_KEY: &str = "web.key";
+
+/// Every reason for a notification.
+pub const NOTIFICATION_REASONS: [&str; 8] = [
+    "reply", "thread", "quote", "mention", "repost", "like", "vote", "follow",
+];
+
+impl<T: Serialize> Setting<T> {
+    /// Stores a value.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub fn set(&self, home: &Home, value: &T) -> Result<(), HomeError> {
+        let store = home.store();
+        Ok(store.write(|writer| writer.put_setting(self.0, value))?)
+    }
+}
+
+impl<T: DeserializeOwned + Default> Setting<T> {
+    /// The value, or its default.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub fn get(&self, home: &Home) -> Result<T, HomeError> {
+        Ok(home.store().read()?.setting(self.0)?.unwrap_or_default())
+    }
+}
+
+impl Snapshot<'_> {
+    /// A preference, or its default.
+    pub fn setting<T: DeserializeOwned + Default>(&self, key: &Setting<T>) -> Result<T, ReadError> {
+        Ok(self.reader.setting(key.0)?.unwrap_or_default())
+    }
+}
+
+/// The web app's secret. If there is none yet, `fresh` is returned and, unless the data directory
+/// is read-only, stored.
+///
+/// # Errors
+/// [`StoreError`].
+pub fn app_key(home: &Home, fresh: [u8; 32]) -> Result<[u8; 32], StoreError> {
+    if let Some(key) = home.store().read()?.setting(APP_KEY)? {
+        return Ok(key);
+    }
+    match replace_app_key(home, fresh) {
+        Ok(()) | Err(StoreError::ReadersOnly) => Ok(fresh),
+        Err(error) => Err(error),
+    }
+}
+
+/// Replaces the web app's secret, which signs out every browser.
+///
+/// # Errors
+/// [`StoreError`].
+pub fn replace_app_key(home: &Home, key: [u8; 32]) -> Result<(), StoreError> {
+    home.store()
+        .write(|writer| writer.put_setting(APP_KEY, &key))
+}

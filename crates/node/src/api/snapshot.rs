@@ -1,0 +1,125 @@
+//! A consistent view of the store, and lookups of single items in it.
+
+use std::fmt;
+
+use ourspace_protocol::{
+    account::Account,
+    dag::Cid,
+    feed::{
+        model::{Item, ItemId},
+        state::FeedState as _,
+    },
+    time::Millis,
+};
+use ourspace_store::{Bookmark, Cursor, Reader};
+
+use crate::{
+    home::Home,
+    moderation::{
+        block_lists,
+        filter::{self, Filter},
+    },
+    notices::{self, Echo},
+    reached,
+    read::ReadError,
+};
+
+/// One read transaction, as the user sees it. Lists leave out what is muted or on a subscribed
+/// block list; a lookup by ID does not.
+///
+/// Methods fail with a [`ReadError`] if the store cannot be read. Drop a snapshot before waiting
+/// for anything, because it keeps the database's log from being reused.
+pub struct Snapshot<'n> {
+    pub(super) reader: Reader<'n>,
+    pub(super) own: Account,
+    pub(super) now: Millis,
+    pub(super) filter: Filter,
+}
+
+impl fmt::Debug for Snapshot<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Snapshot({} at {})", self.own, self.now)
+    }
+}
+
+impl<'n> Snapshot<'n> {
+    pub(super) fn new(
+        home: &'n Home,
+        now: Millis,
+        cache: &block_lists::Cache,
+    ) -> Result<Self, ReadError> {
+        let own = home.account()?;
+        let reader = home.store().read()?;
+        let filter = Filter::load(&reader, own, now, cache)?;
+        Ok(Self {
+            reader,
+            own,
+            now,
+            filter,
+        })
+    }
+
+    /// An item from a stored feed, or one that arrived as a notification.
+    pub fn item(&self, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
+        notices::known(&self.reader, account, id)
+    }
+
+    /// All versions of a post.
+    pub fn versions(&self, account: Account, id: ItemId) -> Result<Vec<Item>, ReadError> {
+        Ok(self.reader.feed(account)?.versions(id)?)
+    }
+
+    /// Whether the author deleted an item.
+    pub fn is_deleted(&self, account: Account, id: ItemId) -> Result<bool, ReadError> {
+        Ok(self.reader.feed(account)?.tombstone(id)?.is_some())
+    }
+
+    /// The post that a repost refers to, if it is stored.
+    pub fn reposted(&self, item: &Item) -> Result<Option<(Account, Item)>, ReadError> {
+        filter::reposted(&self.reader, item)
+    }
+
+    /// Whether timelines leave out a post; a preview of it should be left out too.
+    pub fn hides(&self, account: Account, item: &Item) -> Result<bool, ReadError> {
+        self.filter.hides(&self.reader, account, item)
+    }
+
+    /// The counts of replies, reposts and likes of a post, and the user's own reactions.
+    pub fn reactions(&self, post: (Account, ItemId)) -> Result<Echo, ReadError> {
+        notices::echo(&self.reader, self.own, post)
+    }
+
+    /// The position of a post in timelines, if it is stored.
+    pub fn cursor(&self, account: Account, id: ItemId) -> Result<Option<Cursor>, ReadError> {
+        Ok(self.reader.cursor(account, id)?)
+    }
+
+    /// Bookmarks made before a time, newest first.
+    pub fn bookmarks(
+        &self,
+        before: Option<Millis>,
+        limit: usize,
+    ) -> Result<Vec<Bookmark>, ReadError> {
+        Ok(self.reader.bookmarks(before, limit)?)
+    }
+
+    /// Whether a post is bookmarked.
+    pub fn is_bookmarked(&self, account: Account, id: ItemId) -> Result<bool, ReadError> {
+        Ok(self.reader.is_bookmarked(account, id)?)
+    }
+
+    /// Whether a media file is stored.
+    pub fn has_file(&self, cid: Cid) -> Result<bool, ReadError> {
+        Ok(self.reader.has_file(cid)?)
+    }
+
+    /// The time up to which another node is known to have the user's posts.
+    pub fn replicated_until(&self) -> Result<Option<Millis>, ReadError> {
+        Ok(reached::reached(&self.reader)?)
+    }
+
+    /// Whether something published has not been sent to any peer yet.
+    pub fn has_unsent(&self) -> Result<bool, ReadError> {
+        Ok(!self.reader.outbox(1)?.is_empty())
+    }
+}

@@ -1,0 +1,81 @@
+//! API tokens. Only their hashes are stored.
+
+use ourspace_protocol::{hash::sha256, time::Millis};
+use serde::{Deserialize, Serialize};
+
+use super::node::Node;
+use crate::home::HomeError;
+
+const TOKENS: &str = "web.tokens";
+
+/// What a token allows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Scope {
+    /// Read everything that the app shows.
+    Read,
+    /// Also publish and change.
+    Write,
+}
+
+/// A stored API token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Token {
+    /// The name that the user gave it.
+    pub name: String,
+    /// What it allows.
+    pub scope: Scope,
+    /// When it was created; this also identifies it.
+    pub made: Millis,
+    hash: [u8; 32],
+}
+
+impl Node {
+    /// All tokens.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub fn tokens(&self) -> Result<Vec<Token>, HomeError> {
+        let tokens = self.home().store().read()?.setting(TOKENS)?;
+        Ok(tokens.unwrap_or_default())
+    }
+
+    /// The token that has this secret.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub fn token(&self, secret: &str) -> Result<Option<Token>, HomeError> {
+        let hash = sha256(secret.as_bytes());
+        Ok(self.tokens()?.into_iter().find(|token| token.hash == hash))
+    }
+
+    /// Stores a token.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub fn add_token(&self, name: &str, scope: Scope, secret: &str) -> Result<(), HomeError> {
+        let token = Token {
+            name: name.to_owned(),
+            scope,
+            made: self.now(),
+            hash: sha256(secret.as_bytes()),
+        };
+        self.change_tokens(|tokens| tokens.push(token))
+    }
+
+    /// Revokes the token that was created at this time.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub fn revoke_token(&self, made: Millis) -> Result<(), HomeError> {
+        self.change_tokens(|tokens| tokens.retain(|token| token.made != made))
+    }
+
+    fn change_tokens(&self, change: impl FnOnce(&mut Vec<Token>)) -> Result<(), HomeError> {
+        Ok(self.home().store().write(|writer| {
+            let mut tokens = writer.setting(TOKENS)?.unwrap_or_default();
+            change(&mut tokens);
+            writer.put_setting(TOKENS, &tokens)
+        })?)
+    }
+}
