@@ -6,13 +6,13 @@
 //! shape 0.615, a mean of about four hours, many of minutes and few of days. The time away
 //! has the same distribution here, so that half of all nodes are there.
 
-use ourspace_protocol::{machine::dice::Dice, time::Millis};
+use ourspace_protocol::{machine::rng::Rng, time::Millis};
 
 const SCALE_MINUTES: f64 = 169.5;
 const SHAPE: f64 = 0.615;
 
 /// How long this session, or this absence, lasts.
-pub fn span(dice: &mut Dice) -> Millis {
+pub fn span(dice: &mut Rng) -> Millis {
     // Of 53 bits; never zero.
     let chance = ((dice.roll() >> 11) as f64 + 1.0) / (1_u64 << 53) as f64;
     let minutes = SCALE_MINUTES * (-chance.ln()).powf(1.0 / SHAPE);
@@ -20,7 +20,7 @@ pub fn span(dice: &mut Dice) -> Millis {
 }
 
 /// How much of a span that is under way is left: spans that last long are met more often.
-pub fn rest(dice: &mut Dice) -> Millis {
+pub fn rest(dice: &mut Rng) -> Millis {
     let longest = (0..8).map(|_| span(dice)).max().unwrap_or(0);
     dice.below(longest) + 1_000
 }
@@ -31,7 +31,7 @@ mod tests {
 
     #[test]
     fn sessions_last_four_hours_on_average_and_mostly_less_than_two() {
-        let mut dice = Dice::new(4);
+        let mut dice = Rng::new(4);
         let mut all: Vec<Millis> = (0..20_000).map(|_| span(&mut dice)).collect();
         all.sort_unstable();
         let mean = all.iter().sum::<Millis>() as f64 / all.len() as f64 / 60_000.0;

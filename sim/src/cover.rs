@@ -8,10 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{
-    machine::{
-        dice::Dice,
-        leases::{self, Claim},
-    },
+    machine::{leases, leases::Claim, rng::Rng},
     time::Millis,
 };
 
@@ -38,12 +35,12 @@ pub struct Cover {
 }
 
 /// One of so many accounts, by how often they are followed: the logarithm of its number is spread evenly.
-pub fn popular(dice: &mut Dice, accounts: u64) -> u64 {
+pub fn popular(dice: &mut Rng, accounts: u64) -> u64 {
     let chance = (dice.roll() >> 11) as f64 / (1_u64 << 53) as f64;
     ((accounts as f64).powf(chance) as u64 - 1).min(accounts - 1)
 }
 
-fn follows(dice: &mut Dice, accounts: u64) -> BTreeSet<u64> {
+fn follows(dice: &mut Rng, accounts: u64) -> BTreeSet<u64> {
     let mut all = BTreeSet::new();
     while all.len() < FOLLOWS {
         all.insert(popular(dice, accounts));
@@ -53,7 +50,7 @@ fn follows(dice: &mut Dice, accounts: u64) -> BTreeSet<u64> {
 
 /// A node of 500 follows in a network of so many accounts, a thousand at least.
 #[must_use]
-pub fn cover(accounts: u64, dice: &mut Dice) -> Cover {
+pub fn cover(accounts: u64, dice: &mut Rng) -> Cover {
     type Members = BTreeMap<u64, Vec<(Claim, usize)>>;
     let own = follows(dice, accounts);
     let mut members: Members = own.iter().map(|one| (*one, Vec::new())).collect();
@@ -92,7 +89,7 @@ pub fn report() -> Report {
     let title =
         format!("A node of {FOLLOWS} follows and {CONNECTIONS} neighbours, mean of {TRIED}");
     let mut report = Report::new(&title, &["10,000 accounts", "1 million", "100 million"]);
-    let mut dice = Dice::new(11);
+    let mut dice = Rng::new(11);
     let tried = |accounts| (0..TRIED).map(|_| cover(accounts, &mut dice)).collect();
     let all: [Vec<Cover>; 3] = [10_000, 1_000_000, 100_000_000].map(tried);
     let mut line = |what: &str, of: fn(&Cover) -> usize| {

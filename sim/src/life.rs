@@ -3,7 +3,7 @@
 
 use ourspace_protocol::{
     machine::{
-        dice::Dice,
+        rng::Rng,
         upkeep::{Task, Upkeep},
     },
     time::Millis,
@@ -112,7 +112,7 @@ impl World {
     fn come(&mut self, id: Id) {
         let now = self.now();
         self.look_after_table(id);
-        let mut upkeep = Upkeep::new(Dice::new(self.dice.roll()));
+        let mut upkeep = Upkeep::new(Rng::new(self.dice.roll()));
         for (author, _) in &self.nodes[id as usize].follows {
             let account = self.accounts.authors[*author as usize].account;
             upkeep.join(account, *author == id, now);
@@ -145,7 +145,7 @@ impl World {
         self.node_mut(id).wake_at = None;
         let mut upkeep = std::mem::replace(
             &mut self.node_mut(id).machines.upkeep,
-            Upkeep::new(Dice::new(1)),
+            Upkeep::new(Rng::new(1)),
         );
         let members = |account| {
             let author = self.accounts.number(account);

@@ -3,7 +3,7 @@
 use ourspace_protocol::{
     machine::{
         density::Density,
-        dice::Dice,
+        rng::Rng,
         rows::{Key, Room, Rows},
         upkeep::Upkeep,
     },
@@ -93,7 +93,7 @@ impl Node {
             machines: Machines {
                 rows: Rows::new(key, Room::default()),
                 density: Density::new(replicas),
-                upkeep: Upkeep::new(Dice::new(id * 77 + 3)),
+                upkeep: Upkeep::new(Rng::new(id * 77 + 3)),
                 grants: KnownGrants::new(),
             },
             follows: Vec::new(),

@@ -9,8 +9,8 @@ use ourspace_protocol::{
     account::Account,
     announcement::Announcement,
     machine::{
-        dice::Dice,
         push::{Effect, Input, Push},
+        rng::Rng,
     },
     message::{Message, Topic},
     time::Millis,
@@ -81,7 +81,7 @@ impl Swarm {
             let known = Vec::new();
             swarm.input(id, Input::Join { account, known });
         }
-        let mut dice = Dice::new(seed * 13 + 9);
+        let mut dice = Rng::new(seed * 13 + 9);
         for id in 0..nodes as Id {
             // Nobody is alone.
             swarm.connect(id, (id + 1) % nodes as Id);
@@ -109,7 +109,7 @@ impl Swarm {
             Delay::Fixed(delay) => delay,
             Delay::Between(least, most) => {
                 let (a, b) = (u64::from(from.min(to)), u64::from(from.max(to)));
-                least + Dice::new((a << 32 | b) * 2 + 1).roll() % (most - least + 1)
+                least + Rng::new((a << 32 | b) * 2 + 1).roll() % (most - least + 1)
             }
         };
         self.queue.at(self.queue.now() + delay, (to, input));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use ourspace_protocol::{machine::dice::Dice, time::Millis};
+use ourspace_protocol::{machine::rng::Rng, time::Millis};
 
 use crate::{
     accounts::{Accounts, BEGIN},
@@ -135,7 +135,7 @@ pub struct World {
     /// What samples have found.
     pub samples: Vec<Sample>,
     /// Chance.
-    pub dice: Dice,
+    pub dice: Rng,
     /// How it is.
     pub rules: Rules,
 }
@@ -155,7 +155,7 @@ impl World {
             open: Open::default(),
             tally: Tally::default(),
             samples: Vec::new(),
-            dice: Dice::new(seed * 31 + 7),
+            dice: Rng::new(seed * 31 + 7),
             rules,
         };
         world.sort();
@@ -202,7 +202,7 @@ impl World {
             Delay::Fixed(delay) => delay,
             Delay::Between(least, most) => {
                 let (a, b) = (u64::from(a.min(b)), u64::from(a.max(b)));
-                let pair = Dice::new((a << 32 | b) * 2 + 1).roll();
+                let pair = Rng::new((a << 32 | b) * 2 + 1).roll();
                 least + pair % (most - least + 1)
             }
         }
@@ -336,7 +336,7 @@ fn times(trip: Millis, number: f64) -> Millis {
 }
 
 /// Some of a range, enough that `room` of them are there.
-fn picks(dice: &mut Dice, range: std::ops::Range<usize>, room: usize) -> Vec<usize> {
+fn picks(dice: &mut Rng, range: std::ops::Range<usize>, room: usize) -> Vec<usize> {
     let all = range.len();
     match room {
         0 => Vec::new(),

@@ -1,6 +1,6 @@
 //! The simulation, small: the same code as that of ten thousand nodes.
 
-use ourspace_protocol::machine::dice::Dice;
+use ourspace_protocol::machine::rng::Rng;
 use ourspace_sim::{
     cover::cover,
     scenario::{self, Lookups},
@@ -59,7 +59,7 @@ fn news_reaches_a_swarm_about_once() {
 
 #[test]
 fn among_a_million_accounts_leases_cover_what_neighbours_do_not() {
-    let cover = cover(1_000_000, &mut Dice::new(3));
+    let cover = cover(1_000_000, &mut Rng::new(3));
     assert!(cover.by_neighbours < 400, "{cover:?}");
     assert_eq!(cover.by_leases, 500, "{cover:?}");
 }

@@ -19,7 +19,7 @@ use ourspace_bench::{
 };
 use ourspace_node::{
     Home,
-    follows::{Wish, follow},
+    follows::{AccountOptions, follow},
 };
 use ourspace_protocol::{
     account::Account,
@@ -130,9 +130,9 @@ fn fill(home: &Path, now: Millis) -> Result<(String, Cost)> {
     let mut posts = Posts::new()?;
     let mut random = Random::new(7);
     let mut first: Option<(Account, Item)> = None;
-    let quiet = Wish {
+    let quiet = AccountOptions {
         quiet: true,
-        ..Wish::default()
+        ..AccountOptions::default()
     };
     let ((), cost) = Cost::of(|| {
         for who in friends().into_iter().take(FOLLOWS) {

@@ -59,7 +59,7 @@ impl From<ourspace_protocol::feed::state::StateError> for FollowError {
 
 /// What is asked of a follow.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Wish<'w> {
+pub struct AccountOptions<'w> {
     /// Tell nobody.
     pub quiet: bool,
     /// Fetch no media.
@@ -107,12 +107,12 @@ pub fn follow(
     home: &Home,
     now: Millis,
     account: Account,
-    wish: Wish<'_>,
+    options: AccountOptions<'_>,
 ) -> Result<(), FollowError> {
     if home.account()? == account {
         return Err(FollowError::Own);
     }
-    let public = !wish.quiet;
+    let public = !options.quiet;
     let listed = is_listed(home, account)?;
     let identity = match public || listed {
         true => Some(Identity::load(home)?),
@@ -123,14 +123,14 @@ pub fn follow(
             return Err(FollowError::Denied(account));
         }
         if let Some(identity) = &identity {
-            list(writer, identity, now, (account, public, wish.title))?;
+            list(writer, identity, now, (account, public, options.title))?;
         }
         let known = writer.follow(account)?;
         let follow = Follow {
-            quiet: wish.quiet,
-            text_only: wish.text_only,
-            pinned: wish.pinned,
-            quota: wish.quota,
+            quiet: options.quiet,
+            text_only: options.text_only,
+            pinned: options.pinned,
+            quota: options.quota,
             ..known.unwrap_or_else(|| Follow::new(account, now))
         };
         Ok(writer.put_follow(&follow)?)
@@ -141,9 +141,12 @@ pub fn follow(
 ///
 /// # Errors
 /// [`FollowError`] of the store.
-pub fn wish_of(home: &Home, account: Account) -> Result<Option<Wish<'static>>, FollowError> {
+pub fn options_of(
+    home: &Home,
+    account: Account,
+) -> Result<Option<AccountOptions<'static>>, FollowError> {
     let known = home.store().read()?.follow(account)?;
-    Ok(known.map(|follow| Wish {
+    Ok(known.map(|follow| AccountOptions {
         quiet: follow.quiet,
         text_only: follow.text_only,
         pinned: follow.pinned,
@@ -320,3 +323,6 @@ fn list(
     publish_as(writer, identity, When::at(now), None, change)?;
     Ok(())
 }
+
+#[doc(hidden)]
+pub use crate::compat::follows::*;

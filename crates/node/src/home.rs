@@ -17,7 +17,7 @@ use std::{
 use ourspace_protocol::account::Account;
 use ourspace_store::{Store, StoreError};
 
-use crate::room::Room;
+use crate::reservation::Reservations;
 
 /// The setting that says whose home it is; it is written last when a home is made.
 const ACCOUNT: &str = "node.account";
@@ -26,7 +26,7 @@ const ACCOUNT: &str = "node.account";
 pub(crate) const DATABASE: &str = "store.db";
 
 /// How long one command waits for another that writes to the same home.
-const PATIENCE: Duration = Duration::from_secs(20);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A home could not be opened.
 #[derive(Debug, thiserror::Error)]
@@ -50,7 +50,7 @@ pub enum HomeError {
 #[derive(Debug)]
 pub struct Home {
     store: Store,
-    room: Room,
+    room: Reservations,
     /// Whose it is, once that was asked: it never changes.
     account: OnceLock<Account>,
 }
@@ -64,7 +64,7 @@ impl Home {
     pub fn open_or_make(path: &Path) -> Result<Self, HomeError> {
         check_lost(path)?;
         let begin = Instant::now();
-        let store = Store::open_waiting(path, PATIENCE)?;
+        let store = Store::open_waiting(path, LOCK_TIMEOUT)?;
         tracing::debug!(home = %path.display(), took = ?begin.elapsed(), "opened the data directory for writing");
         Ok(Self::of_store(store))
     }
@@ -86,7 +86,7 @@ impl Home {
     /// As [`open`](Self::open); [`StoreError::InUse`] when another node runs on it.
     pub fn open_resident(path: &Path) -> Result<Self, HomeError> {
         drop(Self::open_reader(path)?);
-        let store = Store::open_resident(path, PATIENCE)?;
+        let store = Store::open_resident(path, LOCK_TIMEOUT)?;
         tracing::debug!(home = %path.display(), "opened the data directory for a running node");
         Ok(Self::of_store(store))
     }
@@ -118,13 +118,13 @@ impl Home {
     pub fn of_store(store: Store) -> Self {
         Self {
             store,
-            room: Room::default(),
+            room: Reservations::default(),
             account: OnceLock::new(),
         }
     }
 
     /// What is on its way into it.
-    pub(crate) fn room(&self) -> &Room {
+    pub(crate) fn room(&self) -> &Reservations {
         &self.room
     }
 

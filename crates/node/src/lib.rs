@@ -8,10 +8,9 @@
 
 pub mod account;
 pub mod api;
-pub mod aside;
 pub mod attach;
 pub mod backup;
-pub mod behind;
+mod compat;
 pub mod compose;
 pub mod connectivity;
 pub mod devices;
@@ -20,16 +19,19 @@ pub mod follows;
 pub mod home;
 pub mod identity;
 pub mod import;
+pub mod item_ref;
 mod mailbox;
 pub mod mirror;
 mod moderation;
 pub mod network;
 pub mod notices;
+pub mod orphaned_posts;
 pub mod publish;
-pub mod reached;
 pub mod read;
 pub mod recover;
-mod room;
+pub mod replication_status;
+mod reservation;
+pub mod restore_guard;
 pub mod running;
 pub mod site;
 pub mod sources;
@@ -37,6 +39,8 @@ pub mod status;
 pub mod verify;
 pub mod view;
 pub mod webfeeds;
-pub mod which;
 
 pub use home::{Home, HomeError};
+
+#[doc(hidden)]
+pub use crate::compat::root::*;

@@ -32,10 +32,9 @@ use ourspace_protocol::{
 use ourspace_store::{Feed, Stage, StoreError, Writer};
 
 use crate::{
-    behind,
     home::Home,
     identity::{Identity, IdentityError},
-    mailbox,
+    mailbox, restore_guard,
 };
 use before::{check_changes, check_current, remember};
 
@@ -100,7 +99,7 @@ pub enum PublishError {
     Refused(#[from] Refusal),
     /// The person asked for something that cannot be done.
     #[error("{0}")]
-    Wish(String),
+    AccountOptions(String),
 }
 
 impl From<StateError> for PublishError {
@@ -221,7 +220,7 @@ pub(crate) fn publish_as(
         root,
         when,
         concerned,
-        unread: behind::unread(writer)?,
+        unread: restore_guard::unread(writer)?,
     };
     work.sign(writer, changes)
 }

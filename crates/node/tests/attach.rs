@@ -146,8 +146,8 @@ fn what_is_refused_leaves_no_file() {
             "export it as PNG",
         ),
         (b"\0\0\0\x18ftypheic\0\0\0\0mif1heic", "JPEG"),
-        (b"just text", "not taken"),
-        (b"", "not taken"),
+        (b"just text", "not supported"),
+        (b"", "not supported"),
         (&png[..png.len() / 2], "PNG"),
     ] {
         let error = attacher.add(Cursor::new(bytes), "", false).unwrap_err();

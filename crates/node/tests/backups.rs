@@ -10,10 +10,12 @@ use crate::place::Place;
 use ourspace_node::{
     Home,
     backup::{BackupError, Options, backup, restore},
-    behind,
-    compose::{self, Draft, Posted},
+    compose,
+    compose::{Draft, Posted},
     publish::PublishError,
-    recover::{self, RecoverError},
+    recover,
+    recover::RecoverError,
+    restore_guard,
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_testkit::signing::NOW;
@@ -87,7 +89,7 @@ fn media_come_along_or_stay() {
             text: "and on".to_owned(),
             ..Draft::default()
         };
-        behind::is_up_to_date(&home).unwrap();
+        restore_guard::is_up_to_date(&home).unwrap();
         post(&home, NOW + 2, draft).unwrap();
         keep(&home, &[3; 100]);
     }

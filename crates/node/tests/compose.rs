@@ -7,10 +7,11 @@ use ourspace_node::{
         Draft, Edit, Posted, ProfileEdit, Relation, delete, edit, edit_profile, follow, post,
         unfollow,
     },
+    item_ref,
+    item_ref::WhichError,
     publish::{PublishError, Published},
     read, status,
     view::ItemView,
-    which::{self, WhichError},
 };
 use ourspace_protocol::{
     account::Account,
@@ -227,7 +228,7 @@ fn what_is_no_post_is_refused_and_changes_nothing() {
     let tags: Vec<String> = (0..65).map(|n| format!("#t{n}")).collect();
     assert!(try_post(text(&tags.join(" "))).contains("65 tags"));
     let url = about(Relation::Reply(Target::Url("http://a b".to_owned())), "x");
-    assert!(try_post(url).contains("web address"));
+    assert!(try_post(url).contains("not a valid URL"));
 }
 
 #[test]
@@ -331,7 +332,7 @@ fn what_is_deleted_stays_deleted() {
     let error = refused(&place, |p| edit(&p.home, NOW + 2, one, Edit::default()));
     assert!(error.contains("was deleted on 2025-11-24"), "{error}");
     assert!(matches!(
-        which::own_item(&place.home, &one.to_string()),
+        item_ref::own_item(&place.home, &one.to_string()),
         Err(WhichError::Deleted { .. })
     ));
     assert_eq!(
@@ -359,23 +360,29 @@ fn items_are_found_by_what_people_type() {
         format!("http://127.0.0.1:8080/posts/{full}/"),
         format!("posts/{full}/index.html"),
     ] {
-        assert_eq!(which::own_item(&place.home, &name).unwrap(), id, "{name}");
-        let target = which::target(&place.home, &name).unwrap();
+        assert_eq!(
+            item_ref::own_item(&place.home, &name).unwrap(),
+            id,
+            "{name}"
+        );
+        let target = item_ref::target(&place.home, &name).unwrap();
         assert_eq!(target, Target::Item(account, id), "{name}");
     }
     for name in ["", "abc", "0189abcdefgh", "posts/x/", "\u{1b}[31m"] {
-        let error = which::own_item(&place.home, name).unwrap_err();
+        let error = item_ref::own_item(&place.home, name).unwrap_err();
         assert!(matches!(error, WhichError::Form(_)), "{name}: {error}");
         assert!(!error.to_string().contains('\u{1b}'));
     }
     let foreign = format!("ourspace:{}/{full}", Account([1; 20]));
     assert!(matches!(
-        which::own_item(&place.home, &foreign),
+        item_ref::own_item(&place.home, &foreign),
         Err(WhichError::NotOwn(_))
     ));
     let elsewhere = "https://example.org/posts/abcdefgh23456722/ü";
     assert_eq!(
-        which::target(&place.home, elsewhere).unwrap().to_string(),
+        item_ref::target(&place.home, elsewhere)
+            .unwrap()
+            .to_string(),
         "https://example.org/posts/abcdefgh23456722/%C3%BC"
     );
     // Enough posts that two ids begin alike in one character at least.

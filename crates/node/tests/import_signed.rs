@@ -13,8 +13,7 @@ use ourspace_protocol::feed::state::FeedState as _;
 use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
-use crate::place;
-use crate::place::Place;
+use crate::{place, place::Place};
 
 fn run(place: &Place, path: &Path) -> Result<Report, ImportError> {
     import(
@@ -94,15 +93,15 @@ fn who_somebody_was_under_another_account_comes_when_it_is_asked_for() {
         let reader = place.home.store().read().unwrap();
         reader.feed(place.account()).unwrap().profile().unwrap()
     };
-    for (wished, at) in [(false, NOW + 100), (true, NOW + 200)] {
+    for (requested, at) in [(false, NOW + 100), (true, NOW + 200)] {
         let options = Options {
-            profile: wished,
+            profile: requested,
             ..Options::default()
         };
         let source = Source::Path(folder.path());
         import(&second.home, at, source, options, &mut |_| {}).unwrap();
         let is = profile(&second);
-        assert_eq!(is.display_name.value == "Ada", wished);
-        assert_eq!(is.avatar.value.is_some(), wished);
+        assert_eq!(is.display_name.value == "Ada", requested);
+        assert_eq!(is.avatar.value.is_some(), requested);
     }
 }

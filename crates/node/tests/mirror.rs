@@ -1,13 +1,13 @@
 //! A feed is followed: fetched once, kept up by deltas, served on.
 
-use crate::filled::{change, filled, id};
-use crate::peer::{
-    Line, all_blocks, announce, fetch_one, newest, pull, pull_media, root, served, tell,
+use crate::{
+    filled::{change, filled, id},
+    peer::{Line, all_blocks, announce, fetch_one, newest, pull, pull_media, root, served, tell},
+    place::Place,
 };
-use crate::place::Place;
 use ourspace_node::{
     compose::{self, Draft},
-    follows::{Wish, follow},
+    follows::{AccountOptions, follow},
     mirror::{Applied, Fetched, Quotas, fetch, index_pages, media, merge, take, wanted},
     read,
 };
@@ -20,11 +20,11 @@ use ourspace_testkit::signing::NOW;
 /// A home that follows the one with everything in it.
 fn follower(of: &Place, quiet: bool) -> Place {
     let place = Place::of("follower");
-    let wish = Wish {
+    let options = AccountOptions {
         quiet,
-        ..Wish::default()
+        ..AccountOptions::default()
     };
-    follow(&place.home, NOW, of.account(), wish).unwrap();
+    follow(&place.home, NOW, of.account(), options).unwrap();
     place
 }
 
@@ -73,7 +73,7 @@ fn who_comes_after_the_authors_grant_has_ended_gets_the_feed_from_a_mirror() {
     tell(&author.home, &mirror.home, account);
     pull(&served(&author.home), &mirror.home, account).unwrap();
     let late = Place::of("late");
-    follow(&late.home, NOW, account, Wish::default()).unwrap();
+    follow(&late.home, NOW, account, AccountOptions::default()).unwrap();
     let bytes = newest(&mirror.home, account).get().to_bytes();
     let context = Context {
         now: NOW + YEARS,
@@ -199,13 +199,13 @@ fn what_is_followed_quietly_is_served_to_nobody() {
     assert_eq!(posts.len(), 78);
     // Made public, all of it is; made quiet again, nothing.
     while index_pages(&reader.home, 50).unwrap() {}
-    follow(&reader.home, NOW, account, Wish::default()).unwrap();
+    follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
     assert_eq!(given(&reader), all.len());
     let listed = read::profile(&reader.home).unwrap().follows;
     assert_eq!(listed.len(), 1);
-    let quiet = Wish {
+    let quiet = AccountOptions {
         quiet: true,
-        ..Wish::default()
+        ..AccountOptions::default()
     };
     follow(&reader.home, NOW + 1, account, quiet).unwrap();
     assert_eq!(given(&reader), 3);

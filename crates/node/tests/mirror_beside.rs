@@ -1,11 +1,13 @@
 //! What a person does while a feed is fetched or served: what was under way does not undo it.
 
-use crate::filled::{filled, id, publish};
-use crate::peer::{Line, all_blocks, pull, root, served, tell};
-use crate::place::Place;
+use crate::{
+    filled::{filled, id, publish},
+    peer::{Line, all_blocks, pull, root, served, tell},
+    place::Place,
+};
 use futures::executor::block_on;
 use ourspace_node::{
-    follows::{Wish, follow, unfollow},
+    follows::{AccountOptions, follow, unfollow},
     mirror::{Fetcher, Purge, Quotas, commit, media, purge, wanted},
     read,
 };
@@ -19,7 +21,13 @@ use ourspace_testkit::signing::NOW;
 
 fn follower(author: &Place) -> Place {
     let place = Place::of("follower");
-    follow(&place.home, NOW, author.account(), Wish::default()).unwrap();
+    follow(
+        &place.home,
+        NOW,
+        author.account(),
+        AccountOptions::default(),
+    )
+    .unwrap();
     tell(&author.home, &place.home, author.account());
     place
 }
@@ -94,7 +102,7 @@ fn what_was_fetched_before_an_unfollow_is_left_out() {
     let mut fetcher = Fetcher::begin(&reader.home, &head).unwrap().unwrap();
     let batch = block_on(fetcher.next(&mut Line::new(&source)));
     unfollow(&reader.home, NOW, account).unwrap();
-    follow(&reader.home, NOW + 1, account, Wish::default()).unwrap();
+    follow(&reader.home, NOW + 1, account, AccountOptions::default()).unwrap();
     commit(&reader.home, batch.unwrap().into_iter().collect()).unwrap();
     let shown = || {
         read::home_timeline(&reader.home, None, 500)

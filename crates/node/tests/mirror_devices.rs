@@ -3,14 +3,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::filled::{id, item};
-use crate::peer;
-use crate::peer::{Line, all_blocks, newest, pull, root, served, tell};
-use crate::place::Place;
+use crate::{
+    filled::{id, item},
+    peer,
+    peer::{Line, all_blocks, newest, pull, root, served, tell},
+    place::Place,
+};
 use futures::executor::block_on;
 use ourspace_node::{
     compose::lies_at,
-    follows::{Wish, follow},
+    follows::{AccountOptions, follow},
     mirror::{Applied, Merged, merge, rebuild, take, wanted},
     publish::publish,
     read,
@@ -147,7 +149,7 @@ fn followers_show_the_union_until_it_is_merged() {
     let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
     let reader = Place::of("follower");
     let account = phone.account();
-    follow(&reader.home, NOW, account, Wish::default()).unwrap();
+    follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
     put(&phone, NOW, (1..80).map(item).collect(), &[]);
     merge_from(&phone, &laptop, NOW + 1);
     put(&phone, NOW + 10, vec![item(101), item(103)], &[]);
@@ -262,7 +264,7 @@ fn no_head_is_left_beside_one_that_holds_all_of_it() {
 fn parted() -> (Place, Place, Place) {
     let (phone, laptop, ben) = (Place::of("owner"), Place::of("owner"), Place::of("ben"));
     let account = phone.account();
-    follow(&ben.home, NOW, account, Wish::default()).unwrap();
+    follow(&ben.home, NOW, account, AccountOptions::default()).unwrap();
     put(&phone, NOW, (1..40).map(item).collect(), &[]);
     merge_from(&phone, &laptop, NOW + 1);
     put(&phone, NOW + 2, vec![item(100)], &[]);
@@ -283,7 +285,7 @@ fn a_follower_gives_the_versions_of_both_devices() {
     pull(&served(&laptop.home), &ben.home, account).unwrap();
     // Both devices are off: whoever comes now has all, and so has the laptop when it is back.
     let cleo = Place::of("cleo");
-    follow(&cleo.home, NOW, account, Wish::default()).unwrap();
+    follow(&cleo.home, NOW, account, AccountOptions::default()).unwrap();
     tell(&ben.home, &cleo.home, account);
     pull(&served(&ben.home), &cleo.home, account).unwrap();
     assert_eq!(shown(&cleo), shown(&ben));
@@ -307,7 +309,7 @@ fn a_merge_is_made_of_what_a_follower_has() {
     assert!(rebuild(&ben.home, &merged, 500).unwrap());
     assert_eq!(root(&ben.home, account), root(&laptop.home, account));
     let cleo = Place::of("cleo");
-    follow(&cleo.home, NOW, account, Wish::default()).unwrap();
+    follow(&cleo.home, NOW, account, AccountOptions::default()).unwrap();
     tell(&ben.home, &cleo.home, account);
     pull(&served(&ben.home), &cleo.home, account).unwrap();
     assert_eq!(shown(&cleo).len(), 41);
@@ -334,7 +336,7 @@ fn what_was_shown_early_stays_until_its_tree_is_here() {
     let [phone, laptop, tablet] = ["owner"; 3].map(Place::of);
     let ben = Place::of("ben");
     let account = phone.account();
-    follow(&ben.home, NOW, account, Wish::default()).unwrap();
+    follow(&ben.home, NOW, account, AccountOptions::default()).unwrap();
     put(&phone, NOW, (1..40).map(item).collect(), &[]);
     for other in [&laptop, &tablet] {
         merge_from(&phone, other, NOW + 1);
@@ -381,7 +383,7 @@ fn both_versions_go_from_mirror_to_mirror_whatever_each_has_edited_or_deleted() 
         }
         for name in ["cleo", "dora"] {
             let next = Place::of(name);
-            follow(&next.home, NOW, account, Wish::default()).unwrap();
+            follow(&next.home, NOW, account, AccountOptions::default()).unwrap();
             tell(&mirror.home, &next.home, account);
             pull(&served(&mirror.home), &next.home, account).unwrap();
             assert_eq!(shown(&next), shown(&mirror));

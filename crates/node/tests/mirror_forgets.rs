@@ -1,12 +1,14 @@
 //! What a mirror forgets: deny-lists, unfollowing.
 
-use crate::filled::{filled, item, publish, sound};
-use crate::follower::{LARGE, SMALL, bytes, files, follower};
-use crate::peer;
-use crate::peer::{Line, all_blocks, pull_media, root, served, tell};
-use crate::place::Place;
+use crate::{
+    filled::{filled, item, publish, sound},
+    follower::{LARGE, SMALL, bytes, files, follower},
+    peer,
+    peer::{Line, all_blocks, pull_media, root, served, tell},
+    place::Place,
+};
 use ourspace_node::{
-    follows::{FollowError, Wish, follow, unfollow},
+    follows::{AccountOptions, FollowError, follow, unfollow},
     mirror::{MirrorError, Purge, Quotas, Taken, index_pages, purge, unpurge, wanted},
     read,
 };
@@ -17,7 +19,7 @@ use ourspace_testkit::signing::NOW;
 fn what_is_purged_is_gone_for_good() {
     let author = filled();
     let account = author.account();
-    let reader = follower(&author, Wish::default());
+    let reader = follower(&author, AccountOptions::default());
     let source = served(&author.home);
     pull_media(&source, &reader.home, account, Quotas::default());
     let (small, _) = *files(&reader).iter().find(|file| file.1 == SMALL).unwrap();
@@ -45,19 +47,19 @@ fn what_is_purged_is_gone_for_good() {
     purge(&reader.home, Purge::Account(account)).unwrap();
     nothing_left(&reader, account);
     assert_eq!(tell(&author.home, &reader.home, account), [Taken::Denied]);
-    let again = follow(&reader.home, NOW, account, Wish::default());
+    let again = follow(&reader.home, NOW, account, AccountOptions::default());
     assert!(matches!(again, Err(FollowError::Denied(_))), "{again:?}");
     let served = served(&reader.home);
     let left = all.keys().filter(|cid| served.get(cid).unwrap().is_some());
     assert_eq!(left.count(), 3, "style and script");
     unpurge(&reader.home, Purge::Account(account)).unwrap();
-    follow(&reader.home, NOW, account, Wish::default()).unwrap();
+    follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
 }
 
 #[test]
 fn what_was_dropped_before_is_purged_out_of_the_packs_too() {
     let author = filled();
-    let reader = follower(&author, Wish::default());
+    let reader = follower(&author, AccountOptions::default());
     let source = served(&author.home);
     pull_media(&source, &reader.home, author.account(), Quotas::default());
     let (small, _) = *files(&reader).iter().find(|file| file.1 == SMALL).unwrap();
@@ -84,7 +86,7 @@ fn what_was_dropped_before_is_purged_out_of_the_packs_too() {
 fn who_is_unfollowed_is_forgotten() {
     let author = filled();
     let account = author.account();
-    let reader = follower(&author, Wish::default());
+    let reader = follower(&author, AccountOptions::default());
     pull_media(
         &served(&author.home),
         &reader.home,

@@ -3,12 +3,14 @@
 
 use std::collections::HashMap;
 
-use crate::filled;
-use crate::filled::{filled, id, item};
-use crate::peer::{Line, all_blocks, fetch_one, pull_media, root, served};
-use crate::place::Place;
+use crate::{
+    filled,
+    filled::{filled, id, item},
+    peer::{Line, all_blocks, fetch_one, pull_media, root, served},
+    place::Place,
+};
 use ourspace_node::{
-    follows::{Wish, follow},
+    follows::{AccountOptions, follow},
     mirror::{Applied, Fetched, MirrorError, Quotas, apply, take, wanted},
     read,
 };
@@ -57,7 +59,7 @@ fn signed(n: u64, root: Cid, delta: &[u8]) -> Verified<SignedRecord> {
 
 fn follower(of: Account) -> Place {
     let place = Place::of("follower");
-    follow(&place.home, NOW, of, Wish::default()).unwrap();
+    follow(&place.home, NOW, of, AccountOptions::default()).unwrap();
     place
 }
 
@@ -158,7 +160,7 @@ type Wrong = (&'static str, fn(&mut Spoilt));
 const WRONG: &[Wrong] = &[
     ("missing", |feed| feed.put("feed.json", None)),
     ("missing", |feed| feed.put("profile.json", None)),
-    ("not a file of a feed", |feed| {
+    ("not a valid feed file", |feed| {
         feed.put("feed.json", Some(b"{}"))
     }),
     ("missing or too large", |feed| {
@@ -170,7 +172,7 @@ const WRONG: &[Wrong] = &[
         let text = text.replace(&wallet().address().to_string(), &other);
         feed.put("profile.json", Some(text.as_bytes()));
     }),
-    ("after", |feed| {
+    ("is dated later than its signed record", |feed| {
         let page = archived(feed);
         let text = String::from_utf8(feed.read(&page)).unwrap();
         let text = text.replacen("\"date_published\":\"2025", "\"date_published\":\"2095", 1);

@@ -11,13 +11,15 @@ use std::{
     time::Duration,
 };
 
-use crate::filled::{change, date, filled, item};
-use crate::peer::{Line, all_blocks, root, served, tell};
-use crate::place::Place;
+use crate::{
+    filled::{change, date, filled, item},
+    peer::{Line, all_blocks, root, served, tell},
+    place::Place,
+};
 use futures::executor::block_on;
 use ourspace_node::{
     Home,
-    follows::{Wish, follow},
+    follows::{AccountOptions, follow},
     mirror::{Quotas, fetch, index_pages, media, wanted},
     publish::publish,
 };
@@ -125,7 +127,7 @@ fn killed_while_mirroring() {
     let mut at_work = 0;
     while at_work < 5 {
         let reader = Place::of("follower");
-        follow(&reader.home, NOW, account, Wish::default()).unwrap();
+        follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
         tell(&author.home, &reader.home, account);
         let Place { folder, home } = reader;
         drop(home);

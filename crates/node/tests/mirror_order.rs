@@ -3,12 +3,14 @@
 
 use std::collections::HashSet;
 
-use crate::filled;
-use crate::filled::{change, date, filled, id, item, like};
-use crate::peer::{Line, all_blocks, fetch_one, newest, pull, pull_media, root, served, tell};
-use crate::place::Place;
+use crate::{
+    filled,
+    filled::{change, date, filled, id, item, like},
+    peer::{Line, all_blocks, fetch_one, newest, pull, pull_media, root, served, tell},
+    place::Place,
+};
 use ourspace_node::{
-    follows::{Wish, follow},
+    follows::{AccountOptions, follow},
     mirror::{Fetched, MirrorError, Quotas, apply, index_pages, wanted},
     publish::publish,
 };
@@ -26,7 +28,7 @@ use ourspace_testkit::{random::Random, signing::NOW};
 
 fn follower(of: &Place) -> Place {
     let place = Place::of("follower");
-    follow(&place.home, NOW, of.account(), Wish::default()).unwrap();
+    follow(&place.home, NOW, of.account(), AccountOptions::default()).unwrap();
     place
 }
 

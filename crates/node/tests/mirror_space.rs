@@ -1,12 +1,14 @@
 //! What a mirror keeps: quotas, eviction, tombstones.
 
-use crate::filled::{change, filled, id, item, publish, sound};
-use crate::follower::{LARGE, SMALL, bytes, files, follower, follows};
-use crate::peer::{Line, Slow, all_blocks, pull, pull_media, root, served, tell};
-use crate::place::Place;
+use crate::{
+    filled::{change, filled, id, item, publish, sound},
+    follower::{LARGE, SMALL, bytes, files, follower, follows},
+    peer::{Line, Slow, all_blocks, pull, pull_media, root, served, tell},
+    place::Place,
+};
 use futures::{FutureExt as _, executor::block_on};
 use ourspace_node::{
-    follows::{Wish, follow, list_all, mark_read},
+    follows::{AccountOptions, follow, list_all, mark_read},
     mirror::{MirrorError, Quotas, evict, limit, media, mirrors, pause},
     read,
 };
@@ -30,16 +32,16 @@ fn media_are_kept_within_the_quota_newest_first() {
     let account = author.account();
     let source = served(&author.home);
     // None at all where only text is wanted.
-    let text_only = Wish {
+    let text_only = AccountOptions {
         text_only: true,
-        ..Wish::default()
+        ..AccountOptions::default()
     };
     let reader = follower(&author, text_only);
     assert_eq!(
         pull_media(&source, &reader.home, account, Quotas::default()).files,
         0
     );
-    follow(&reader.home, NOW, account, Wish::default()).unwrap();
+    follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
     // The large one does not fit; it is no reason to go without the small one.
     let done = pull_media(&source, &reader.home, account, of(100_000));
     assert_eq!((done.files, done.left_out), (1, 1));
@@ -85,7 +87,10 @@ fn a_long_file_comes_whole_and_what_stands_in_it_twice_in_a_row_comes_once() {
         ..Changes::default()
     };
     publish(&author, NOW, changes, std::slice::from_ref(&long));
-    let (reader, source) = (follower(&author, Wish::default()), served(&author.home));
+    let (reader, source) = (
+        follower(&author, AccountOptions::default()),
+        served(&author.home),
+    );
     let fetch = |line: &mut Line<'_>| {
         let quotas = Quotas::default();
         block_on(media(
@@ -117,7 +122,7 @@ fn a_long_file_comes_whole_and_what_stands_in_it_twice_in_a_row_comes_once() {
 fn a_lowered_total_drops_what_is_too_much_and_keeps_it_out() {
     let author = filled();
     let account = author.account();
-    let reader = follower(&author, Wish::default());
+    let reader = follower(&author, AccountOptions::default());
     let source = served(&author.home);
     let quotas = || Quotas::of(&reader.home).unwrap();
     assert_eq!(quotas(), Quotas::default());
@@ -137,7 +142,7 @@ fn a_lowered_total_drops_what_is_too_much_and_keeps_it_out() {
 fn media_that_are_put_off_come_later() {
     let author = filled();
     let account = author.account();
-    let reader = follower(&author, Wish::default());
+    let reader = follower(&author, AccountOptions::default());
     let source = served(&author.home);
     let mut session = Line::new(&source);
     pause(&reader.home, true).unwrap();
@@ -172,8 +177,14 @@ fn two_feeds_that_come_at_once_share_the_room() {
         ..Changes::default()
     };
     publish(&other, NOW, changes, &[sound(1_100_000, 40)]);
-    let reader = follower(&one, Wish::default());
-    follow(&reader.home, NOW, other.account(), Wish::default()).unwrap();
+    let reader = follower(&one, AccountOptions::default());
+    follow(
+        &reader.home,
+        NOW,
+        other.account(),
+        AccountOptions::default(),
+    )
+    .unwrap();
     let sources = [served(&one.home), served(&other.home)];
     let accounts = [one.account(), other.account()];
     for (from, source) in [(&one, &sources[0]), (&other, &sources[1])] {
@@ -197,9 +208,9 @@ fn two_feeds_that_come_at_once_share_the_room() {
 /// Nothing of theirs gives way, so what is too much would stay.
 #[test]
 fn of_pinned_accounts_no_more_is_fetched_than_there_is_room_for() {
-    let pinned = Wish {
+    let pinned = AccountOptions {
         pinned: true,
-        ..Wish::default()
+        ..AccountOptions::default()
     };
     let author = |name, first: u64| {
         let author = Place::of(name);
@@ -244,7 +255,7 @@ fn of_pinned_accounts_no_more_is_fetched_than_there_is_room_for() {
 #[test]
 fn in_a_full_home_older_media_of_others_give_way() {
     let (one, other) = (filled(), Place::of("other"));
-    let reader = follower(&one, Wish::default());
+    let reader = follower(&one, AccountOptions::default());
     pull_media(
         &served(&one.home),
         &reader.home,
@@ -261,7 +272,7 @@ fn in_a_full_home_older_media_of_others_give_way() {
         };
         let file = sound(500_000, u8::try_from(first).unwrap());
         publish(&other, NOW + u64::from(first), changes, &[file]);
-        follows(&reader, &other, Wish::default());
+        follows(&reader, &other, AccountOptions::default());
         let done = pull_media(&served(&other.home), &reader.home, other.account(), quotas);
         assert_eq!(done.files, came, "{done:?}");
         assert!(bytes(&reader) <= 1_200_000, "{}", bytes(&reader));
@@ -271,7 +282,7 @@ fn in_a_full_home_older_media_of_others_give_way() {
 #[test]
 fn what_is_named_and_never_comes_drops_nothing() {
     let (one, other) = (filled(), Place::of("other"));
-    let reader = follower(&one, Wish::default());
+    let reader = follower(&one, AccountOptions::default());
     let source = served(&one.home);
     pull_media(&source, &reader.home, one.account(), Quotas::default());
     limit(&reader.home, LARGE + SMALL).unwrap();
@@ -280,7 +291,7 @@ fn what_is_named_and_never_comes_drops_nothing() {
         ..Changes::default()
     };
     publish(&other, NOW, changes, &[sound(600_000, 9)]);
-    follows(&reader, &other, Wish::default());
+    follows(&reader, &other, AccountOptions::default());
     let source = served(&other.home);
     let mut line = Line::new(&source);
     line.hidden.extend(files(&other).iter().map(|file| file.0));
@@ -294,7 +305,7 @@ fn what_is_named_and_never_comes_drops_nothing() {
 #[test]
 fn what_another_feed_has_too_stays_when_one_is_text_only() {
     let (one, other) = (filled(), Place::of("other"));
-    let reader = follower(&one, Wish::default());
+    let reader = follower(&one, AccountOptions::default());
     pull_media(
         &served(&one.home),
         &reader.home,
@@ -306,12 +317,12 @@ fn what_another_feed_has_too_stays_when_one_is_text_only() {
         ..Changes::default()
     };
     publish(&other, NOW, changes, &[sound(3_000, 1)]);
-    let text_only = Wish {
+    let text_only = AccountOptions {
         text_only: true,
-        ..Wish::default()
+        ..AccountOptions::default()
     };
-    for wish in [Wish::default(), text_only] {
-        follows(&reader, &other, wish);
+    for options in [AccountOptions::default(), text_only] {
+        follows(&reader, &other, options);
         pull_media(
             &served(&other.home),
             &reader.home,
@@ -326,28 +337,28 @@ fn what_another_feed_has_too_stays_when_one_is_text_only() {
 fn a_lowered_quota_drops_what_is_too_much() {
     let author = filled();
     let account = author.account();
-    let reader = follower(&author, Wish::default());
+    let reader = follower(&author, AccountOptions::default());
     let source = served(&author.home);
     pull_media(&source, &reader.home, account, Quotas::default());
     assert_eq!(bytes(&reader), SMALL + LARGE);
-    let wish = Wish {
+    let options = AccountOptions {
         quota: Some(500_000),
-        ..Wish::default()
+        ..AccountOptions::default()
     };
-    follow(&reader.home, NOW, account, wish).unwrap();
+    follow(&reader.home, NOW, account, options).unwrap();
     pull_media(&source, &reader.home, account, Quotas::default());
     assert!(bytes(&reader) <= 500_000, "{}", bytes(&reader));
-    follow(&reader.home, NOW, account, Wish::default()).unwrap();
+    follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
     pull_media(&source, &reader.home, account, Quotas::default());
     assert_eq!(bytes(&reader), SMALL + LARGE);
     // Nothing of what is pinned.
-    let wish = |pinned| Wish {
+    let options = |pinned| AccountOptions {
         text_only: true,
         pinned,
-        ..Wish::default()
+        ..AccountOptions::default()
     };
     for (pinned, left) in [(true, SMALL + LARGE), (false, 0)] {
-        follow(&reader.home, NOW, account, wish(pinned)).unwrap();
+        follow(&reader.home, NOW, account, options(pinned)).unwrap();
         pull_media(&source, &reader.home, account, Quotas::default());
         assert_eq!(bytes(&reader), left);
     }
@@ -357,7 +368,7 @@ fn a_lowered_quota_drops_what_is_too_much() {
 fn a_tombstone_drops_the_bytes() {
     let author = filled();
     let account = author.account();
-    let reader = follower(&author, Wish::default());
+    let reader = follower(&author, AccountOptions::default());
     pull_media(
         &served(&author.home),
         &reader.home,
@@ -384,17 +395,17 @@ fn a_tombstone_drops_the_bytes() {
 fn eviction_takes_what_was_read_first_and_nothing_pinned() {
     let author = filled();
     let account = author.account();
-    let reader = follower(&author, Wish::default());
+    let reader = follower(&author, AccountOptions::default());
     let source = served(&author.home);
     pull_media(&source, &reader.home, account, Quotas::default());
     assert_eq!(evict(&reader.home, 2_000_000, &|_| 0).unwrap(), 0);
-    let pinned = Wish {
+    let pinned = AccountOptions {
         pinned: true,
-        ..Wish::default()
+        ..AccountOptions::default()
     };
     follow(&reader.home, NOW, account, pinned).unwrap();
     assert_eq!(evict(&reader.home, 0, &|_| 9).unwrap(), 0);
-    follow(&reader.home, NOW, account, Wish::default()).unwrap();
+    follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
     let store = reader.home.store();
     store
         .write(|writer| mark_read(writer, [(&account, &(NOW + 100))]))

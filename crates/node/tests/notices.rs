@@ -11,9 +11,9 @@ use crate::place::Place;
 use ourspace_node::{
     Home,
     compose::{self, Draft, ProfileEdit, Relation},
-    follows::{Wish, follow},
-    network::Happenings,
-    notices::{Letter, Mailroom, notifications, thread},
+    follows::{AccountOptions, follow},
+    network::EventBus,
+    notices::{Letter, NoticeService, notifications, thread},
     publish::publish,
     read::name,
 };
@@ -29,7 +29,7 @@ use ourspace_protocol::{
     limits,
     machine::rows,
     message::Mail,
-    seams::{BoxFuture, Mailer, Member, RowShelf as _},
+    seams::{BoxFuture, DhtStore as _, Mailer, Member},
     verify::{Context, KnownGrants, verify},
 };
 use ourspace_store::{Cursor, NetworkStore};
@@ -121,7 +121,7 @@ impl Drop for Room {
 fn room(place: Place, name: &str, wires: &Arc<Mutex<Wires>>, of: Option<Account>) -> Room {
     let account = place.account();
     if let Some(of) = of {
-        follow(&place.home, NOW, of, Wish::default()).unwrap();
+        follow(&place.home, NOW, of, AccountOptions::default()).unwrap();
     }
     let Place { folder, home } = place;
     let home = Arc::new(home);
@@ -129,12 +129,12 @@ fn room(place: Place, name: &str, wires: &Arc<Mutex<Wires>>, of: Option<Account>
         name: name.to_owned(),
         wires: Arc::clone(wires),
     });
-    let (mailroom, letters) = Mailroom::new(
+    let (notice_service, letters) = NoticeService::new(
         Arc::clone(&home),
         Arc::new(NetworkStore::open(home.path()).unwrap()),
         carrier,
         Arc::new(|| NOW + 1_000),
-        Happenings::new(),
+        EventBus::new(),
     );
     let mut all = wires.lock().unwrap();
     all.rooms.insert(name.to_owned(), letters.clone());
@@ -147,7 +147,7 @@ fn room(place: Place, name: &str, wires: &Arc<Mutex<Wires>>, of: Option<Account>
     drop(all);
     let stop = CancellationToken::new();
     let token = stop.clone();
-    tokio::spawn(mailroom.run(token));
+    tokio::spawn(notice_service.run(token));
     Room {
         home,
         letters,
@@ -226,7 +226,13 @@ async fn a_flood_of_strangers_displaces_no_friend_and_forgers_are_named() {
     let wires = Arc::new(Mutex::new(Wires::default()));
     let author = Place::of("author");
     let friend = Place::of("friend");
-    follow(&author.home, NOW, friend.account(), Wish::default()).unwrap();
+    follow(
+        &author.home,
+        NOW,
+        friend.account(),
+        AccountOptions::default(),
+    )
+    .unwrap();
     let item = post(&author.home, "what do you think?", Relation::Post);
     let to = (author.account(), item);
     let author = room(author, "author", &wires, None);

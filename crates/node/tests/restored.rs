@@ -2,19 +2,22 @@
 
 use std::{collections::BTreeSet, path::Path};
 
-use crate::peer::{Line, pull, root, served, tell};
-use crate::place::Place;
+use crate::{
+    peer::{Line, pull, root, served, tell},
+    place::Place,
+};
 use futures::executor::block_on;
 use ourspace_node::{
-    Home, account,
-    backup::{self, Options},
-    behind::{self, Behind},
-    compose::{self, Draft, delete},
-    follows::{Wish, follow},
+    Home, account, backup,
+    backup::Options,
+    compose,
+    compose::{Draft, delete},
+    follows::{AccountOptions, follow},
     identity::Identity,
     mirror::{Merged, merge, wanted},
     publish::PublishError,
-    read,
+    read, restore_guard,
+    restore_guard::Behind,
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_testkit::signing::NOW;
@@ -59,7 +62,7 @@ fn restore(file: &Path, to: &Path) -> Home {
 /// A new follower, who has all that others have of an account.
 fn follower(name: &str, account: Account, from: &[&Home]) -> Place {
     let place = Place::of(name);
-    follow(&place.home, NOW, account, Wish::default()).unwrap();
+    follow(&place.home, NOW, account, AccountOptions::default()).unwrap();
     for home in from {
         tell(home, &place.home, account);
         pull(&served(home), &place.home, account).unwrap();
@@ -97,7 +100,7 @@ fn with_the_accounts_key_it_is_another_device() {
     let ben = follower("ben", account, &[&lost]);
 
     let home = restore(&file, &folder.path().join("home"));
-    assert_eq!(behind::behind(&home).unwrap(), Some(Behind::Others));
+    assert_eq!(restore_guard::behind(&home).unwrap(), Some(Behind::Others));
     let device = |home: &Home| Identity::load(home).unwrap().device.address();
     assert_ne!(device(&home), device(&lost));
     post(&home, NOW + 11, "at once").unwrap();
@@ -129,12 +132,12 @@ fn with_the_wallet_elsewhere_it_waits_for_what_is_newer() {
     post(&lost.home, NOW + 2, "after").unwrap();
     let ben = follower("ben", account, &[&lost.home]);
     let home = restore(&file, &folder.path().join("home"));
-    assert_eq!(behind::behind(&home).unwrap(), Some(Behind::Own));
+    assert_eq!(restore_guard::behind(&home).unwrap(), Some(Behind::Own));
     let early = post(&home, NOW + 11, "at once");
     assert!(matches!(early, Err(PublishError::Behind)), "{early:?}");
     assert_eq!(come_back(&ben.home, &home, NOW + 12), Merged::Taken);
     assert_eq!(shown(&home), words(["before", "after"]));
-    behind::is_up_to_date(&home).unwrap();
+    restore_guard::is_up_to_date(&home).unwrap();
     post(&home, NOW + 13, "then").unwrap();
     assert_eq!(shown(&home), words(["before", "after", "then"]));
 }

@@ -2,19 +2,24 @@
 
 use std::collections::BTreeSet;
 
-use crate::filled::{id, item};
-use crate::peer::{Line, newest, pull, root, served, tell};
-use crate::place::Place;
-use crate::{filled, peer};
+use crate::{
+    filled,
+    filled::{id, item},
+    peer,
+    peer::{Line, newest, pull, root, served, tell},
+    place::Place,
+};
 use futures::executor::block_on;
 use ourspace_node::{
-    account, aside,
+    account,
     compose::{ProfileEdit, edit_profile},
-    devices::{self, Consent, DevicesError, Keep, Revocation},
-    follows::{Wish, follow},
+    devices,
+    devices::{Consent, DevicesError, Keep, Revocation},
+    follows::{AccountOptions, follow},
     identity::Identity,
     import,
     mirror::{Merged, MirrorError, merge, wanted},
+    orphaned_posts,
     publish::{PublishError, Published, publish},
     read,
 };
@@ -266,8 +271,8 @@ fn who_lacks_what_is_kept_revokes_only_when_it_is_lost() {
     let allowed = answer(&answers, device(&laptop));
     devices::join(&laptop.home, allowed, None, NOW + 11).unwrap();
     let again = |keep| {
-        let wish = (device(&phone), keep);
-        devices::draft_revocation(&laptop.home, wish, NOW + 12)
+        let options = (device(&phone), keep);
+        devices::draft_revocation(&laptop.home, options, NOW + 12)
     };
     let refused = again(Keep::Newest);
     assert!(
@@ -305,7 +310,7 @@ fn a_device_that_was_found_again_brings_nothing_back_by_itself() {
     assert_eq!(shown(&lost), ids(1..40));
     assert_eq!(name(&lost), "Ada");
     // What it had is put aside with its files, for it might be the owner's after all.
-    let folders = aside::left_out(&lost.home);
+    let folders = orphaned_posts::left_out(&lost.home);
     let warnings = account::warnings(&lost.home, NOW + 22).unwrap();
     assert!(
         warnings[0].contains(folders[0].to_str().unwrap()),
@@ -341,7 +346,7 @@ fn followers_have_the_older_feed_until_the_kept_one_is_here() {
     let account = phone.account();
     let [ben, cleo] = ["ben", "cleo"].map(Place::of);
     for follower in [&ben, &cleo] {
-        follow(&follower.home, NOW, account, Wish::default()).unwrap();
+        follow(&follower.home, NOW, account, AccountOptions::default()).unwrap();
     }
     tell(&laptop.home, &ben.home, account);
     pull(&served(&laptop.home), &ben.home, account).unwrap();
@@ -384,7 +389,7 @@ fn a_follower_who_has_what_is_kept_needs_nobody() {
     put(&phone, NOW + 2, vec![item(300)], &[]);
     put(&lost, NOW + 3, vec![item(301)], &[7, 150]);
     let ben = Place::of("ben");
-    follow(&ben.home, NOW, account, Wish::default()).unwrap();
+    follow(&ben.home, NOW, account, AccountOptions::default()).unwrap();
     for device in [&phone, &lost] {
         tell(&device.home, &ben.home, account);
         pull(&served(&device.home), &ben.home, account).unwrap();
@@ -408,7 +413,7 @@ fn what_was_half_here_of_the_thiefs_version_goes() {
     put(&phone, now, (1..1_500).map(item).collect(), &[]);
     merge_from(&phone, &lost, now + 1).unwrap();
     let ben = Place::of("ben");
-    follow(&ben.home, now, account, Wish::default()).unwrap();
+    follow(&ben.home, now, account, AccountOptions::default()).unwrap();
     tell(&phone.home, &ben.home, account);
     pull(&served(&phone.home), &ben.home, account).unwrap();
     let before = shown(&ben);

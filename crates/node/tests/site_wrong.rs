@@ -201,7 +201,10 @@ fn what_is_dated_after_its_record_is_named() {
         let found = errors(site.path());
         assert_eq!(found.len(), 1, "{found:?}");
         assert_eq!(found[0].0, "feed.json", "{found:?}");
-        assert!(found[0].1.contains("is after the record"), "{found:?}");
+        assert!(
+            found[0].1.contains("is dated later than its signed record"),
+            "{found:?}"
+        );
     }
 }
 

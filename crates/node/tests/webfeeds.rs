@@ -2,14 +2,16 @@
 
 use std::{sync::atomic::Ordering, time::Duration};
 
-use crate::hosts::{Answer, Hosts, item, rss, sound};
-use crate::place::Place;
+use crate::{
+    hosts::{Answer, Hosts, item, rss, sound},
+    place::Place,
+};
 use futures::executor::block_on;
 use ourspace_node::{
     compose,
     mirror::{Quotas, evict},
     verify,
-    webfeeds::{self, CHAPTERS, Chapter, WebFeedError, WebWish},
+    webfeeds::{self, CHAPTERS, Chapter, WebFeedError, WebFeedOptions},
 };
 use ourspace_protocol::{
     account::Account,
@@ -43,7 +45,7 @@ fn poll(place: &Place, hosts: &Hosts, now: u64) -> Polled {
 }
 
 fn follow(place: &Place, url: &str) -> Account {
-    webfeeds::follow(&place.home, NOW, url, WebWish::default()).unwrap()
+    webfeeds::follow(&place.home, NOW, url, WebFeedOptions::default()).unwrap()
 }
 
 fn row(place: &Place, account: Account) -> WebFeed {
@@ -267,11 +269,11 @@ fn the_newest_episodes_are_fetched_and_older_ones_stay_links() {
     assert_eq!(attached(&place), [1, 1, 1, 0, 0]);
     assert_eq!(used(&place), three);
     // With room for three, a sixth takes the place of the oldest.
-    let wish = WebWish {
+    let options = WebFeedOptions {
         quota: Some(three + 100),
-        ..WebWish::default()
+        ..WebFeedOptions::default()
     };
-    webfeeds::follow(&place.home, NOW, URL, wish).unwrap();
+    webfeeds::follow(&place.home, NOW, URL, options).unwrap();
     hosts.page(URL, rss(&(edited + &episode(6))));
     let polled = poll(&place, &hosts, NOW + 24 * 60 * MINUTE);
     assert_eq!((polled.posts, polled.episodes), (1, 1));
@@ -365,11 +367,11 @@ fn what_only_the_host_says_of_the_encoding_holds() {
 #[test]
 fn an_episode_for_which_there_is_no_room_is_not_fetched_again_and_again() {
     let (place, hosts) = (Place::new(), Hosts::default());
-    let wish = WebWish {
+    let options = WebFeedOptions {
         quota: Some(sound(1).len() as u64 - 1),
-        ..WebWish::default()
+        ..WebFeedOptions::default()
     };
-    webfeeds::follow(&place.home, NOW, URL, wish).unwrap();
+    webfeeds::follow(&place.home, NOW, URL, options).unwrap();
     hosts.page("https://cdn.example/1.wav", sound(1));
     hosts.page("https://cdn.example/2.wav", "this is a page");
     let mut given = "this is a page".len() as u64;
@@ -407,9 +409,9 @@ fn public_follows_are_listed_and_come_back_from_the_list() {
     assert!(!webfeeds::reconcile(&place.home, NOW + 6).unwrap());
     assert_eq!(row(&place, account).next, NOW + 5);
     // Quietly from now on: not listed, and still followed.
-    let quiet = WebWish {
+    let quiet = WebFeedOptions {
         quiet: true,
-        ..WebWish::default()
+        ..WebFeedOptions::default()
     };
     webfeeds::follow(&place.home, NOW + 10, URL, quiet).unwrap();
     assert!(!listed(&place) && !webfeeds::reconcile(&place.home, NOW + 20).unwrap());
@@ -474,11 +476,11 @@ fn a_domain_may_lead_to_a_person() {
         "https://ada.example/.well-known/ourspace/record.cbor",
         record,
     );
-    let wish = WebWish {
+    let options = WebFeedOptions {
         text_only: true,
-        ..WebWish::default()
+        ..WebFeedOptions::default()
     };
-    webfeeds::follow(&place.home, NOW, page, wish).unwrap();
+    webfeeds::follow(&place.home, NOW, page, options).unwrap();
     assert_eq!(poll(&place, &hosts, NOW), Polled::default());
     let reader = place.home.store().read().unwrap();
     let followed = reader.follow(account).unwrap().unwrap();

@@ -7,7 +7,7 @@ use std::{
 };
 
 use clap::error::ErrorKind;
-use ourspace_node::{webfeeds::WebFeedError, which::WhichError};
+use ourspace_node::{item_ref::WhichError, webfeeds::WebFeedError};
 use serde_json::json;
 
 /// The person used the command wrongly.

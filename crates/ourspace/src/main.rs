@@ -3,42 +3,22 @@
 //! One file for each command lies in `commands`; this one only leads there. The program
 //! alone reads the clock, asks on the terminal and opens sockets.
 
-mod around;
-mod ask;
+mod cli;
 mod clock;
-mod commands;
-mod context;
-mod control;
+mod daemon;
 mod failure;
-mod farewell;
-mod file;
-mod internet;
-mod link;
 mod log;
-mod look;
-mod media_args;
-mod meet;
-mod neighbours;
 mod net;
-mod output;
-mod pages;
-mod parse;
-mod password;
-mod people;
-mod port;
-mod qr;
-mod share;
-mod view;
-mod wallet;
-mod wire;
-mod words;
 
-use std::{env, process::ExitCode};
+use std::{env, io, process::ExitCode};
 
-use clap::Parser as _;
+use clap::{CommandFactory as _, Parser as _, error::ErrorKind};
 use rustix::process::{Resource, getrlimit, setrlimit};
 
-use crate::{commands::Arguments, context::Context, failure::Failure};
+use crate::{
+    cli::{commands::Arguments, context::Context},
+    failure::Failure,
+};
 
 /// The allocator: after a first fetch of many feeds, that of the C library keeps a third more
 /// memory than is in use.
@@ -53,15 +33,29 @@ fn main() -> ExitCode {
         Err(error) if error.use_stderr() && asks_for_json() => {
             return Failure::arguments(&error).report(true);
         }
-        // Help and the version, and errors in clap's own layout.
+        Err(error) if error.kind() == ErrorKind::DisplayHelp => return print_help(&error),
+        // The version, and errors in clap's own layout.
         Err(error) => error.exit(),
     };
     log::begin();
     allow_sockets();
     let json = arguments.global.json;
     let done =
-        Context::new(&arguments.global).and_then(|context| commands::run(arguments, &context));
+        Context::new(&arguments.global).and_then(|context| cli::commands::run(arguments, &context));
     done.unwrap_or_else(|failure| failure.report(json))
+}
+
+fn print_help(requested: &clap::Error) -> ExitCode {
+    let arguments: Vec<_> = env::args_os().skip(1).collect();
+    let Some(help) = cli::help::of_program(Arguments::command(), &arguments) else {
+        requested.exit()
+    };
+    // Printed by clap, which decides whether the terminal gets colors.
+    let mut program = Arguments::command().override_help(help);
+    match program.print_help() {
+        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => ExitCode::FAILURE,
+        _ => ExitCode::SUCCESS,
+    }
 }
 
 /// Systems allow a program 256 or 1,024 open files unless it asks, and who follows hundreds has as many connections.

@@ -26,7 +26,7 @@ const ADDRESSES: usize = 6;
 /// How long an address has before the next one is tried beside it (RFC 8305).
 const STAGGER: Duration = Duration::from_millis(250);
 /// How long a name may take to be looked up, and an address to answer.
-const PATIENCE: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The sockets of this machine's own network.
 #[derive(Debug, Clone, Copy, Default)]
@@ -125,7 +125,7 @@ async fn look_up(to: Dial<'_>) -> io::Result<Vec<SocketAddr>> {
         return Err(not_found(to.host));
     }
     let asked = tokio::net::lookup_host((to.host, to.port));
-    let found = time::timeout(PATIENCE, asked).await;
+    let found = time::timeout(CONNECT_TIMEOUT, asked).await;
     Ok(found
         .map_err(|_| late(&format!("looking up {}", to.host)))??
         .collect())
@@ -176,15 +176,15 @@ async fn race(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
 }
 
 async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
-    match time::timeout(PATIENCE, TcpStream::connect(address)).await {
+    match time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
         Ok(connected) => connected,
         Err(_) => Err(late(&format!("connecting to {address}"))),
     }
 }
 
 fn late(what: &str) -> io::Error {
-    let patience = PATIENCE.as_secs();
-    let text = format!("{what} timed out after {patience} seconds");
+    let timeout = CONNECT_TIMEOUT.as_secs();
+    let text = format!("{what} timed out after {timeout} seconds");
     io::Error::new(io::ErrorKind::TimedOut, text)
 }
 

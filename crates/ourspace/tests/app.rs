@@ -6,10 +6,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::nodes::{Node, until};
-use crate::schema;
-use crate::served::{Guest, Program, Server, after, send, sound};
-use crate::support::Place;
+use crate::{
+    nodes::{Node, until},
+    schema,
+    served::{Guest, Program, Server, after, send, sound},
+    support::Place,
+};
 use image::{Rgb, RgbImage};
 use ourspace_testkit::web_host::WebHost;
 
@@ -347,8 +349,8 @@ fn a_program_does_what_its_token_allows() {
         assert_eq!(program.call(line, "", DRAFT).status, status, "{line}");
     }
     let mut live = TcpStream::connect(&guest.host).unwrap();
-    let patience = Some(Duration::from_secs(60));
-    live.set_read_timeout(patience).unwrap();
+    let timeout = Some(Duration::from_secs(60));
+    live.set_read_timeout(timeout).unwrap();
     let head = program.request("GET /api/v1/events", "", "");
     live.write_all(head.as_bytes()).unwrap();
     let mut some = [0; 8];

@@ -46,7 +46,7 @@ fn a_pending_follow_shows_what_was_tried_and_can_be_retried() {
     let api_retry = || program.call(&format!("POST /api/v1/follows/{account}/retry"), "", "");
     let cli_retry = || reader.place.run(&["follows", "--retry", account]);
     assert_eq!(api_retry().status, 404);
-    assert!(cli_retry().refused(1).contains("you do not follow"));
+    assert!(cli_retry().refused(1).contains("you don't follow"));
 
     reader.place.run(&["follow", account]).ok();
     let attempt = || reader.followed(account)["search"]["attempts"][0].clone();

@@ -20,9 +20,7 @@ fn a_home_comes_back_whole_or_not_at_all() {
     fs::write(place.folder().join("wrong"), "correct hosre\n").unwrap();
     let wrong = place.run(&["backup", "wrong.backup", "--password-file", "wrong"]);
     assert!(
-        wrong
-            .refused(1)
-            .contains("not the password of this account"),
+        wrong.refused(1).contains("wrong password for this account"),
         "{}",
         wrong.err
     );
@@ -94,7 +92,7 @@ fn a_backup_that_is_not_whole_restores_nothing() {
     assert!(
         refused(&whole[..whole.len() - 1])
             .err
-            .contains("damaged or cut off")
+            .contains("damaged or truncated")
     );
     assert!(refused(&whole[..40]).err.contains("incomplete"));
     assert!(
@@ -157,7 +155,7 @@ fn a_lost_account_is_continued_by_its_second_list() {
     let other = "legal winner thank year wave sausage worth useful legal winner thank yellow";
     let said = recover(other, &["--record", record]);
     assert!(
-        said.refused(1).contains("not those of the successor"),
+        said.refused(1).contains("not the successor phrase"),
         "{}",
         said.err
     );
@@ -167,7 +165,7 @@ fn a_lost_account_is_continued_by_its_second_list() {
     assert!(!place.home().exists());
 
     let said = recover(&second, &["--statement", "nowhere/succession.cbor"]);
-    assert!(said.refused(1).contains("is not there"), "{}", said.err);
+    assert!(said.refused(1).contains("does not exist"), "{}", said.err);
     assert!(!place.home().exists(), "the path is checked before");
 
     let done = recover(&second, &["--record", record]).json();
@@ -190,9 +188,9 @@ fn keeps_its_statement(place: &Place, lost: &Place, account: &str, statement: &[
     let again = ["whoami", "--statement", once_more.to_str().unwrap()];
     place.run(&again).ok();
     assert_eq!(fs::read(&once_more).unwrap(), *statement);
-    assert!(place.run(&again).refused(1).contains("exists already"));
+    assert!(place.run(&again).refused(1).contains("already exists"));
     let said = lost.run(&["whoami", "--statement", "x"]);
-    assert!(said.refused(1).contains("continues no lost one"));
+    assert!(said.refused(1).contains("has no succession statement"));
     place.run(&["export", "site"]).ok();
     let beside = place
         .folder()
@@ -218,7 +216,7 @@ fn keeps_its_statement(place: &Place, lost: &Place, account: &str, statement: &[
     assert!(!there.exists());
     fs::write(&there, statement).unwrap();
     let done = lost.run(&["verify", "site"]);
-    assert!(done.out.contains("not of this feed's"), "{}", done.out);
+    assert!(done.out.contains("not for this feed's"), "{}", done.out);
     assert_eq!(done.code, 1);
 }
 
@@ -248,7 +246,7 @@ fn no_secret_is_ever_said() {
         hear(place.run_with(&base, swapped), 1, "checksum");
         hear(place.run_with(&base, unknown), 1, "word 4 is not in");
         hear(place.run_with(&base, "legal winner"), 1, "2 words");
-        hear(place.run_with(&base, ""), 2, "no words");
+        hear(place.run_with(&base, ""), 2, "no recovery phrase");
     }
     let made = place.run_with(&["init", "--yes", "--json", "--mnemonic", "-"], list);
     assert_eq!(
@@ -272,7 +270,7 @@ fn no_secret_is_ever_said() {
     let keystore = place.home().join("keys/account.json");
     let whole = fs::read(&keystore).unwrap();
     fs::write(&keystore, &whole[..whole.len() / 2]).unwrap();
-    hear(place.run(&["device", "renew"]), 1, "key store");
+    hear(place.run(&["device", "renew"]), 1, "keystore");
     let path = place.home().join("keys/device.json");
     fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).unwrap();
     hear(place.run(&["whoami"]), 1, "chmod 600");

@@ -76,7 +76,7 @@ fn a_device_is_renewed_and_revoked() {
     assert_eq!(waiting["request"]["typed_data"]["primaryType"], "DeviceKey");
     let nothing = first.run(&["device", "renew", "--signature", "0x00"]);
     assert!(
-        nothing.refused(1).contains("nothing waits"),
+        nothing.refused(1).contains("nothing is waiting"),
         "{}",
         nothing.err
     );
@@ -97,7 +97,7 @@ fn a_device_is_renewed_and_revoked() {
     assert_eq!(state(who["device"].as_str().unwrap()), "valid");
     assert_eq!(who["grant"]["epoch"], 1);
     let text = first.run(&["device", "revoke", device]);
-    assert!(text.refused(1).contains("revoked before"), "{}", text.err);
+    assert!(text.refused(1).contains("already revoked"), "{}", text.err);
     schema::holds("device-add", &waiting);
     schema::holds("device-list", &list);
     schema::holds("device-revoke", &revoked);

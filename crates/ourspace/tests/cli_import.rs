@@ -15,7 +15,7 @@ fn report(added: u64, skipped: u64, before: bool) -> serde_json::Value {
     let mut warnings = Vec::new();
     if !before {
         warnings
-            .push("1 file is only linked in the source: the link was kept, nothing was fetched");
+            .push("1 file is only linked in the source: the link was kept, but the file was not downloaded");
     }
     json!({
         "found": 2, "added": added, "updated": 0, "skipped": skipped,
@@ -48,9 +48,9 @@ fn a_feed_comes_in_once() {
     );
     fs::write(place.folder().join("cut.xml"), &FEED[..300]).unwrap();
     let cut = place.run(&["import", "cut.xml"]);
-    assert!(cut.refused(1).contains("ends in its middle"), "{}", cut.err);
+    assert!(cut.refused(1).contains("is truncated"), "{}", cut.err);
     let date = place.run(&["import", "--since", "someday", "feed.xml"]);
-    assert!(date.refused(2).contains("is no date"), "{}", date.err);
+    assert!(date.refused(2).contains("is not a date"), "{}", date.err);
     place.run(&["import"]).refused(2);
 }
 
@@ -60,7 +60,9 @@ fn without_an_account_it_says_what_to_do() {
     fs::write(place.folder().join("feed.xml"), FEED).unwrap();
     let refused = place.run(&["import", "feed.xml"]);
     assert!(
-        refused.refused(1).contains("`ourspace init` makes one"),
+        refused
+            .refused(1)
+            .contains("run `ourspace init` to create one"),
         "{}",
         refused.err
     );

@@ -11,7 +11,7 @@ use image::{GrayImage, Luma};
 use rexpect::session::{PtySession, spawn_command};
 
 /// How long an answer may take, in milliseconds: the machine may be busy.
-const PATIENCE: u64 = 120_000;
+const PROMPT_TIMEOUT: u64 = 120_000;
 
 fn terminal(place: &Place, arguments: &[&str]) -> PtySession {
     let mut command = place.command(arguments);
@@ -25,7 +25,7 @@ fn terminal(place: &Place, arguments: &[&str]) -> PtySession {
         }
     }
     fresh.current_dir(place.folder());
-    spawn_command(fresh, Some(PATIENCE)).unwrap()
+    spawn_command(fresh, Some(PROMPT_TIMEOUT)).unwrap()
 }
 
 /// Reads the numbered words that are on the screen.
@@ -99,10 +99,10 @@ fn scan(screen: &str) -> String {
 
 fn choose_password(session: &mut PtySession, password: &str) {
     session
-        .exp_string("A password for the account's key on this machine: ")
+        .exp_string("Choose a password to encrypt your account key: ")
         .unwrap();
     session.send_line(password).unwrap();
-    session.exp_string("The same again: ").unwrap();
+    session.exp_string("Confirm password: ").unwrap();
     session.send_line(password).unwrap();
 }
 
@@ -118,18 +118,18 @@ fn end(session: &mut PtySession) -> (String, String) {
 fn a_person_makes_an_account() {
     let place = Place::empty();
     let mut session = terminal(&place, &["init"]);
-    session.exp_string("two lists of").unwrap();
+    session.exp_string("You will see two").unwrap();
     session
-        .exp_string("A password for the account's key on this machine: ")
+        .exp_string("Choose a password to encrypt your account key: ")
         .unwrap();
     session.send_line("one thing").unwrap();
-    session.exp_string("The same again: ").unwrap();
+    session.exp_string("Confirm password: ").unwrap();
     session.send_line("another thing").unwrap();
-    session.exp_string("once more").unwrap();
+    session.exp_string("Passwords don't match").unwrap();
     choose_password(&mut session, "one thing");
-    session.exp_string("words of your ACCOUNT").unwrap();
+    session.exp_string("your RECOVERY PHRASE").unwrap();
     let account = write_down(&mut session, true);
-    session.exp_string("words of your SUCCESSOR").unwrap();
+    session.exp_string("your SUCCESSOR PHRASE").unwrap();
     let successor = write_down(&mut session, false);
     assert_ne!(account, successor);
     session.exp_string("account").unwrap();
@@ -163,7 +163,9 @@ fn a_person_makes_an_account() {
 fn without_an_account_the_program_leads_into_the_browser() {
     let place = Place::empty();
     let mut session = terminal(&place, &[]);
-    session.exp_string("in your browser to begin:").unwrap();
+    session
+        .exp_string("in your browser to get started:")
+        .unwrap();
     session.exp_string("http://").unwrap();
     let host = session.exp_string("/enter/").unwrap();
     let code = session.exp_regex("[0-9a-f]{32}").unwrap().1;
@@ -174,7 +176,7 @@ fn without_an_account_the_program_leads_into_the_browser() {
     let mut page = String::new();
     stream.read_to_string(&mut page).unwrap();
     assert!(page.starts_with("HTTP/1.1 303"), "{page}");
-    session.exp_string("Stop with Ctrl-C.").unwrap();
+    session.exp_string("Press Ctrl-C to stop.").unwrap();
     session.send_control('c').unwrap();
     let (rest, how) = end(&mut session);
     assert!(
@@ -189,7 +191,7 @@ fn who_gives_up_has_no_account() {
     let place = Place::empty();
     let mut session = terminal(&place, &["init"]);
     choose_password(&mut session, "a password");
-    session.exp_string("words of your ACCOUNT").unwrap();
+    session.exp_string("your RECOVERY PHRASE").unwrap();
     session
         .exp_string("Press Enter when you have written them down. ")
         .unwrap();

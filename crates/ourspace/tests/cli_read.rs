@@ -88,7 +88,7 @@ fn posts_are_found_by_words() {
         place
             .run(&["search", "nowhere"])
             .ok()
-            .contains("nothing found")
+            .contains("no results")
     );
 }
 

@@ -21,7 +21,7 @@ fn one_list_is_not_both_account_and_successor() {
     let place = Place::empty();
     let both = format!("{LIST}\n{LIST}\n");
     let done = place.run_with(&["init", "--yes", "--mnemonic", "-"], &both);
-    refused(&place, &done, 1, "must be another one");
+    refused(&place, &done, 1, "use a different one");
     let recover = ["recover", "--yes", "--account", ACCOUNT, "--mnemonic", "-"];
     let done = place.run_with(&recover, LIST);
     refused(&place, &done, 1, "not lost");
@@ -70,13 +70,13 @@ fn what_is_refused_makes_no_home() {
     let place = Place::empty();
     let init = ["init", "--yes", "--mnemonic", "-"];
     refused(&place, &place.run_with(&init, "legal winner"), 1, "2 words");
-    refused(&place, &place.run_with(&init, ""), 2, "no words");
-    refused(&place, &with_bytes(&place, &init), 1, "not words");
+    refused(&place, &place.run_with(&init, ""), 2, "no recovery phrase");
+    refused(&place, &with_bytes(&place, &init), 1, "not valid UTF-8");
     let spoken = ["init", "--yes", "--mnemonic", "legal", "winner"];
-    refused(&place, &place.run(&spoken), 2, "think of them as known");
+    refused(&place, &place.run(&spoken), 2, "treat it as compromised");
     assert!(!place.run(&spoken).err.contains("winner"));
     let spoken = ["recover", "--account", OTHER, "legal", "winner"];
-    refused(&place, &place.run(&spoken), 2, "think of them as known");
+    refused(&place, &place.run(&spoken), 2, "treat it as compromised");
     fs::write(place.folder().join("key.json"), "{}").unwrap();
     let import = ["init", "--yes", "--import-keystore", "key.json"];
     refused(&place, &place.run(&import), 1, "key.json");
@@ -94,7 +94,12 @@ fn what_is_refused_makes_no_home() {
         wrong.err
     );
     let signed = ["init", "--wallet", OTHER, "--signature", "0x00"];
-    refused(&place, &place.run(&signed), 1, "no grant waits");
+    refused(
+        &place,
+        &place.run(&signed),
+        1,
+        "no device authorization is waiting",
+    );
 
     let recover = ["recover", "--yes", "--account", OTHER, "--mnemonic", "-"];
     refused(
@@ -106,15 +111,15 @@ fn what_is_refused_makes_no_home() {
     let with_record = [&recover[..], &["--record", "none.cbor"]].concat();
     refused(&place, &place.run_with(&with_record, LIST), 1, "none.cbor");
     fs::write(place.folder().join("succession.cbor"), "mine").unwrap();
-    refused(
-        &place,
-        &place.run_with(&recover, LIST),
-        1,
-        "not overwritten",
-    );
+    refused(&place, &place.run_with(&recover, LIST), 1, "already exists");
 
     let answer = ["device", "join", "--answer", "ourspace-grant:aaaa"];
-    refused(&place, &place.run(&answer), 1, "waits for no answer");
+    refused(
+        &place,
+        &place.run(&answer),
+        1,
+        "is not waiting for a confirmation code",
+    );
     let picture = ["device", "join", "--qr", "code.gif"];
     refused(&place, &place.run(&picture), 2, ".svg or .png");
     // So nothing is in the way.
@@ -140,7 +145,7 @@ fn a_folder_with_other_things_becomes_no_home() {
         let home = place.home();
         assert!(err.contains(home.to_str().unwrap()), "{err}");
         assert!(
-            err.contains("other files in it") && err.contains("--home"),
+            err.contains("contains other files") && err.contains("--home"),
             "{err}"
         );
         assert_eq!(fs::read_dir(&home).unwrap().count(), 1);
@@ -149,7 +154,7 @@ fn a_folder_with_other_things_becomes_no_home() {
     fs::remove_dir(place.home()).unwrap();
     fs::write(place.home(), "a file").unwrap();
     let done = place.run(&["init", "--yes"]);
-    assert!(done.refused(1).contains("no folder"), "{}", done.err);
+    assert!(done.refused(1).contains("is not a folder"), "{}", done.err);
 }
 
 #[test]
@@ -161,7 +166,7 @@ fn errors_of_the_arguments_are_json_too() {
         (&["timeline", "--json", "--limit", "many"], "many"),
         (&["post", "--json", "--alt", "x"], "--media"),
         (&["device", "--json"], "requires a subcommand"),
-        (&["--json", "device"], "a command is missing"),
+        (&["--json", "device"], "missing command"),
         (&["show", "--json"], "<ITEMS>"),
     ];
     for (arguments, part) in wrong {
@@ -196,7 +201,7 @@ fn only_what_the_wallet_signs_is_on_standard_output() {
     let typed: Value = serde_json::from_str(asked.ok()).unwrap();
     assert_eq!(typed["primaryType"], "DeviceKey");
     assert!(
-        asked.err.contains("words of your successor"),
+        asked.err.contains("successor phrase (shown only once"),
         "{}",
         asked.err
     );
@@ -217,16 +222,16 @@ fn who_cannot_sign_is_told_where_it_can_be_done() {
     second.run(&["device", "join", "--answer", answer]).ok();
 
     let said = second.run(&["device", "renew"]);
-    let there = format!("run there `ourspace device renew {device}`");
+    let there = format!("run `ourspace device renew {device}` there");
     assert!(said.err.contains(&there), "{}", said.err);
     assert!(
-        said.err.contains("device join --answer ANSWER"),
+        said.err.contains("device join --answer CODE"),
         "{}",
         said.err
     );
     let said = second.run(&["device", "add", code, "--yes"]);
     assert!(
-        said.err.contains("run there `ourspace device add CODE`"),
+        said.err.contains("run `ourspace device add CODE` there"),
         "{}",
         said.err
     );
@@ -242,9 +247,9 @@ fn who_cannot_sign_is_told_where_it_can_be_done() {
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         String::from_utf8(output.stderr).unwrap()
     };
-    assert!(without(&["device", "revoke", device]).contains("revoked before"));
-    assert!(without(&["device", "revoke", OTHER]).contains("no device of this account"));
-    assert!(without(&["device", "renew", OTHER]).contains("no device of this account"));
+    assert!(without(&["device", "revoke", device]).contains("already revoked"));
+    assert!(without(&["device", "revoke", OTHER]).contains("not a known device of this account"));
+    assert!(without(&["device", "renew", OTHER]).contains("not a known device of this account"));
 
     fs::remove_file(first.home().join("keys/account.json")).unwrap();
     let said = first.run(&["device", "renew"]);

@@ -32,7 +32,7 @@ fn a_feed_is_exported_and_verified() {
     let text = place.run(&["verify", "site"]);
     assert!(
         text.ok()
-            .ends_with("valid: everything is as it was signed\n"),
+            .ends_with("valid: everything matches the signed record\n"),
         "{}",
         text.out
     );
@@ -55,11 +55,13 @@ fn a_feed_is_exported_and_verified() {
     assert_eq!(said["valid"], false);
     assert_eq!(
         said["errors"],
-        json!([{ "path": "index.html", "error": "it is not the file that was signed" }])
+        json!([{ "path": "index.html", "error": "it does not match the signed file" }])
     );
     let text = place.run(&["verify", "site"]);
     assert!(
-        text.out.contains("index.html: it is not the file") && text.out.ends_with("NOT VALID\n")
+        text.out
+            .contains("index.html: it does not match the signed file")
+            && text.out.ends_with("NOT VALID\n")
     );
     place.run(&["export", "site"]).ok();
     place.run(&["verify", "site"]).ok();
@@ -85,5 +87,10 @@ fn wrong_use_is_told() {
     fs::create_dir(place.folder().join("empty")).unwrap();
     let said = place.run(&["verify", "empty"]);
     assert_eq!(said.code, 1);
-    assert!(said.out.contains("no record"), "{}", said.out);
+    assert!(
+        said.out
+            .contains("the folder is empty, so there is nothing to verify"),
+        "{}",
+        said.out
+    );
 }

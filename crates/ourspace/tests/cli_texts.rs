@@ -65,7 +65,7 @@ fn what_is_missing_or_damaged_is_named_with_what_to_do() {
     for command in [&["post", "x"][..], &["whoami"]] {
         let done = place.run(command);
         let err = done.refused(1);
-        assert!(err.contains("keys/device.json, is missing"), "{err}");
+        assert!(err.contains("keys/device.json is missing"), "{err}");
         assert!(
             err.contains("restore") && err.contains("--mnemonic -"),
             "{err}"
@@ -112,7 +112,10 @@ fn keys_without_their_database_make_no_new_feed() {
         for command in commands {
             let done = place.run(command);
             let err = done.refused(1);
-            assert!(err.contains("damaged or gone"), "{lost} {command:?}: {err}");
+            assert!(
+                err.contains("damaged or missing"),
+                "{lost} {command:?}: {err}"
+            );
             assert!(err.contains("restore FILE"), "{lost} {command:?}: {err}");
         }
         // It is not taken for a home that was begun, which would make room.
@@ -138,16 +141,20 @@ fn arguments_that_cannot_be_meant_are_refused() {
         assert!(err.contains(part), "{err}");
         assert!(!err.contains("--home"), "{err}");
     };
-    refused(&["post", "--like", "any text at all"], 2, "names no item");
+    refused(
+        &["post", "--like", "any text at all"],
+        2,
+        "does not identify a post",
+    );
     refused(
         &["post", "--like", "https:// no address"],
         2,
-        "names no item",
+        "does not identify a post",
     );
     refused(
         &["post", "--reply-to", "https:// no address", "x"],
         2,
-        "names no item",
+        "does not identify a post",
     );
     refused(
         &["post", "--like", "https://example.org", "lovely"],
@@ -162,14 +169,14 @@ fn arguments_that_cannot_be_meant_are_refused() {
     refused(&["post", "x", "--date", "1969-07-20"], 2, "before 1970");
     refused(&["timeline", "--limit", "0"], 2, "1 or more");
     refused(&["search", "x", "--limit", "0"], 2, "1 or more");
-    refused(&["search", " "], 2, "nothing to look for");
+    refused(&["search", " "], 2, "the search query is empty");
     refused(&["device", "join", "--answer"], 2, "--answer");
-    refused(&["edit", "abcd"], 1, "no item abcd");
+    refused(&["edit", "abcd"], 1, "post abcd was not found");
     assert_eq!(place.json(&["timeline"]), serde_json::json!([]));
     // What is asked in vain is answered.
     let done = place.run(&["timeline", "--account", OTHER]);
     assert!(
-        done.ok().contains("nothing of that account"),
+        done.ok().contains("no posts from that account"),
         "{}",
         done.out
     );
@@ -181,7 +188,7 @@ fn arguments_that_cannot_be_meant_are_refused() {
         place
             .run(&["help"])
             .ok()
-            .contains("Exit codes: 0 done; 1 refused")
+            .contains("Exit codes:\n  0  Success\n  1  The command failed or was refused")
     );
 }
 
@@ -195,8 +202,8 @@ fn the_log_says_what_goes_on_and_nothing_secret() {
     };
     let said = log("debug");
     for part in [
-        "opened the home to write",
-        "rendered what changed",
+        "opened the data directory for writing",
+        "rendered the changes",
         "signed a new version",
     ] {
         assert!(said.contains(part), "{said}");
@@ -275,11 +282,8 @@ fn what_is_done_is_said_where_the_answer_cannot_be_written() {
             .unwrap();
         let done = Done::of(&output);
         let err = done.refused(1);
-        assert!(err.contains("it is done (published "), "{err}");
-        assert!(
-            err.contains("standard output could not be written"),
-            "{err}"
-        );
+        assert!(err.contains("the command succeeded (published "), "{err}");
+        assert!(err.contains("could not write to standard output"), "{err}");
     }
     assert_eq!(place.json(&["timeline"]).as_array().unwrap().len(), 2);
 }
@@ -356,31 +360,32 @@ fn that_a_permission_ends_is_said_once_with_a_way_that_works() {
         let done = first.run(&command);
         done.ok();
         assert_eq!(
-            done.err.matches("permission to publish ends").count(),
+            done.err.matches("authorization expires").count(),
             1,
             "{}",
             done.err
         );
         assert!(
-            done.err.contains("prints what your wallet is to sign"),
+            done.err
+                .contains("prints the message for your wallet to sign"),
             "{}",
             done.err
         );
     }
     let done = first.run(&["status"]);
     let both = done.ok().to_owned() + &done.err;
-    assert_eq!(
-        both.matches("permission to publish ends").count(),
-        1,
-        "{both}"
-    );
+    assert_eq!(both.matches("authorization expires").count(), 1, "{both}");
     // Beside the verdict of another feed it would be taken for a part of that.
     first.run(&["export", "site"]).ok();
     let done = first.run(&["verify", "site"]);
     done.ok();
-    assert!(!done.err.contains("permission to publish"), "{}", done.err);
+    assert!(
+        !done.err.contains("this device's authorization"),
+        "{}",
+        done.err
+    );
     let done = second.run(&["post", "x"]);
     done.ok();
-    let there = format!("`ourspace device renew {device}` there");
+    let there = format!("`ourspace device renew {device}` on the device that has the account key");
     assert!(done.err.contains(&there), "{}", done.err);
 }

@@ -181,14 +181,14 @@ fn what_is_no_media_is_refused() {
                 &["post", "--media", "none.jpg"],
                 "",
                 1,
-                "there is no file none.jpg",
+                "file not found: none.jpg",
             ),
             (&["post", "--media", "."], "", 1, "is a folder"),
             (
                 &["post", "--media", "a.svg"],
                 "",
                 1,
-                "a.svg: an SVG drawing is not taken: export it as PNG",
+                "a.svg: an SVG image is not supported: export it as PNG",
             ),
             (&["post", "--media", "a.jpg"], "", 1, "export it as JPEG"),
             (
@@ -201,7 +201,7 @@ fn what_is_no_media_is_refused() {
                 &["post", "--media", "home/keys/device.json"],
                 "",
                 1,
-                "not taken",
+                "not supported",
             ),
             (
                 &["post", "--alt", "x", "--media", "a.png"],
@@ -228,7 +228,7 @@ fn what_is_no_post_is_refused() {
             (&["post"], "", 2, "nothing to publish"),
             (&["post", "  "], "", 2, "nothing to publish"),
             (&["post"], &giant, 1, "131072 bytes"),
-            (&["post", &long, &long], "", 1, "has 135169 bytes"),
+            (&["post", &long, &long], "", 1, "too long (135169 bytes"),
             (&["post", "--lang", "not one", "x"], "", 2, "BCP 47"),
             (&["post", "--tag", "##", "x"], "", 2, "not a tag"),
             (&["post", "--date", "yesterday", "x"], "", 2, "not a date"),
@@ -239,13 +239,23 @@ fn what_is_no_post_is_refused() {
                 "in the future",
             ),
             (&["post", "--mention", "0x12", "x"], "", 2, "not an address"),
-            (&["post", "--reply-to", "zz", "x"], "", 2, "names no item"),
-            (&["post", "--reply-to", "zzzz", "x"], "", 1, "no item zzzz"),
+            (
+                &["post", "--reply-to", "zz", "x"],
+                "",
+                2,
+                "does not identify a post",
+            ),
+            (
+                &["post", "--reply-to", "zzzz", "x"],
+                "",
+                1,
+                "post zzzz was not found",
+            ),
             (
                 &["post", "--reply-to", "ftp://a/", "x"],
                 "",
                 2,
-                "names no item",
+                "does not identify a post",
             ),
             (
                 &["post", "--repost", one, "--like", two],
@@ -270,38 +280,38 @@ fn what_does_not_go_together_is_refused() {
                 &["post", "--repost", one, "x"],
                 "",
                 2,
-                "a repost has no text",
+                "a repost cannot include text",
             ),
             (
                 &["post", "--repost", one, "--title", "x"],
                 "",
                 2,
-                "a repost has no --title",
+                "a repost cannot include --title",
             ),
             (
                 &["post", "--repost", one, "--media", "none.jpg"],
                 "",
                 2,
-                "a repost has no --media",
+                "a repost cannot include --media",
             ),
             (
                 &["post", "--like", one, "--media", "none.jpg"],
                 "",
                 2,
-                "a like has no --media",
+                "a like cannot include --media",
             ),
             (
                 &["post", "--like", one, "--warning", "x"],
                 "",
                 2,
-                "a like has no --warning",
+                "a like cannot include --warning",
             ),
             (&["post", "--tag", "", "x"], "", 2, "not a tag"),
             (
                 &["post", "--reply-to", "javascript:alert(1)", "x"],
                 "",
                 2,
-                "names no item",
+                "does not identify a post",
             ),
         ],
     );
@@ -316,22 +326,32 @@ fn what_is_no_change_is_refused() {
     refused(
         &place,
         &[
-            (&["edit", "zzzz", "x"], "", 1, "no item zzzz"),
+            (&["edit", "zzzz", "x"], "", 1, "post zzzz was not found"),
             (&["edit", kept, "--alt", "1=x"], "", 1, "no attachment"),
             (&["edit", kept], "  ", 2, "ourspace delete"),
-            (&["delete", "zzzz", "--yes"], "", 1, "no item zzzz"),
+            (
+                &["delete", "zzzz", "--yes"],
+                "",
+                1,
+                "post zzzz was not found",
+            ),
             (&["profile", "--tox", "12"], "", 2, "Tox"),
-            (&["profile", "--email", "me"], "", 2, "e-mail"),
+            (&["profile", "--email", "me"], "", 2, "not an email address"),
             (&["profile", "--link", "nowhere"], "", 2, "="),
-            (&["profile", "--link", "a=ftp://b"], "", 2, "web address"),
+            (&["profile", "--link", "a=ftp://b"], "", 2, "not a URL"),
             (
                 &["profile", "--unfollow", "https://a.org/feed"],
                 "",
                 1,
                 "do not follow",
             ),
-            (&["timeline", "--before", "nonsense"], "", 2, "is no date"),
-            (&["edit", kept, "--alt", "0=x"], "", 2, "from 1"),
+            (
+                &["timeline", "--before", "nonsense"],
+                "",
+                2,
+                "is not a date",
+            ),
+            (&["edit", kept, "--alt", "0=x"], "", 2, "start at 1"),
             (&["profile", "--claim-name", "a b"], "", 2, "--claim-name"),
             (&["profile", "--bio", &long], "", 2, "shorten it"),
         ],
@@ -367,7 +387,7 @@ fn an_editor_is_a_way_to_write() {
     assert_eq!(shown(&place, id)["content_text"], "# Written\n\nby heart");
     for (editor, words) in [
         ("true", "nothing was published"),
-        ("false", "ended with an error"),
+        ("false", "the editor false failed"),
     ] {
         let said = edit(&["post"], editor);
         assert!(said.contains(words), "{said}");
@@ -382,10 +402,10 @@ fn an_editor_is_a_way_to_write() {
     fs::write(&written, "#a ".repeat(30) + &"x".repeat(131_072)).unwrap();
     let said = edit(&["post"], "cp words.md");
     assert!(said.contains("131072"), "{said}");
-    assert!(said.contains("what you wrote is in"), "{said}");
+    assert!(said.contains("your draft is saved in"), "{said}");
     fs::write(&written, "@0x5aaeb6053F3E94C9b9A09f33669435E7Ef1BeAeD").unwrap();
     let said = edit(&["post"], "cp words.md");
-    assert!(said.contains("typing error"), "{said}");
+    assert!(said.contains("has a typo"), "{said}");
     assert_eq!(drafts(), 2);
     assert_eq!(place.json(&["timeline"]).as_array().unwrap().len(), 1);
 }

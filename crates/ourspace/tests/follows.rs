@@ -1,8 +1,10 @@
 //! How somebody is followed, and what is said of them while no node runs: real programs.
 
-use crate::nodes::{Node, sound, until};
-use crate::schema;
-use crate::support::Place;
+use crate::{
+    nodes::{Node, sound, until},
+    schema,
+    support::Place,
+};
 use ourspace_testkit::web_host::WebHost;
 
 const WHOM: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
@@ -43,12 +45,8 @@ fn what_is_not_named_stays_as_it_is() {
     ] {
         place.run(&[&["follow", WHOM], wrong].concat()).refused(2);
     }
-    let said = place.run(&["follow", "example.org"]);
-    assert!(
-        said.refused(2).contains("https://example.org"),
-        "{}",
-        said.err
-    );
+    let said = place.run(&["follow", "Ada Lovelace"]);
+    assert!(said.refused(2).contains("isn't an address"), "{}", said.err);
 }
 
 #[test]

@@ -45,7 +45,7 @@ fn what_is_purged_beside_a_node_is_in_none_of_its_files() {
     let (author, reader, cid, secret) = author_and_reader();
     assert!(holds(&reader, &secret));
     let said = reader.place.run(&["purge", &cid]).ok().to_owned();
-    assert!(said.contains("it is gone"), "{said}");
+    assert!(said.contains("blocked and deleted"), "{said}");
     assert!(!holds(&reader, &secret));
     // Nobody waits for it for ever.
     reader.place.run(&["mirror", "--wait"]).ok();
@@ -63,7 +63,7 @@ fn what_is_purged_beside_a_node_is_in_none_of_its_files() {
         .run(&["purge", &author.account])
         .ok()
         .to_owned();
-    assert!(said.contains("it is gone"), "{said}");
+    assert!(said.contains("blocked and deleted"), "{said}");
     assert!(!holds(&reader, &secret));
     for needle in [&needle[..], b"needle1789"] {
         assert!(
@@ -119,7 +119,7 @@ fn a_damaged_file_is_seen_and_comes_again() {
     bytes[middle] ^= 1;
     std::fs::write(&path, bytes).unwrap();
     let (ok, text) = files();
-    assert!(!ok && text.contains("1 kept file is damaged"), "{text}");
+    assert!(!ok && text.contains("1 stored file is corrupted"), "{text}");
     // As it says.
     reader.place.run(&["purge", &cid]).ok();
     reader.place.run(&["purge", &cid, "--undo"]).ok();

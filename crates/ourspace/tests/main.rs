@@ -35,6 +35,7 @@ mod flooded;
 mod follows;
 mod kept;
 mod meeting;
+mod moderation;
 mod network;
 mod nodes_killed;
 mod notices;

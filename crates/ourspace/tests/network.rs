@@ -250,7 +250,11 @@ fn without_a_node_it_is_said_what_to_do() {
     assert_eq!(found["root"], author.place.json(&["status"])["root"]);
     let doctor = place.run(&["doctor"]);
     assert_eq!(doctor.code, 1);
-    assert!(doctor.out.contains("no node runs"), "{}", doctor.out);
+    assert!(
+        doctor.out.contains("the node is not running"),
+        "{}",
+        doctor.out
+    );
     let status = place.json(&["status"]);
     assert_eq!(status["listen"].as_array().unwrap().len(), 0);
     assert!(

@@ -54,7 +54,7 @@ fn a_full_disk_is_said_and_changes_nothing() {
     let (out, err) = (text(&output.stdout), text(&output.stderr));
     assert_eq!(out.matches("code 1").count(), 3, "{out}{err}");
     assert_eq!(
-        err.matches("full; free some space").count(),
+        err.matches("full; free up disk space").count(),
         2,
         "{out}{err}"
     );
@@ -97,11 +97,13 @@ fn a_disk_that_is_full_while_importing_is_named() {
     let (out, err) = (text(&output.stdout), text(&output.stderr));
     assert_eq!(out.matches("code 1").count(), 2, "{out}{err}");
     assert!(
-        err.contains("disk/home is full: what comes through a pipe")
-            && err.contains("free some space"),
+        err.contains("disk/home is full, and piped input") && err.contains("free up disk space"),
         "{out}{err}"
     );
-    assert!(err.contains("this is no feed that is known"), "{out}{err}");
+    assert!(
+        err.contains("this is not a recognized feed format"),
+        "{out}{err}"
+    );
     assert!(!err.contains("os error"), "{out}{err}");
     let read = |name: &str| fs::read_to_string(place.folder().join(name)).unwrap();
     assert_eq!(read("files.before"), read("files.after"));

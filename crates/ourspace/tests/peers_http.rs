@@ -17,7 +17,7 @@ use ourspace_http::{client::Client, site::Sites};
 use ourspace_node::{
     Home, follows,
     mirror::{self, MirrorError},
-    webfeeds::{self, WebWish},
+    webfeeds::{self, WebFeedOptions},
 };
 use ourspace_protocol::{
     account::Account,
@@ -127,7 +127,7 @@ struct Follower {
 
 impl Follower {
     fn new(home: Home, account: Account, location: &str) -> Self {
-        follows::follow(&home, now(), account, follows::Wish::default()).unwrap();
+        follows::follow(&home, now(), account, follows::AccountOptions::default()).unwrap();
         let client = Client::new(Arc::new(Loopback), &[]).unwrap();
         Self {
             home,
@@ -233,10 +233,10 @@ async fn its_rss_is_followed_like_anybodys() {
     let server = Server::of(&author.folder().join("site"));
     let (_place, home) = reader();
     let client = Client::new(Arc::new(Loopback), &[]).unwrap();
-    let wish = WebWish {
+    let wish = WebFeedOptions {
         quiet: true,
         private: true,
-        ..WebWish::default()
+        ..WebFeedOptions::default()
     };
     // The address of the page: the feed is found by what the page names.
     let account = webfeeds::follow(&home, now(), &server.address, wish).unwrap();

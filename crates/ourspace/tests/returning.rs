@@ -48,7 +48,7 @@ fn who_restores_and_posts_at_once_loses_nothing() {
     place.run(&["post", "at once"]).ok();
     let early = place.run(&["device", "revoke", &address(&lost)]);
     assert!(
-        early.refused(1).contains("let your node run"),
+        early.refused(1).contains("leave your node running"),
         "{}",
         early.err
     );
@@ -97,7 +97,11 @@ fn a_device_that_was_taken_back_leaves_nothing_at_those_that_stay() {
     let join = ["device", "join", "--answer", &answer];
     laptop.place.run(&join).ok();
     let early = laptop.place.run(&["post", "too early"]);
-    assert!(early.refused(1).contains("not here yet"), "{}", early.err);
+    assert!(
+        early.refused(1).contains("has not synced yet"),
+        "{}",
+        early.err
+    );
     phone.start();
     laptop.dial(&phone);
     let all = ["by the owner", "kept"];

@@ -138,7 +138,7 @@ fn refuses(server: &Server) {
     ] {
         let reply = server.get(path);
         assert_eq!(reply.status, 404, "{path}");
-        assert!(reply.text().contains("Nothing here"));
+        assert!(reply.text().contains("Page not found"));
     }
     let many = "X: y\r\n".repeat(200);
     let reply = server.ask("GET", "/", &[many.trim_end()]);
@@ -271,7 +271,10 @@ fn what_cannot_be_served_is_logged() {
     assert_eq!(server.stop(), 0);
     let mut log = String::new();
     said.read_to_string(&mut log).unwrap();
-    assert!(log.contains("ERROR") && log.contains("cannot be"), "{log}");
+    assert!(
+        log.contains("ERROR") && log.contains("could not read a stored file"),
+        "{log}"
+    );
 }
 
 #[test]

@@ -18,10 +18,7 @@ use libp2p::{
     },
 };
 
-use crate::{
-    address::relay_part,
-    dialling::{self, is_relayed},
-};
+use crate::{address::relay_part, dial_filter, dial_filter::is_relayed};
 
 /// Peers in the book; the one that was set longest ago is dropped first.
 const PEERS: usize = 512;
@@ -41,7 +38,7 @@ impl AddressBook {
         let mut own = Vec::new();
         let mut relays: Vec<(PeerId, Vec<Multiaddr>)> = Vec::new();
         for address in addresses {
-            let relay = dialling::peer(address).filter(|_| is_relayed(address));
+            let relay = dial_filter::peer(address).filter(|_| is_relayed(address));
             let known = relays.iter_mut().find(|(id, _)| Some(*id) == relay);
             match known {
                 Some((_, transports)) => transports.push(relay_part(address)),

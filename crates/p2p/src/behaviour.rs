@@ -12,18 +12,18 @@ use libp2p::{
     swarm::{NetworkBehaviour, behaviour::toggle::Toggle},
     upnp,
 };
-use ourspace_protocol::machine::dice::Dice;
+use ourspace_protocol::machine::rng::Rng;
 
 use crate::{
     NodeError,
     address_book::AddressBook,
-    asking::Asking,
     autonat, bitswap,
     config::{Config, Ipfs, Switches},
-    dht::{self, Guarded, RowStore},
-    lines,
-    passing::PassingOn,
-    ranges,
+    dht,
+    dht::{Guarded, RowStore},
+    peer_protocol, ranges,
+    relay_client::RelayClient,
+    relay_server::RelayServer,
 };
 
 /// How this program calls itself.
@@ -62,7 +62,7 @@ pub(crate) struct Behaviour {
     pub(crate) reach: Reach,
     pub(crate) rows: Guarded,
     pub(crate) ipfs: Toggle<dht::ipfs::Behaviour>,
-    pub(crate) lines: lines::Behaviour,
+    pub(crate) peer_protocol: peer_protocol::Behaviour,
     pub(crate) bitswap: bitswap::Behaviour,
 }
 
@@ -79,8 +79,8 @@ pub(crate) struct Reach {
     pub(crate) addresses: AddressBook,
     pub(crate) autonat: autonat::Client,
     pub(crate) autonat_server: autonat_server::Behaviour,
-    pub(crate) relay_client: Asking,
-    pub(crate) relay: Toggle<PassingOn>,
+    pub(crate) relay_client: RelayClient,
+    pub(crate) relay: Toggle<RelayServer>,
     pub(crate) dcutr: dcutr::Behaviour,
     pub(crate) ranges: ranges::Behaviour,
 }
@@ -119,7 +119,7 @@ impl Behaviour {
             reach: Reach::new(own, relay_client, config),
             rows: rows(own, config),
             ipfs: dht::ipfs::join(own, config.switches.ipfs).into(),
-            lines: lines::Behaviour::default(),
+            peer_protocol: peer_protocol::Behaviour::default(),
             bitswap: bitswap::Behaviour::new(config.blocks.clone(), bitswap_limits(config)),
         })
     }
@@ -141,12 +141,12 @@ impl Reach {
                 max_circuits_per_peer: CIRCUITS_OF_ONE,
                 ..relay::Config::default()
             };
-            PassingOn::new(own, limits)
+            RelayServer::new(own, limits)
         });
         Self {
             autonat: autonat::Client::new(),
             autonat_server: autonat_server::Behaviour::default(),
-            relay_client: Asking::new(relay_client),
+            relay_client: RelayClient::new(relay_client),
             relay: relay.into(),
             addresses: AddressBook::default(),
             dcutr: dcutr::Behaviour::new(own),
@@ -196,11 +196,11 @@ fn rows(own: PeerId, config: &Config) -> Guarded {
 }
 
 /// A seed for choices that need not be secret.
-pub(crate) fn dice(own: &PeerId) -> Dice {
+pub(crate) fn rng(own: &PeerId) -> Rng {
     let mut seed = [0; 8];
     let bytes = own.to_bytes();
     for (to, from) in seed.iter_mut().zip(bytes.iter().rev()) {
         *to = *from;
     }
-    Dice::new(u64::from_le_bytes(seed))
+    Rng::new(u64::from_le_bytes(seed))
 }

@@ -10,7 +10,7 @@ use std::{
 
 use libp2p::{PeerId, core::ConnectedPoint, relay::client::Event};
 
-use crate::dialling;
+use crate::dial_filter;
 
 /// A circuit that carries fewer bytes than this is limited.
 const UNLIMITED_BYTES: u64 = 4 << 20;
@@ -68,7 +68,7 @@ impl CircuitLimits {
         endpoint.is_relayed()
             && match endpoint {
                 ConnectedPoint::Dialer { address, .. } => {
-                    dialling::peer(address).is_some_and(|relay| self.limits(relay))
+                    dial_filter::peer(address).is_some_and(|relay| self.limits(relay))
                 }
                 ConnectedPoint::Listener { .. } => self.lock().contains(&Circuit::From(peer)),
             }

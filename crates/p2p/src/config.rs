@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, num::NonZeroUsize, sync::Arc, time::Duration};
 
-use ourspace_protocol::{dag::Cid, machine::rows::Room, seams::RowShelf, time::Millis};
+use ourspace_protocol::{dag::Cid, machine::rows::Room, seams::DhtStore, time::Millis};
 
 use crate::bitswap::Blocks;
 
@@ -24,7 +24,7 @@ pub struct Config {
     /// What is given to whoever asks for blocks.
     pub blocks: Blocks,
     /// Where rows of the DHT stay when the node is stopped; nowhere, if none.
-    pub shelf: Option<Arc<dyn RowShelf>>,
+    pub shelf: Option<Arc<dyn DhtStore>>,
     /// What else is on.
     pub switches: Switches,
     /// How much it may use.

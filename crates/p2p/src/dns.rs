@@ -30,7 +30,7 @@ use libp2p::{
 
 use crate::{
     address::{host_name, is_outside, is_supported, relay_part},
-    dialling::{Neighbours, is_relayed},
+    dial_filter::{Neighbours, is_relayed},
 };
 
 /// Lookups for one address, nested `/dnsaddr` records included.

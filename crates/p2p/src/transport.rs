@@ -21,12 +21,12 @@ use crate::{
     NodeError,
     bitswap::muxer,
     config::Clock,
-    counted::Meter,
-    dialling::{Choosy, Neighbours},
+    dial_filter::{DialFilter, Neighbours},
     dns::Dns,
-    entrance::Entrance,
+    inbound_limit::InboundLimit,
+    latency::Slow,
     lingering::Lingering,
-    slow::Slow,
+    metering::Meter,
 };
 
 /// A silent connection says so often that it is there: routers forget it else.
@@ -122,10 +122,10 @@ pub(crate) fn build(
             Either::Right((peer, connection)) => (peer, boxed(connection)),
         });
     let neighbours = Neighbours::default();
-    let all = Choosy::new(all, neighbours.clone()).boxed();
+    let all = DialFilter::new(all, neighbours.clone()).boxed();
     let all = Dns::new(all, neighbours.clone());
     Ok(Built {
-        transport: Entrance::new(all, clock).boxed(),
+        transport: InboundLimit::new(all, clock).boxed(),
         neighbours,
         relay: relay_behaviour,
         relayed,

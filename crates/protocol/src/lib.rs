@@ -12,6 +12,7 @@
 pub mod account;
 pub mod announcement;
 pub mod cbor;
+mod compat;
 pub mod dag;
 pub mod delta;
 pub mod eip712;

@@ -4,7 +4,7 @@ use ourspace_protocol::{
     hash::sha256,
     machine::{
         density::{Density, Spacing, nearer},
-        dice::Dice,
+        rng::Rng,
         rows::{Key, distance},
     },
 };
@@ -42,10 +42,10 @@ fn crowd(place: &Key, number: usize) -> Vec<Key> {
 }
 
 /// What a node learns by nine probes.
-fn learnt(nodes: &[Key], dice: &mut Dice) -> Density {
+fn learnt(nodes: &[Key], rng: &mut Rng) -> Density {
     let mut density = Density::new(20);
     for _ in 0..9 {
-        let place = sha256(&dice.roll().to_le_bytes());
+        let place = sha256(&rng.roll().to_le_bytes());
         density.note_probe(&place, &nearest(nodes, &place, 20));
     }
     density
@@ -55,7 +55,7 @@ fn learnt(nodes: &[Key], dice: &mut Dice) -> Density {
 fn the_size_of_the_network_is_told_from_a_few_places() {
     for size in [12_u64, 200, 10_000] {
         let nodes = net(size);
-        let mut density = learnt(&nodes, &mut Dice::new(size));
+        let mut density = learnt(&nodes, &mut Rng::new(size));
         let own = nodes[0];
         density.note_known(&own, &nearest(&nodes[1..], &own, 60));
         let told = density.spacing().unwrap().nodes() / size as f64;
@@ -69,7 +69,7 @@ fn the_size_of_the_network_is_told_from_a_few_places() {
 #[test]
 fn crowds_are_seen_and_chance_is_not_taken_for_one() {
     let nodes = net(3_000);
-    let spacing = learnt(&nodes, &mut Dice::new(7)).spacing().unwrap();
+    let spacing = learnt(&nodes, &mut Rng::new(7)).spacing().unwrap();
     let mut wrong = 0;
     for at in 0..200 {
         let place = place(&format!("place {at}"));
@@ -90,7 +90,7 @@ fn crowds_are_seen_and_chance_is_not_taken_for_one() {
 fn a_crowd_at_one_s_own_place_says_nothing_about_the_network() {
     let nodes = net(3_000);
     let own = place("own");
-    let mut density = learnt(&nodes, &mut Dice::new(3));
+    let mut density = learnt(&nodes, &mut Rng::new(3));
     density.note_known(&own, &crowd(&own, 40));
     let told = density.spacing().unwrap().nodes();
     assert!((1_800.0..5_000.0).contains(&told), "{told}");
@@ -101,13 +101,13 @@ fn a_crowd_at_one_s_own_place_says_nothing_about_the_network() {
 #[test]
 fn the_region_is_seen_around_a_crowd() {
     let nodes = net(3_000);
-    let mut dice = Dice::new(5);
-    let spacing = learnt(&nodes, &mut dice).spacing().unwrap();
+    let mut rng = Rng::new(5);
+    let spacing = learnt(&nodes, &mut rng).spacing().unwrap();
     let (mut seen, mut there) = (0, 0);
     for at in 0..40 {
         let place = place(&format!("row {at}"));
         let all: Vec<Key> = [nodes.clone(), crowd(&place, 40)].concat();
-        let aims = spacing.aims(&place, 20, &mut dice);
+        let aims = spacing.aims(&place, 20, &mut rng);
         assert_eq!(aims.len(), 4);
         let mut found: Vec<Key> = aims
             .iter()
@@ -145,7 +145,7 @@ fn probes_come_soon_and_then_seldom() {
 #[test]
 fn of_a_crowd_only_so_many_count_as_stand_there_by_chance() {
     let nodes = net(1_000);
-    let spacing = learnt(&nodes, &mut Dice::new(2)).spacing();
+    let spacing = learnt(&nodes, &mut Rng::new(2)).spacing();
     let row = place("row");
     let own = nearest(&nodes, &row, 15)[14];
     let all = [nodes, crowd(&row, 60)].concat();

@@ -9,8 +9,8 @@ use ourspace_protocol::{
     account::Account,
     announcement::Announcement,
     machine::{
-        dice::Dice,
         push::{Effect, Input, Known, Push},
+        rng::Rng,
     },
     message::{Message, Topic},
     time::Millis,
@@ -72,12 +72,12 @@ impl World {
 
     fn new(number: usize, degree: usize, account: Account) -> Self {
         let mut world = Self::apart(number, account);
-        let mut dice = Dice::new(9);
+        let mut rng = Rng::new(9);
         for peer in 0..number {
             // A ring, so that everybody can be reached, and others by chance.
             world.connect(peer, (peer + 1) % number, account);
             for _ in 1..degree / 2 {
-                let other = usize::try_from(dice.below(number as u64)).unwrap();
+                let other = usize::try_from(rng.below(number as u64)).unwrap();
                 if other != peer {
                     world.connect(peer, other, account);
                 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ourspace_protocol::{
     account::Account,
     machine::{
-        dice::Dice,
+        rng::Rng,
         upkeep::{Task, Upkeep},
     },
     time::Millis,
@@ -23,7 +23,7 @@ fn account(number: u16) -> Account {
 }
 
 fn following(count: u16) -> Upkeep {
-    let mut upkeep = Upkeep::new(Dice::new(5));
+    let mut upkeep = Upkeep::new(Rng::new(5));
     for number in 0..count {
         upkeep.join(account(number), number == 0, START);
     }
@@ -224,7 +224,7 @@ fn of_many_keepers_some_twenty_say_so_and_the_others_when_these_are_gone() {
     for swarm in [40, 150, 1_000] {
         let mut at_first = 0;
         for seed in 0..swarm {
-            let mut upkeep = Upkeep::new(Dice::new(seed as u64));
+            let mut upkeep = Upkeep::new(Rng::new(seed as u64));
             upkeep.join(account(1), false, START);
             let said = count(&run(&mut upkeep, START + HOUR, (swarm - 1, 20)), is_provide);
             at_first += said;

@@ -8,90 +8,46 @@
 //! `protocol` before, and is verified again when it comes from the disk. Nothing here
 //! reaches for the network or asks the time.
 
-mod answers;
-mod authored;
-mod buckets;
-mod changes;
-mod circle;
-mod codec;
-mod compact;
-mod deny;
-mod edges;
+mod blobs;
+mod db;
 mod error;
-mod expiry;
-mod feed;
-mod follows;
-mod fresh;
-mod friends;
-mod holdings;
-mod incoming;
-mod integrity;
-mod items;
-mod keep;
-mod kept;
-mod known;
-mod listing;
-mod locations;
-mod lock;
-mod log;
-mod marks;
-mod media;
-mod mirror;
-mod network;
-mod node;
-mod notices;
-mod pack;
-mod pending;
-mod piece;
-mod reader;
-mod records;
-mod renewal;
-mod rows;
-mod schema;
-mod search;
-mod senders;
-mod served;
-mod settings;
-mod shared;
-mod shelf;
+mod feeds;
+mod net;
 mod snapshot;
-mod stage;
+mod social;
 pub mod steps;
 mod store;
-mod thread;
-mod timeline;
-mod tree;
-mod values;
-mod view;
-mod volume;
-mod webfeed;
-mod whole;
-mod words;
-mod writer;
+mod tables;
+mod wal;
 
-pub use circle::Circle;
-pub use deny::denied_name;
+pub use blobs::{incoming::Incoming, kept::KeptFile, stage::Stage};
+pub use db::{
+    holdings::{Info, Kept},
+    reader::{Aside, Counts, Reader},
+    writer::Writer,
+};
 pub use error::StoreError;
-pub use feed::Feed;
-pub use follows::Follow;
-pub use friends::Suggestion;
-pub use holdings::{Info, Kept};
-pub use incoming::Incoming;
-pub use kept::KeptFile;
-pub use listing::{Branch, Place};
-pub use locations::Named;
-pub use marks::{Bookmark, Muted};
-pub use media::Media;
-pub use mirror::{Tree, TreeState};
-pub use network::NetworkStore;
-pub use notices::{KeptNotice, Owed};
-pub use reader::{Aside, Counts, Reader};
-pub use records::Outgoing;
-pub use search::{Found, Hit, Search, SearchCursor};
+pub use feeds::{
+    media::Media,
+    mirror::{Tree, TreeState},
+    records::Outgoing,
+    thread::Answer,
+    timeline::{Cursor, Timeline},
+};
+pub use net::{locations::Named, network::NetworkStore};
 pub use snapshot::SnapshotFile;
-pub use stage::Stage;
+pub use social::{
+    circle::Circle,
+    deny::denied_name,
+    follows::Follow,
+    marks::{Bookmark, Muted},
+    notices::{KeptNotice, Owed},
+    suggestions::Suggestion,
+    webfeed::WebFeed,
+};
 pub use store::Store;
-pub use thread::Answer;
-pub use timeline::{Cursor, Timeline};
-pub use webfeed::WebFeed;
-pub use writer::Writer;
+pub use tables::{
+    feed::Feed,
+    listing::{Branch, Place},
+    search::{Found, Hit, Search, SearchCursor},
+};

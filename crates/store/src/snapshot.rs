@@ -7,8 +7,8 @@ use rusqlite::Connection;
 
 use crate::{
     Store,
+    blobs::volume::{Kind, VolumeId, folder},
     error::StoreError,
-    volume::{Kind, VolumeId, folder},
 };
 
 /// A file of kept bytes that belongs to a snapshot.

@@ -12,21 +12,26 @@ use std::{
 use rusqlite::{Connection, TransactionBehavior};
 
 use crate::{
-    answers,
-    codec::{Codec, Encoder},
-    compact,
+    blobs::{
+        stage::Stage,
+        volume::{Folder, Volumes, sync_folder},
+    },
+    db::{
+        compact,
+        lock::{HomeLock, Residence, Turns},
+        reader::{Aside, Reader},
+        schema, shared,
+        shared::Shared,
+        writer::Writer,
+    },
     error::StoreError,
-    lock::{HomeLock, Residence, Turns},
-    reader::{Aside, Reader},
-    schema, search, served,
-    shared::{self, Shared},
-    stage::Stage,
+    feeds::served,
     steps::{Nobody, Observer, Step},
-    values,
-    view::View,
-    volume::{Folder, Volumes, sync_folder},
-    words,
-    writer::Writer,
+    tables::{
+        codec::{Codec, Encoder},
+        replies, search, tokenizer, values,
+        view::View,
+    },
 };
 
 /// So long are packs rewritten before others have their turn.
@@ -142,7 +147,7 @@ impl Store {
         let conn = schema::open_writer(&shared::database(home), observer.as_ref())?;
         let codec = Codec::default();
         renew_search(&conn, &codec)?;
-        answers::fill(&conn, &codec)?;
+        replies::fill(&conn, &codec)?;
         served::fill(&conn)?;
         let volumes = Volumes::open(home, &conn, folder, observer)?;
         let side = WriteSide {
@@ -407,12 +412,12 @@ fn make_folder(path: &Path) -> Result<(), StoreError> {
 /// Indexes all posts anew when an older program indexed other text of them.
 fn renew_search(conn: &Connection, codec: &Codec) -> Result<(), StoreError> {
     const NAME: &str = "store.search";
-    if values::get(conn, NAME)? == Some(words::VERSION) {
+    if values::get(conn, NAME)? == Some(tokenizer::VERSION) {
         return Ok(());
     }
     let tx = conn.unchecked_transaction()?;
     search::rebuild(View { conn: &tx, codec })?;
-    values::put(&tx, NAME, &words::VERSION)?;
+    values::put(&tx, NAME, &tokenizer::VERSION)?;
     tx.commit()?;
     Ok(())
 }

@@ -13,14 +13,14 @@
 //! This room is a client only. It dials nobody of what it finds and knows neither the
 //! store nor the node. Its one socket is the DHT's own (UDP, IPv4).
 
+mod address_filter;
 mod counts;
-mod draw;
 pub mod keys;
 pub mod pace;
 mod peers;
+mod random;
 mod rendezvous;
 mod running;
-mod sieve;
 
 pub use counts::Counts;
 pub use peers::Peers;

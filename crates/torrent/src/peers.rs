@@ -20,10 +20,10 @@ use tokio::{
 };
 
 use crate::{
+    address_filter::Sieve,
     counts::{Counters, add},
     keys::Key,
     running::Client,
-    sieve::Sieve,
 };
 
 /// How long a lookup takes at most.

@@ -13,17 +13,18 @@ use ourspace_protocol::{account::Account, time::Millis};
 use tokio::time;
 
 use crate::{
+    address_filter::Sieve,
     counts::{Counters, Counts, add},
-    draw,
-    keys::{self, Key},
+    keys,
+    keys::Key,
     pace,
     peers::{Lookup, Peers, named},
+    random,
     running::{Client, Start},
-    sieve::Sieve,
 };
 
 /// How long is counted who else is there, and how long an announcement may take.
-const PATIENCE: Duration = Duration::from_secs(20);
+const ANNOUNCE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How the DHT is used.
 #[derive(Clone, Debug, Default)]
@@ -157,7 +158,7 @@ impl Rendezvous {
         let _turn = self.lookup.client.turn().await;
         let key = keys::of_account(account, keys::week(now));
         let others = self.count(&dht, key).await;
-        let made = pace::holder_announces(others, draw::number());
+        let made = pace::holder_announces(others, random::number());
         self.put(&dht, key, port, made).await?;
         Ok(announced(made, others))
     }
@@ -183,9 +184,9 @@ impl Rendezvous {
     ) -> Result<Announced, RendezvousError> {
         let dht = self.dht().await?;
         let _turn = self.lookup.client.turn().await;
-        let [shard, _] = draw::shards();
+        let [shard, _] = random::shards();
         let key = keys::of_shard(shard, keys::hour(now));
-        let made = pace::node_announces(nodes, draw::number());
+        let made = pace::node_announces(nodes, random::number());
         self.put(&dht, key, port, made).await?;
         Ok(announced(made, 0))
     }
@@ -206,10 +207,10 @@ impl Rendezvous {
         let mut key = keys::of_shard(0, keys::hour(now));
         let mut others = self.count(&dht, key).await;
         if others >= pace::HOLDERS {
-            key = keys::of_shard(draw::shards()[0], keys::hour(now));
+            key = keys::of_shard(random::shards()[0], keys::hour(now));
             others = self.count(&dht, key).await;
         }
-        let made = pace::holder_announces(others, draw::number());
+        let made = pace::holder_announces(others, random::number());
         self.put(&dht, key, port, made).await?;
         Ok(announced(made, others))
     }
@@ -218,7 +219,7 @@ impl Rendezvous {
     #[must_use]
     pub fn join(&self, now: Millis) -> Peers {
         let mut shards = vec![0];
-        shards.extend(draw::shards().into_iter().filter(|shard| *shard != 0));
+        shards.extend(random::shards().into_iter().filter(|shard| *shard != 0));
         let hours = keys::hours(now);
         let each = |hour: u64| shards.iter().map(move |shard| keys::of_shard(*shard, hour));
         self.lookup
@@ -246,7 +247,7 @@ impl Rendezvous {
                 }
             }
         };
-        if time::timeout(PATIENCE, counted).await.is_err() {
+        if time::timeout(ANNOUNCE_TIMEOUT, counted).await.is_err() {
             tracing::debug!("timed out counting other announcing peers");
         }
         sieve.strangers()
@@ -264,7 +265,11 @@ impl Rendezvous {
             add(&counters.held_back, 1);
             return Ok(());
         }
-        let put = time::timeout(PATIENCE, dht.announce_peer(Id::from(key), Some(port))).await;
+        let put = time::timeout(
+            ANNOUNCE_TIMEOUT,
+            dht.announce_peer(Id::from(key), Some(port)),
+        )
+        .await;
         let failed = match put {
             Ok(Ok(_)) => None,
             Ok(Err(error)) => Some(error.to_string()),
@@ -286,6 +291,6 @@ fn announced(made: bool, others: u64) -> Announced {
     Announced {
         made,
         others,
-        again: pace::pause(draw::number()),
+        again: pace::pause(random::number()),
     }
 }

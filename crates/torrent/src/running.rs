@@ -26,7 +26,7 @@ const IDLE: Duration = Duration::from_secs(60);
 /// How long it stays at most: before it would serve.
 const LONGEST: Duration = Duration::from_secs(10 * 60);
 /// How long a node of the DHT may take to answer.
-const PATIENCE: Duration = Duration::from_millis(1000);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(1000);
 /// Timeout of joining through one set of nodes.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// First and longest pause before joining is tried again.
@@ -219,7 +219,7 @@ impl Client {
 /// Looks names up and opens the socket: both may take a moment.
 fn begin(start: &Start, known: &[SocketAddrV4]) -> io::Result<AsyncDht> {
     let mut builder = Dht::builder();
-    builder.request_timeout(PATIENCE).no_bootstrap();
+    builder.request_timeout(REQUEST_TIMEOUT).no_bootstrap();
     builder
         .extra_bootstrap(known)
         .extra_bootstrap(&start.bootstrap);

@@ -206,7 +206,7 @@ finish-text = Die Einrichtung wurde unterbrochen, nachdem deine Wiederherstellun
 list-title = Wiederherstellungsphrase
 list-text = Schreib diese Wörter der Reihe nach auf Papier. Wer sie hat, kontrolliert dein Konto, und niemand kann sie für dich zurücksetzen. Sie werden nicht erneut angezeigt.
 list-successor = Nachfolgephrase, falls du den Zugang verlierst
-list-successor-text = Bewahre sie getrennt an einem sicheren Ort auf. Wenn du dein Konto verlierst, kannst du es damit als neues Konto fortführen und behältst deine Follower.
+list-successor-text = Bewahre sie getrennt an einem sicheren Ort auf. Wenn du dein Konto verlierst, kannst du damit nachweisen, dass ein neues Konto dieses fortführt.
 list-written = Ich habe sie aufgeschrieben
 list-done = Zur Timeline
 

@@ -206,7 +206,7 @@ finish-text = Setup was interrupted after your recovery phrase was shown. Enter 
 list-title = Recovery phrase
 list-text = Write these words down on paper, in order. Anyone who has them controls your account, and no one can reset them for you. They won't be shown again.
 list-successor = Successor phrase, in case you lose access
-list-successor-text = Store it separately, in a safe place. If you lose your account, use it to recover to a new one and keep your followers.
+list-successor-text = Store it separately, in a safe place. If you lose your account, it lets you prove that a new account continues this one.
 list-written = I've written it down
 list-done = Go to timeline
 

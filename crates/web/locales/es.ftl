@@ -206,7 +206,7 @@ finish-text = La configuración se interrumpió después de mostrar tu frase de 
 list-title = Frase de recuperación
 list-text = Anota estas palabras en papel, en orden. Quien las tenga controla tu cuenta, y nadie puede restablecerlas por ti. No se volverán a mostrar.
 list-successor = Frase de sucesión, por si pierdes el acceso
-list-successor-text = Guárdala aparte, en un lugar seguro. Si pierdes tu cuenta, úsala para recuperarla en una nueva y conservar tus seguidores.
+list-successor-text = Guárdala aparte, en un lugar seguro. Si pierdes tu cuenta, te permite demostrar que una cuenta nueva es la continuación de esta.
 list-written = Ya la he anotado
 list-done = Ir a la cronología
 

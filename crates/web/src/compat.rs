@@ -7,14 +7,15 @@ use ourspace_node::{
     api::{Daemon, Node, Wake},
     connectivity::Connectivity,
     discovery::Discovery,
-    network::{Happenings, Playing},
+    network::{EventBus, Playing},
     webfeeds::Linked,
 };
 use ourspace_protocol::{
     account::Account, dag::Cid, link::Address, seams::BoxFuture, time::Millis,
 };
 
-use crate::{front::Front, site::Site};
+pub use crate::router::AppRouter as Front;
+use crate::site::Site;
 
 /// Replaced by [`Daemon`], whose methods have the same meaning.
 #[doc(hidden)]
@@ -43,7 +44,7 @@ pub trait Around: Send + Sync + 'static {
     fn send_away(&self);
     fn share(&self, on: bool) -> BoxFuture<'_, Result<Option<u16>, String>>;
     fn shared(&self) -> Option<u16>;
-    fn happened(&self) -> Option<&Happenings>;
+    fn happened(&self) -> Option<&EventBus>;
 }
 
 impl Front {
@@ -120,7 +121,7 @@ impl Daemon for Adapter {
         self.0.shared()
     }
 
-    fn events(&self) -> Option<&Happenings> {
+    fn events(&self) -> Option<&EventBus> {
         self.0.happened()
     }
 }

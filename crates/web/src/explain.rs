@@ -8,7 +8,7 @@ use ourspace_node::{
 use ourspace_protocol::time::Millis;
 use serde::Serialize;
 
-use crate::words::Words;
+use crate::i18n::Locale;
 
 /// Pending follows that are listed among the findings.
 const PENDING: usize = 10;
@@ -26,13 +26,13 @@ pub struct Finding {
 
 /// Puts connectivity into the words of one language.
 #[derive(Clone, Copy, Debug)]
-pub struct Explain(pub(crate) Words);
+pub struct Explain(pub(crate) Locale);
 
 impl Explain {
     /// In English, for the command line.
     #[must_use]
     pub fn english() -> Self {
-        Self(Words::english())
+        Self(Locale::english())
     }
 
     /// Everything: status, follows that need attention, and third parties.

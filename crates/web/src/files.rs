@@ -8,20 +8,21 @@ use axum::{
 };
 
 use crate::{
-    place::Place,
-    site::{self, Content, Found, Resource},
+    site,
+    site::{Content, Found, Resource},
+    state::AppState,
 };
 
 /// Answers with a picture, sound or video of somebody's feed, or with a part of it.
 pub(crate) async fn give(
-    place: &Arc<Place>,
+    app: &Arc<AppState>,
     (account, path): (&str, String),
     request: &Parts,
 ) -> Response {
     let Ok(account) = account.parse() else {
         return StatusCode::NOT_FOUND.into_response();
     };
-    let reading = Arc::clone(place);
+    let reading = Arc::clone(app);
     let found = tokio::task::spawn_blocking(move || reading.site.media(account, &path));
     let found = match found.await {
         Ok(Ok(found)) => found,
@@ -31,11 +32,7 @@ pub(crate) async fn give(
     let Found::Coming(path, cid, size) = found else {
         return site::found(request, found);
     };
-    let playing = place
-        .node
-        .daemon()
-        .stream(account, &path, (cid, size))
-        .await;
+    let playing = app.node.daemon().stream(account, &path, (cid, size)).await;
     let playing = playing.map_or(Found::Nothing, |playing| {
         Found::File(Resource {
             path,

@@ -19,26 +19,26 @@
 
 mod api;
 mod assets;
+mod auth;
 mod compat;
-mod door;
+mod conn_limit;
 mod explain;
 mod files;
-mod front;
+mod i18n;
+mod import_export;
 mod live;
-mod moving;
 mod pages;
-mod place;
-mod seats;
+mod router;
 mod server;
-mod show;
 mod site;
+mod state;
 mod uploads;
-mod words;
+mod view;
 
+pub use auth::{Hosts, Key};
 #[doc(hidden)]
 pub use compat::*;
-pub use door::{Hosts, Key};
 pub use explain::{Explain, Finding};
-pub use front::Front;
+pub use router::AppRouter;
 pub use server::serve;
 pub use site::Site;

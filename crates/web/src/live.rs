@@ -10,7 +10,7 @@ use axum::{
     },
 };
 use futures::{Stream, StreamExt as _, stream};
-use ourspace_node::network::{Happened, Happenings};
+use ourspace_node::network::{EventBus, NodeEvent};
 use tokio::sync::broadcast::{self, error::RecvError};
 
 /// Whether somebody may still listen is looked at with each event, and so often where there is none.
@@ -21,10 +21,10 @@ const ANYBODY: &str = "*";
 
 /// Events: `feed`, when a timeline may be different, and `alerts`, when something may concern an
 /// account. Both name an account, or `*`; what has changed, whoever listens asks for. Who says `after` which
-/// [mark](Happenings::mark) they have read, and has missed something since, is told so at once.
+/// [mark](EventBus::mark) they have read, and has missed something since, is told so at once.
 /// They end when `may` no longer says that whoever listens may.
 pub(crate) fn events(
-    happened: Option<&Happenings>,
+    happened: Option<&EventBus>,
     after: Option<&str>,
     may: impl Fn() -> bool + Send + 'static,
 ) -> Response {
@@ -43,7 +43,7 @@ pub(crate) fn events(
 }
 
 fn told(
-    happened: broadcast::Receiver<Happened>,
+    happened: broadcast::Receiver<NodeEvent>,
     may: impl Fn() -> bool + Send + 'static,
 ) -> impl Stream<Item = Result<Event, Infallible>> {
     stream::unfold((happened, may), |(mut happened, may)| async {
@@ -56,9 +56,9 @@ fn told(
                 continue;
             };
             let (name, account) = match next {
-                Ok(Happened::Feed(account)) => ("feed", account.to_string()),
-                Ok(Happened::Notices(account)) => ("alerts", account.to_string()),
-                Ok(Happened::Waiting(_)) => continue,
+                Ok(NodeEvent::Feed(account)) => ("feed", account.to_string()),
+                Ok(NodeEvent::Notices(account)) => ("alerts", account.to_string()),
+                Ok(NodeEvent::Waiting(_)) => continue,
                 // Too much has happened to be told: the page looks at everything.
                 Err(RecvError::Lagged(_)) => ("feed", ANYBODY.to_owned()),
                 Err(RecvError::Closed) => return None,

@@ -14,7 +14,7 @@ use tokio::{
     time::timeout,
 };
 
-use crate::seats::{Answered, Seat, Seats};
+use crate::conn_limit::{Answered, ConnLimit, Slot};
 
 /// Connections at once: a browser opens six.
 const CONNECTIONS: usize = 128;
@@ -36,36 +36,36 @@ const LEAVING: Duration = Duration::from_secs(1);
 /// has been idle for longest is closed. Only while all of them are being answered is the
 /// next one waited with.
 pub async fn serve<L: Listener>(mut listener: L, router: Router, stop: impl Future<Output = ()>) {
-    let seats = Arc::new(Seats::new(CONNECTIONS));
+    let conn_limit = Arc::new(ConnLimit::new(CONNECTIONS));
     let (stopping, stopped) = watch::channel(());
     let mut stop = pin!(stop);
     loop {
         let next = async {
             let (stream, _) = listener.accept().await;
-            (stream, seats.take().await)
+            (stream, conn_limit.take().await)
         };
         tokio::select! {
             () = &mut stop => break,
-            (stream, seat) = next => {
-                tokio::spawn(connection(stream, seat, router.clone(), stopped.clone()));
+            (stream, slot) = next => {
+                tokio::spawn(connection(stream, slot, router.clone(), stopped.clone()));
             }
         }
     }
     drop(listener);
     stopping.send_replace(());
-    if timeout(GRACE, seats.empty()).await.is_err() {
+    if timeout(GRACE, conn_limit.empty()).await.is_err() {
         tracing::debug!("shutdown timed out; closing remaining connections");
     }
 }
 
 /// Answers one connection until it ends, has to make room, or the server stops.
-async fn connection<S>(stream: S, seat: Seat, router: Router, mut stopped: watch::Receiver<()>)
+async fn connection<S>(stream: S, slot: Slot, router: Router, mut stopped: watch::Receiver<()>)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let router = TowerToHyperService::new(router);
     let service = service_fn(|request: Request<Incoming>| {
-        let turn = seat.turn();
+        let turn = slot.turn();
         let answer = hyper::service::Service::call(&router, request);
         async move {
             let response = answer.await?;
@@ -78,7 +78,7 @@ where
         .header_read_timeout(HEADER_TIME)
         .max_headers(HEADERS)
         .max_buf_size(HEADER_BYTES)
-        .serve_connection(TokioIo::new(seat.stream(stream)), service);
+        .serve_connection(TokioIo::new(slot.stream(stream)), service);
     let mut connection = pin!(connection);
     let rest = tokio::select! {
         ended = connection.as_mut() => {
@@ -87,11 +87,11 @@ where
             }
             return;
         }
-        () = seat.asked_to_leave() => LEAVING,
+        () = slot.asked_to_leave() => LEAVING,
         _ = stopped.changed() => GRACE,
     };
     // Who has not asked anything yet gets no answer either.
-    if seat.has_asked() {
+    if slot.has_asked() {
         connection.as_mut().graceful_shutdown();
         if timeout(rest, connection).await.is_err() {
             tracing::debug!("graceful shutdown timed out; connection closed");

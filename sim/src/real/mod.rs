@@ -119,7 +119,7 @@ async fn look(reader: Node, account: Account) -> Option<Duration> {
     let begin = Instant::now();
     let mut lookup = reader.dht().resolve(account, &[]);
     let mut first = None;
-    while let Ok(Some(_)) = tokio::time::timeout(net::PATIENCE, lookup.next()).await {
+    while let Ok(Some(_)) = tokio::time::timeout(net::DELIVERY_TIMEOUT, lookup.next()).await {
         first.get_or_insert(begin.elapsed());
     }
     first

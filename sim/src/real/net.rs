@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 const LEAST: Duration = Duration::from_secs(35);
 const MOST: Duration = Duration::from_secs(90);
 /// So long is waited for news, and for a connection.
-pub(super) const PATIENCE: Duration = Duration::from_secs(20);
+pub(super) const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
 /// How often it is measured how long a connection takes.
 const DIALS: usize = 5;
 
@@ -183,7 +183,10 @@ impl Net {
         let running = tokio::spawn(task.run(stop.clone()));
         while node.status().await?.peers.is_empty() {
             let waited = begin.elapsed();
-            ensure!(waited < PATIENCE, "a new node is connected with nobody");
+            ensure!(
+                waited < DELIVERY_TIMEOUT,
+                "a new node is connected with nobody"
+            );
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
         let took = begin.elapsed().as_secs_f64() * 1000.0;
@@ -216,7 +219,7 @@ impl Net {
             let mut events = std::mem::replace(&mut node.events, none);
             while events.try_recv().is_ok() {}
             waiting.spawn(async move {
-                let got = tokio::time::timeout(PATIENCE, came(&mut events, digest)).await;
+                let got = tokio::time::timeout(DELIVERY_TIMEOUT, came(&mut events, digest)).await;
                 (at, got.ok().flatten(), events)
             });
         }

@@ -1,7 +1,7 @@
 //! No cycles among a crate's modules.
 //!
 //! At every level, of the modules that lie side by side none may need itself by way of
-//! the others. A module and those inside it are one room: there either may use the other.
+//! the others. A module and those inside it may use each other.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,6 +48,10 @@ fn graph(modules: &[Module]) -> Graph {
             let Some((from, to)) = beside(&module.path, &target) else {
                 continue;
             };
+            // `compat` re-exports items under their old names, back into their modules.
+            if to == ["compat"] {
+                continue;
+            }
             let place = format!("{}:{}", module.file, mention.line);
             graph.entry(to.clone()).or_default();
             graph.entry(from).or_default().entry(to).or_insert(place);

@@ -18,8 +18,8 @@ const WIDE: [(&str, &str); 10] = [
     ("crates/protocol/src/feed/json/wire.rs", "WireItem"),
     ("crates/protocol/src/feed/json/wire.rs", "ProfileFile"),
     // An item as the database keeps it, written and read.
-    ("crates/store/src/codec.rs", "Lean"),
-    ("crates/store/src/codec.rs", "Kept"),
+    ("crates/store/src/tables/codec.rs", "Lean"),
+    ("crates/store/src/tables/codec.rs", "Kept"),
     // What an import finds in other formats, and its counts as they are printed.
     ("crates/node/src/import/draft.rs", "Draft"),
     ("crates/node/src/import/input.rs", "Decoded"),

@@ -22,7 +22,7 @@ use ourspace_bench::{
 };
 use ourspace_node::{
     Home,
-    follows::{Wish, follow, unfollow},
+    follows::{AccountOptions, follow, unfollow},
     mirror::{Batch, Fetcher, MirrorError, commit, take},
     read,
 };
@@ -237,9 +237,9 @@ fn main() -> Result<()> {
     let accounts = (0..ACCOUNTS).map(|n| TestKey::named(&format!("author {n}")).address());
     let accounts: Vec<Account> = accounts.collect();
     for account in &accounts {
-        let quiet = Wish {
+        let quiet = AccountOptions {
             quiet: true,
-            ..Wish::default()
+            ..AccountOptions::default()
         };
         follow(&home, NOW, *account, quiet)?;
     }

@@ -34,7 +34,7 @@ use tokio::{
     task::JoinSet,
 };
 
-use super::{DELAY, PATIENCE, Spread, WORD};
+use super::{DELAY, DELIVERY_TIMEOUT, Spread, WORD};
 
 /// The mesh is given so long to be made.
 const SETTLED: Duration = Duration::from_secs(20);
@@ -70,7 +70,8 @@ fn swarm(registry: &mut Registry, meter: Meter) -> Result<Swarm<Behaviour>> {
     let metrics = MetricsConfig::default();
     let mut behaviour = behaviour.with_metrics(registry, metrics);
     behaviour.subscribe(&topic())?;
-    let settings = Config::with_tokio_executor().with_idle_connection_timeout(PATIENCE * 60);
+    let settings =
+        Config::with_tokio_executor().with_idle_connection_timeout(DELIVERY_TIMEOUT * 60);
     Ok(Swarm::new(transport, behaviour, own, settings))
 }
 

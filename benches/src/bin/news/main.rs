@@ -28,7 +28,7 @@ const MEASURED: usize = 7;
 /// So long word of a piece goes on, and so long idle bytes are counted.
 const WORD: Duration = Duration::from_secs(3);
 /// So long a piece may take to reach everybody.
-const PATIENCE: Duration = Duration::from_secs(20);
+const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How a piece of news has spread.
 #[derive(Debug, Default)]

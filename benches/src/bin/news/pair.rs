@@ -14,9 +14,9 @@ use anyhow::{Context as _, Result, bail};
 use ourspace_bench::{Goal, line, median, orders, place};
 use ourspace_node::{
     Home,
-    follows::{Wish, follow},
+    follows::{AccountOptions, follow},
     mirror::Served,
-    network::{Happened, Input, Parts, Runtime},
+    network::{Input, NodeEvent, Parts, Runtime},
     publish::publish,
 };
 use ourspace_p2p::{Config, Event, Ipfs, Node, Switches, Task};
@@ -43,7 +43,7 @@ const BEFORE: usize = 3;
 /// So long is counted after a post.
 const TURN: Duration = Duration::from_millis(2500);
 /// So long a post may take.
-const PATIENCE: Duration = Duration::from_secs(20);
+const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Microseconds on the clock that both programs see.
 fn micros() -> f64 {
@@ -153,9 +153,9 @@ async fn pass_on(mut events: mpsc::Receiver<Event>, inputs: mpsc::Sender<Input>)
     }
 }
 
-async fn note(mut happened: broadcast::Receiver<Happened>, changed: Changed) {
+async fn note(mut happened: broadcast::Receiver<NodeEvent>, changed: Changed) {
     while let Ok(happened) = happened.recv().await {
-        if let Happened::Feed(account) = happened {
+        if let NodeEvent::Feed(account) = happened {
             let mut changed = changed.lock().unwrap_or_else(PoisonError::into_inner);
             changed.push((account, micros()));
         }
@@ -171,7 +171,7 @@ impl Place {
                     &self.home,
                     now(),
                     text("account")?.parse()?,
-                    Wish::default(),
+                    AccountOptions::default(),
                 )?;
                 self.inputs.send(Input::Changed).await?;
                 self.node.dial(text("address")?.to_owned()).await?;
@@ -197,7 +197,7 @@ impl Place {
     /// Waits until the newest tree of an account is here; since when it is.
     async fn seen(&self, account: Account, root: &str) -> Result<Value> {
         let begin = Instant::now();
-        while begin.elapsed() < PATIENCE {
+        while begin.elapsed() < DELIVERY_TIMEOUT {
             let here = self.home.store().read()?.root(account)?;
             if here.is_some_and(|here| here.cid.to_string() == root) {
                 let changed = self.changed.lock().unwrap_or_else(PoisonError::into_inner);

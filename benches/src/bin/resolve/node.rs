@@ -14,7 +14,7 @@ use ourspace_protocol::{
     hash::sha256,
     heads::Heads,
     machine::rows::{Key, key_of},
-    seams::{Push as _, Resolver as _, RowShelf},
+    seams::{DhtStore, Push as _, Resolver as _},
     time::Millis,
     verify::{Context, KnownGrants, verify},
 };
@@ -29,7 +29,7 @@ const REPLICAS: usize = 8;
 /// Looks, 20 ms apart, until those who were hung up on are gone.
 const PARTING: usize = 10;
 /// So long is looked for an account.
-const PATIENCE: Duration = Duration::from_secs(20);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn now() -> Millis {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
@@ -56,7 +56,7 @@ impl Taken {
     }
 }
 
-impl RowShelf for Taken {
+impl DhtStore for Taken {
     fn put(&self, key: &Key, _: &[u8]) {
         self.times().entry(*key).or_default().push(exactly_now());
     }
@@ -201,7 +201,7 @@ async fn resolve(node: &Node, number: u64) -> Result<Value> {
     } = node.status().await?;
     let begin = Instant::now();
     let mut lookup = node.dht().resolve(account, &[]);
-    let found = tokio::time::timeout(PATIENCE, lookup.next()).await;
+    let found = tokio::time::timeout(LOOKUP_TIMEOUT, lookup.next()).await;
     let ms = begin.elapsed().as_secs_f64() * 1e3;
     drop(lookup);
     let Some(found) = found.ok().flatten() else {

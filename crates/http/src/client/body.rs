@@ -41,7 +41,7 @@ impl Pace {
     }
 
     /// How long may be waited now.
-    fn patience(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         WINDOW.saturating_sub(self.waited).min(self.left)
     }
 
@@ -133,7 +133,7 @@ impl Body {
     async fn data(&mut self) -> Result<Option<Bytes>, HttpError> {
         loop {
             let begun = Instant::now();
-            let came = time::timeout(self.pace.patience(), self.incoming.frame()).await;
+            let came = time::timeout(self.pace.timeout(), self.incoming.frame()).await;
             let slow = || HttpError::Slow(self.host.clone());
             let frame = match came.map_err(|_| slow())? {
                 None => return Ok(None),
@@ -185,7 +185,7 @@ mod tests {
         // Fast ones may go on until the time for all is over.
         let mut pace = Pace::new(&limits);
         assert!((0..299).all(|_| pace.came(10_000, second)));
-        assert_eq!(pace.patience(), second);
+        assert_eq!(pace.timeout(), second);
         assert!(!pace.came(10_000, second));
     }
 }

@@ -16,8 +16,7 @@ use ourspace_protocol::{
 use tokio::{sync::Notify, time};
 use url::Url;
 
-use super::door::Door;
-use super::plan::Fate;
+use super::{gate::Gate, plan::Fate};
 use crate::{
     HttpError,
     client::{Answer, Body, Limits},
@@ -87,12 +86,12 @@ impl Line {
     /// The next piece that is wanted, and where it ends at the latest; waits a little when
     /// there is none and the file goes `on`. None when it need not be read further.
     async fn next(&self, on: bool) -> Option<(u64, u64)> {
-        let patience = if on { LINGER } else { Duration::ZERO };
+        let timeout = if on { LINGER } else { Duration::ZERO };
         loop {
             if let Some(piece) = self.first() {
                 return Some(piece);
             }
-            let waited = time::timeout(patience, self.more.notified()).await;
+            let waited = time::timeout(timeout, self.more.notified()).await;
             let mut state = self.state();
             if waited.is_err() && state.wanted.is_empty() {
                 state.over = true;
@@ -129,8 +128,8 @@ impl Line {
 }
 
 /// Reads a file for as long as pieces of it are wanted; `tell` is told of each piece.
-pub(super) async fn read(door: &Door, url: &Url, line: &Line, tell: impl Fn(Cid, Piece)) {
-    let rest = match pieces(door, url, line, &tell).await {
+pub(super) async fn read(gate: &Gate, url: &Url, line: &Line, tell: impl Fn(Cid, Piece)) {
+    let rest = match pieces(gate, url, line, &tell).await {
         Ok(fate) => fate,
         Err(error) => {
             tracing::debug!(%url, %error, "could not read a complete file");
@@ -144,15 +143,15 @@ pub(super) async fn read(door: &Door, url: &Url, line: &Line, tell: impl Fn(Cid,
 
 /// Gives out pieces as they come; then what became of the others.
 async fn pieces(
-    door: &Door,
+    gate: &Gate,
     url: &Url,
     line: &Line,
     tell: &impl Fn(Cid, Piece),
 ) -> Result<Fate, HttpError> {
     let begin = line.state().at;
-    let mut ask = door.ask(url, file_limits());
+    let mut ask = gate.ask(url, file_limits());
     ask.range = (begin > 0).then_some((begin, None));
-    let answer = door.client.get(ask).await?;
+    let answer = gate.client.get(ask).await?;
     let at = match start(&answer, begin) {
         Ok(at) => at,
         Err(fate) => return Ok(fate),
@@ -194,11 +193,11 @@ const fn file_limits() -> Limits {
 }
 
 /// Reads a block by its name.
-pub(super) async fn block(door: &Door, url: &Url, accept: &str, cid: Cid) -> Piece {
-    let mut ask = door.ask(url, Limits::bytes(BLOCK_BYTES as u64));
+pub(super) async fn block(gate: &Gate, url: &Url, accept: &str, cid: Cid) -> Piece {
+    let mut ask = gate.ask(url, Limits::bytes(BLOCK_BYTES as u64));
     ask.accept = accept;
     let whole = async {
-        let answer = door.client.get(ask).await?;
+        let answer = gate.client.get(ask).await?;
         match answer.head.status {
             200 => answer.body.whole().await.map(Ok),
             status => Ok(Err(fate_of_status(status))),

@@ -7,7 +7,7 @@ use ourspace_protocol::{
 use tokio::task::JoinSet;
 use url::Url;
 
-use super::door::Door;
+use super::gate::Gate;
 use crate::client::Limits;
 
 /// A record, or why none came.
@@ -20,11 +20,11 @@ pub(super) struct WebLookup {
 }
 
 impl WebLookup {
-    pub(super) fn new(door: &Door, records: impl Iterator<Item = Url>) -> Self {
+    pub(super) fn new(gate: &Gate, records: impl Iterator<Item = Url>) -> Self {
         let mut asked = JoinSet::new();
         for url in records {
-            let door = door.clone();
-            asked.spawn(async move { record(&door, url).await });
+            let gate = gate.clone();
+            asked.spawn(async move { record(&gate, url).await });
         }
         Self {
             asked,
@@ -52,10 +52,10 @@ impl Lookup for WebLookup {
     }
 }
 
-async fn record(door: &Door, url: Url) -> Asked {
+async fn record(gate: &Gate, url: Url) -> Asked {
     let limits = Limits::bytes(RECORD_BYTES as u64);
     let whole = async {
-        let answer = door.client.get(door.ask(&url, limits)).await?;
+        let answer = gate.client.get(gate.ask(&url, limits)).await?;
         match answer.head.status {
             200 => answer.body.whole().await.map(Ok),
             status => Ok(Err(status)),

@@ -5,7 +5,7 @@
 //! not asked again for that tree, and that is counted.
 
 mod counts;
-mod door;
+mod gate;
 mod line;
 mod lookup;
 mod plan;
@@ -20,7 +20,7 @@ use ourspace_protocol::{
 };
 
 pub use self::counts::Counts;
-use self::{counts::Counters, door::Door, lookup::WebLookup, session::WebSession, source::Source};
+use self::{counts::Counters, gate::Gate, lookup::WebLookup, session::WebSession, source::Source};
 use crate::client::Client;
 
 /// Places of one feed that are asked.
@@ -29,7 +29,7 @@ const PLACES: usize = 12;
 /// Finds and fetches feeds at web hosts.
 #[derive(Clone, Debug)]
 pub struct Sites {
-    door: Door,
+    gate: Gate,
     gateways: Vec<Source>,
     counters: Arc<Counters>,
 }
@@ -42,7 +42,7 @@ impl Sites {
     pub fn new(client: Client, gateways: &[String]) -> Self {
         let gateways = gateways.iter().filter_map(|text| Source::of_location(text));
         Self {
-            door: Door {
+            gate: Gate {
                 client,
                 private: false,
             },
@@ -57,7 +57,7 @@ impl Sites {
     /// own alone, since records of strangers name locations, too.
     #[must_use]
     pub fn in_private_networks(mut self) -> Self {
-        self.door.private = true;
+        self.gate.private = true;
         self
     }
 
@@ -89,7 +89,7 @@ impl Resolver for Sites {
     fn resolve(&self, _account: Account, locations: &[String]) -> Box<dyn Lookup> {
         let sources = self.sources(locations);
         let records = sources.iter().filter_map(Source::record);
-        Box::new(WebLookup::new(&self.door, records))
+        Box::new(WebLookup::new(&self.gate, records))
     }
 }
 
@@ -101,6 +101,6 @@ impl Transport for Sites {
     fn open(&self, _account: Option<Account>, locations: &[String]) -> Box<dyn Session> {
         let sources = self.sources(locations);
         let counters = Arc::clone(&self.counters);
-        Box::new(WebSession::new(self.door.clone(), sources, counters))
+        Box::new(WebSession::new(self.gate.clone(), sources, counters))
     }
 }

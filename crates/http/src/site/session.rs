@@ -18,14 +18,15 @@ use tokio::{
 
 use super::{
     counts::Counters,
-    door::Door,
-    line::{self, Line, Piece},
+    gate::Gate,
+    line,
+    line::{Line, Piece},
     plan::{Fate, Plan, Step, Verdict, Way},
     source::{RAW, Source},
 };
 
 /// How long a place may take before another one is asked as well.
-const PATIENCE: Duration = Duration::from_secs(2);
+const HEDGE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What a task tells when a block came, or did not.
 struct News {
@@ -40,7 +41,7 @@ type Lines = HashMap<(usize, Arc<str>), Arc<Line>>;
 
 /// Fetching the blocks of one tree from web hosts.
 pub(super) struct WebSession {
-    door: Door,
+    gate: Gate,
     sources: Vec<Source>,
     plan: Plan,
     lines: Lines,
@@ -54,14 +55,14 @@ pub(super) struct WebSession {
 }
 
 impl WebSession {
-    pub(super) fn new(door: Door, sources: Vec<Source>, counters: Arc<Counters>) -> Self {
+    pub(super) fn new(gate: Gate, sources: Vec<Source>, counters: Arc<Counters>) -> Self {
         let files = sources
             .iter()
             .map(|source| matches!(source, Source::Site(_)));
         let (tell, told) = mpsc::unbounded_channel();
         Self {
             plan: Plan::new(files.collect()),
-            door,
+            gate,
             sources,
             lines: HashMap::new(),
             tasks: JoinSet::new(),
@@ -94,10 +95,10 @@ impl WebSession {
             Source::Site(_) => "*/*",
             Source::Gateway(_) => RAW,
         };
-        let (url, door, tell) = (source.block(cid), self.door.clone(), self.tell.clone());
+        let (url, gate, tell) = (source.block(cid), self.gate.clone(), self.tell.clone());
         self.tasks.spawn(async move {
             let piece = match &url {
-                Some(url) => line::block(&door, url, accept, cid).await,
+                Some(url) => line::block(&gate, url, accept, cid).await,
                 None => Err(Fate::Absent),
             };
             let way = Way::Block;
@@ -124,7 +125,7 @@ impl WebSession {
         let line = Arc::new(Line::new(offset, cid));
         self.lines.insert(key, Arc::clone(&line));
         let url = self.sources.get(place).and_then(|source| source.file(path));
-        let (door, tell) = (self.door.clone(), self.tell.clone());
+        let (gate, tell) = (self.gate.clone(), self.tell.clone());
         self.tasks.spawn(async move {
             let way = Way::Piece;
             let tell = |cid, piece| {
@@ -137,7 +138,7 @@ impl WebSession {
                 .ok();
             };
             match &url {
-                Some(url) => line::read(&door, url, &line, tell).await,
+                Some(url) => line::read(&gate, url, &line, tell).await,
                 None => tell(cid, Err(Fate::Absent)),
             }
         });
@@ -146,7 +147,7 @@ impl WebSession {
     /// Waits until something that was asked for is late; for ever when nothing can be.
     async fn late(begun: &VecDeque<(Instant, Cid, (usize, Way))>) {
         match begun.front() {
-            Some((since, ..)) => time::sleep_until(*since + PATIENCE).await,
+            Some((since, ..)) => time::sleep_until(*since + HEDGE_TIMEOUT).await,
             None => std::future::pending().await,
         }
     }
@@ -155,7 +156,7 @@ impl WebSession {
     fn hasten(&mut self) {
         let now = Instant::now();
         while let Some((since, cid, asked)) = self.begun.front().copied()
-            && since + PATIENCE <= now
+            && since + HEDGE_TIMEOUT <= now
         {
             self.begun.pop_front();
             self.plan.late(asked, &cid);

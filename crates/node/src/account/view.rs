@@ -10,10 +10,10 @@ use serde::Serialize;
 
 use crate::{
     account::way_to_renew,
-    aside::left_out,
-    behind::{Behind, behind},
     home::Home,
     identity::{Identity, IdentityError, RENEW_AHEAD, device_key_of, grant_of},
+    orphaned_posts::left_out,
+    restore_guard::{Behind, behind},
 };
 
 /// Where the account's key is.

@@ -9,7 +9,7 @@ use ourspace_protocol::{
 use crate::{
     connectivity::Connectivity,
     discovery::Discovery,
-    network::{Happenings, Playing, Transfer},
+    network::{EventBus, Playing, Transfer},
     webfeeds::Linked,
 };
 
@@ -89,7 +89,7 @@ pub trait Daemon: Send + Sync + 'static {
     }
 
     /// The daemon's events.
-    fn events(&self) -> Option<&Happenings> {
+    fn events(&self) -> Option<&EventBus> {
         None
     }
 }

@@ -10,7 +10,7 @@ use ourspace_protocol::{
 };
 
 use super::{daemon::Wake, node::Node, settings::DEMO_ACCOUNTS};
-use crate::follows::{self, FollowError, Wish};
+use crate::follows::{self, AccountOptions, FollowError};
 
 impl Node {
     /// Follows the accounts that [`Daemon::start_demo`](super::Daemon::start_demo) returned,
@@ -23,9 +23,9 @@ impl Node {
             self.remove_demo()?;
         }
         DEMO_ACCOUNTS.set(self.home(), &accounts)?;
-        let quiet = Wish {
+        let quiet = AccountOptions {
             quiet: true,
-            ..Wish::default()
+            ..AccountOptions::default()
         };
         for account in accounts {
             follows::follow(self.home(), self.now(), account, quiet)?;
@@ -47,7 +47,7 @@ impl Node {
         let replies = self.own_items_about(&accounts)?;
         for account in accounts {
             // The user may have unfollowed it already.
-            if follows::wish_of(self.home(), account)?.is_some() {
+            if follows::options_of(self.home(), account)?.is_some() {
                 follows::unfollow(self.home(), self.now(), account)?;
             }
         }

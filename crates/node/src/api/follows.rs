@@ -5,9 +5,9 @@ use ourspace_store::StoreError;
 
 use super::{daemon::Wake, node::Node, target::FollowTarget};
 use crate::{
-    follows::{self, FollowError, Wish},
+    follows::{self, AccountOptions, FollowError},
     mirror::{self, MirrorError},
-    webfeeds::{self, WebFeedError, WebWish},
+    webfeeds::{self, WebFeedError, WebFeedOptions},
 };
 
 /// A follow could not be started, changed or ended.
@@ -106,9 +106,9 @@ impl Node {
         if let Some(url) = self.web_feed_url(account)? {
             return self.follow_web_feed(&url, options);
         }
-        let known = follows::wish_of(self.home(), account)?.unwrap_or_default();
+        let known = follows::options_of(self.home(), account)?.unwrap_or_default();
         let quiet = quiet(options, known.quiet)?;
-        let merged = Wish {
+        let merged = AccountOptions {
             quiet,
             text_only: options.text_only.unwrap_or(known.text_only),
             pinned: options.pinned.unwrap_or(known.pinned),
@@ -133,10 +133,10 @@ impl Node {
         url: &str,
         options: &FollowOptions,
     ) -> Result<Followed, FollowsError> {
-        let known = webfeeds::wish_of(self.home(), url)?;
+        let known = webfeeds::options_of(self.home(), url)?;
         let quiet = quiet(options, known.map_or(options.private, |known| known.quiet))?;
         let known = known.unwrap_or_default();
-        let merged = WebWish {
+        let merged = WebFeedOptions {
             quiet,
             text_only: options.text_only.unwrap_or(known.text_only),
             quota: options.quota.unwrap_or(known.quota),
@@ -176,7 +176,7 @@ impl Node {
     /// # Errors
     /// [`FollowError::Unknown`] if it is not followed.
     pub fn retry_follow(&self, account: Account) -> Result<(), FollowsError> {
-        follows::wish_of(self.home(), account)?.ok_or(FollowError::Unknown(account))?;
+        follows::options_of(self.home(), account)?.ok_or(FollowError::Unknown(account))?;
         if let Some(discovery) = self.daemon().discovery() {
             discovery.retry(account);
         }

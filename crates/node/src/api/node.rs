@@ -12,7 +12,7 @@ use crate::{
     connectivity::Invite,
     home::{Home, HomeError},
     moderation::block_lists,
-    network::{Happened, Happenings},
+    network::{EventBus, NodeEvent},
     read::ReadError,
 };
 
@@ -103,14 +103,14 @@ impl Node {
     /// The position in the event stream; it differs after every event.
     #[must_use]
     pub fn event_position(&self) -> String {
-        let position = self.daemon.events().map(Happenings::mark);
+        let position = self.daemon.events().map(EventBus::mark);
         position.unwrap_or_default()
     }
 
     /// Makes open pages reload after a local change that no peer hears of, such as a mute.
     pub fn refresh_clients(&self) {
         if let Some(events) = self.daemon.events() {
-            events.tell(Happened::Notices(self.account));
+            events.tell(NodeEvent::Notices(self.account));
         }
     }
 }

@@ -75,7 +75,7 @@ impl Node {
     ///
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
-    pub fn react(&self, reaction: Reaction, target: Target) -> Result<Posted, PublishError> {
+    pub fn react(&self, reaction: Reaction, target: Target) -> Result<(), PublishError> {
         let relation = match reaction {
             Reaction::Like => Relation::Like(target, None),
             Reaction::Repost => Relation::Repost(target),
@@ -84,7 +84,7 @@ impl Node {
             relation,
             ..Draft::default()
         };
-        self.post(draft, None)
+        self.post(draft, None).map(|_| ())
     }
 
     /// Deletes the user's like or repost of a post, if there is one.

@@ -15,13 +15,11 @@ use ourspace_store::{Bookmark, Cursor, Reader};
 
 use crate::{
     home::Home,
-    moderation::{
-        block_lists,
-        filter::{self, Filter},
-    },
-    notices::{self, Echo},
-    reached,
+    moderation::{block_lists, filter, filter::Filter},
+    notices,
+    notices::Echo,
     read::ReadError,
+    replication_status,
 };
 
 /// One read transaction, as the user sees it. Lists leave out what is muted or on a subscribed
@@ -115,7 +113,7 @@ impl<'n> Snapshot<'n> {
 
     /// The time up to which another node is known to have the user's posts.
     pub fn replicated_until(&self) -> Result<Option<Millis>, ReadError> {
-        Ok(reached::reached(&self.reader)?)
+        Ok(replication_status::reached(&self.reader)?)
     }
 
     /// Whether something published has not been sent to any peer yet.

@@ -21,6 +21,9 @@ const MAX_SKIPPED: usize = 2_000;
 /// Posts that are read from an account's feed at a time.
 const BATCH: usize = 32;
 
+/// An author and one of their items.
+type PostId = (Account, ItemId);
+
 /// A page of one account's posts.
 #[derive(Clone, Copy, Debug)]
 pub struct AccountQuery {
@@ -200,9 +203,7 @@ impl Snapshot<'_> {
     }
 
     /// Whether a notification, given by its reason and its item, is shown.
-    fn notifies(
-        &self,
-    ) -> Result<impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>, ReadError> {
+    fn notifies(&self) -> Result<impl Fn(&str, PostId) -> Result<bool, ReadError>, ReadError> {
         let hidden = self.setting(&HIDDEN_NOTIFICATIONS)?;
         Ok(move |reason: &str, (account, id)| {
             if hidden.iter().any(|hidden| hidden == reason) {

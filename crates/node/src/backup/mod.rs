@@ -11,8 +11,8 @@
 //! disk; a home is restored into a folder of another name and moved into place when all of
 //! it was checked. So neither is ever half there.
 
-mod again;
 mod pipe;
+mod republish;
 mod restore;
 
 use std::{

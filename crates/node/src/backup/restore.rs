@@ -13,8 +13,8 @@ use ourspace_store::{Store, StoreError};
 use ourspace_wallet::{backup as sealed, device, keystore, successor::Successor};
 
 use super::{
-    BackupError, ENTRIES, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, Manifest, VERSION, again, pipe,
-    sync_folder,
+    BackupError, ENTRIES, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, Manifest, VERSION, pipe,
+    republish, sync_folder,
 };
 use crate::{
     account::{self, Place},
@@ -36,7 +36,7 @@ pub struct Restored {
 /// whose making was interrupted before anything was in it; that one makes room.
 ///
 /// Where the account's key is in the backup, the restored home is a new device of the account; the machine that the
-/// backup is from may go on. Else it has the same device key, and [may not publish](crate::behind) at once.
+/// backup is from may go on. Else it has the same device key, and [may not publish](crate::restore_guard) at once.
 ///
 /// `progress` is told how many bytes of the file are read.
 ///
@@ -81,7 +81,7 @@ pub fn restore_from(
         |reader| unpack(reader, &place),
     )?;
     let restored = check(&place, &manifest)?;
-    again::begin(&restored, password, now)?;
+    republish::begin(&restored, password, now)?;
     drop(restored);
     sync_all(&place)?;
     move_in(&place, home, staging.path())?;

@@ -11,7 +11,7 @@ use ourspace_protocol::{
 
 use super::{
     draft::{Edit, Posted},
-    fit::{self, wish},
+    fit::{self, options},
     inline,
 };
 use crate::{
@@ -55,7 +55,7 @@ pub(super) fn newest(feed: &dyn FeedState, id: ItemId) -> Result<Item, PublishEr
     if let Some(item) = feed.versions(id)?.into_iter().next() {
         return Ok(item);
     }
-    Err(wish(match feed.tombstone(id)? {
+    Err(options(match feed.tombstone(id)? {
         Some(tombstone) => format!("{id} was deleted on {}", rfc3339(tombstone.date)),
         None => format!("{id} was not found in your feed"),
     }))
@@ -116,8 +116,8 @@ fn describe(item: &mut Item, place: usize, alt: &str) -> Result<(), PublishError
         .checked_sub(1)
         .and_then(|at| item.attachments.get_mut(at))
         .ok_or_else(|| match count {
-            0 => wish("the post has no attachment to add alt text to"),
-            _ => wish(format!(
+            0 => options("the post has no attachment to add alt text to"),
+            _ => options(format!(
                 "there is no attachment {place}; choose a number from 1 to {count}"
             )),
         })?;

@@ -11,8 +11,8 @@ use ourspace_protocol::{
 
 use crate::publish::PublishError;
 
-pub(super) fn wish(text: impl Into<String>) -> PublishError {
-    PublishError::Wish(text.into())
+pub(super) fn options(text: impl Into<String>) -> PublishError {
+    PublishError::AccountOptions(text.into())
 }
 
 /// A text as a feed holds it: without blank lines at its ends.
@@ -25,7 +25,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
         .map_or(text.len(), |at| text[..at].rfind('\n').map_or(0, |n| n + 1));
     let text = &text[from..];
     if text.len() > limits::TEXT_BYTES {
-        return Err(wish(format!(
+        return Err(options(format!(
             "the text is too long ({} bytes, limit {}); split it into several posts",
             text.len(),
             limits::TEXT_BYTES
@@ -38,7 +38,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
 pub(super) fn line(what: &str, value: &str) -> Result<Option<String>, PublishError> {
     let line = clean::line(value, usize::MAX);
     match line {
-        Some(line) if line.len() > limits::LINE_BYTES => Err(wish(format!(
+        Some(line) if line.len() > limits::LINE_BYTES => Err(options(format!(
             "the {what} is too long ({} bytes, limit {}); shorten it",
             line.len(),
             limits::LINE_BYTES
@@ -52,7 +52,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
     let mut out: Vec<String> = Vec::new();
     for tag in tags {
         let clean = clean::tag(&tag).ok_or_else(|| {
-            wish(format!(
+            options(format!(
                 "\"{}\" is not a valid tag; use one word of at most {} bytes",
                 tag.escape_debug(),
                 limits::TAG_BYTES
@@ -64,7 +64,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
         }
     }
     if out.len() > limits::TAGS {
-        return Err(wish(format!(
+        return Err(options(format!(
             "the post has {} tags, but the limit is {}",
             out.len(),
             limits::TAGS
@@ -76,7 +76,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
 /// A date that a person gave for a post.
 pub(super) fn date(date: Millis, now: Millis) -> Result<Millis, PublishError> {
     if date > now {
-        return Err(wish(format!(
+        return Err(options(format!(
             "the date {} is in the future; posts can only be backdated",
             rfc3339(date)
         )));
@@ -94,12 +94,12 @@ pub(super) fn content(item: &Item) -> Result<(), PublishError> {
     let empty = item.text.is_empty() && item.title.is_none() && item.attachments.is_empty();
     match item.kind {
         Kind::Post | Kind::Reply if empty => {
-            Err(wish("the post is empty; add text, a title or a file"))
+            Err(options("the post is empty; add text, a title or a file"))
         }
-        Kind::Quote if empty => Err(wish(
+        Kind::Quote if empty => Err(options(
             "a quote needs text; to share a post without comment, repost it",
         )),
-        _ if item.attachments.len() > limits::ATTACHMENTS => Err(wish(format!(
+        _ if item.attachments.len() > limits::ATTACHMENTS => Err(options(format!(
             "the post has {} files, but the limit is {}",
             item.attachments.len(),
             limits::ATTACHMENTS

@@ -7,12 +7,12 @@ use crate::publish::PublishError;
 /// An id that no item of the feed has or ever had.
 ///
 /// # Errors
-/// [`PublishError::Store`] of the feed, [`PublishError::Wish`] without randomness.
+/// [`PublishError::Store`] of the feed, [`PublishError::AccountOptions`] without randomness.
 pub fn fresh_id(feed: &dyn FeedState) -> Result<ItemId, PublishError> {
     loop {
         let mut id = ItemId([0; 10]);
         getrandom::fill(&mut id.0).map_err(|error| {
-            PublishError::Wish(format!(
+            PublishError::AccountOptions(format!(
                 "could not get random numbers from the operating system ({error})"
             ))
         })?;

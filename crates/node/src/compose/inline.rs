@@ -8,7 +8,7 @@ use ourspace_protocol::{
     feed::markdown::{note_html, plain_text_of_html},
 };
 
-use super::fit::wish;
+use super::fit::options;
 use crate::publish::PublishError;
 
 /// Stands where code or a link was.
@@ -30,7 +30,7 @@ pub(super) fn tags(text: &str) -> Vec<String> {
 /// The accounts that are mentioned in a text, in their order, each once.
 ///
 /// # Errors
-/// [`PublishError::Wish`] for an address with a typing error.
+/// [`PublishError::AccountOptions`] for an address with a typing error.
 pub(super) fn mentions(text: &str) -> Result<Vec<Account>, PublishError> {
     let mut accounts = Vec::new();
     if !text.contains("@0x") {
@@ -42,7 +42,7 @@ pub(super) fn mentions(text: &str) -> Result<Vec<Account>, PublishError> {
         }
         let account: Account = word
             .parse()
-            .map_err(|error| wish(format!("@{word} in the text: {error}")))?;
+            .map_err(|error| options(format!("@{word} in the text: {error}")))?;
         if !accounts.contains(&account) {
             accounts.push(account);
         }
@@ -113,6 +113,6 @@ mod tests {
         assert_eq!(mentions(&text).unwrap(), [one.parse().unwrap()]);
         let typo = "@0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAeD!".replace("aAe", "aae");
         let error = mentions(&typo).unwrap_err().to_string();
-        assert!(error.contains("typing error"), "{error}");
+        assert!(error.contains("has a typo"), "{error}");
     }
 }

@@ -13,14 +13,14 @@ use crate::{
 /// nodes. They take the place of those that were named before.
 ///
 /// # Errors
-/// [`PublishError::Wish`] when they are too many or too long; [`PublishError`].
+/// [`PublishError::AccountOptions`] when they are too many or too long; [`PublishError`].
 pub fn lies_at(home: &Home, now: Millis, places: &[String]) -> Result<Published, PublishError> {
     if places.len() > limits::LOCATIONS
         || places
             .iter()
             .any(|place| place.len() > limits::LOCATION_BYTES)
     {
-        return Err(PublishError::Wish(format!(
+        return Err(PublishError::AccountOptions(format!(
             "a signed record can list at most {} locations of up to {} bytes each",
             limits::LOCATIONS,
             limits::LOCATION_BYTES

@@ -14,7 +14,7 @@ use ourspace_store::{Feed, Stage};
 
 use super::{
     draft::{Draft, Key, Posted, Relation},
-    fit::{self, wish},
+    fit::{self, options},
     ids::fresh_id,
     inline,
 };
@@ -106,7 +106,7 @@ pub fn published(home: &Home, key: Option<Key>) -> Result<Option<ItemId>, Publis
 fn under(all: &Published, key: Option<Key>) -> Result<Option<ItemId>, PublishError> {
     let found = key.and_then(|key| all.iter().find(|(known, _)| known.has_name_of(&key)));
     match found {
-        Some((known, _)) if Some(*known) != key => Err(wish(
+        Some((known, _)) if Some(*known) != key => Err(options(
             "this key was already used to publish something else; use a new key for each item",
         )),
         found => Ok(found.map(|(_, id)| *id)),
@@ -207,7 +207,7 @@ fn thread(home: &Home, own: Account, relation: &Relation) -> Result<Option<Targe
         if *account != own {
             return Ok(None);
         }
-        return Err(wish(match reader.feed(own)?.tombstone(*id)? {
+        return Err(options(match reader.feed(own)?.tombstone(*id)? {
             Some(_) => format!("{id} was deleted"),
             None => format!("{id} was not found in your feed"),
         }));

@@ -18,10 +18,11 @@ use ourspace_wallet::elsewhere::{self, ElsewhereError};
 
 use super::{Consent, DeviceState, DevicesError, state};
 use crate::{
-    account::{self, check_grant, draft_grant, forget, remember, sign_grant},
-    behind,
+    account,
+    account::{check_grant, draft_grant, forget, remember, sign_grant},
     home::Home,
     identity::Identity,
+    restore_guard,
 };
 
 /// The setting with a revocation that waits: the device, and the record in hex with a
@@ -92,8 +93,8 @@ pub fn draft_revocation(
 ///
 /// # Errors
 /// As [`draft_revocation`].
-pub fn may_revoke(home: &Home, wish: (Account, Keep), now: Millis) -> Result<(), DevicesError> {
-    draft(home, wish, now).map(drop)
+pub fn may_revoke(home: &Home, options: (Account, Keep), now: Millis) -> Result<(), DevicesError> {
+    draft(home, options, now).map(drop)
 }
 
 fn draft(
@@ -109,7 +110,7 @@ fn draft(
     let reader = home.store().read()?;
     let epoch = account::epoch(&reader, account)?;
     let outdated = reader.outdated(account)?.is_some();
-    if keep == Keep::Newest && (outdated || behind::behind(home)?.is_some()) {
+    if keep == Keep::Newest && (outdated || restore_guard::behind(home)?.is_some()) {
         return Err(DevicesError::NotWhole(device));
     }
     let heads = reader.heads(account)?;
@@ -239,7 +240,7 @@ fn keep(
     forget(writer, gone)?;
     // What is here is what is kept.
     writer.feed_is_current(record.record().account)?;
-    behind::forget(writer)?;
+    restore_guard::forget(writer)?;
     writer.remove_setting(REVOCATION)
 }
 

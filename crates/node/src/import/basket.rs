@@ -53,7 +53,7 @@ pub(super) struct Gathered {
 
 /// What is wanted of a source.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Wish<'w> {
+pub(super) struct BasketConfig<'w> {
     pub(super) account: Account,
     pub(super) now: Millis,
     pub(super) since: Option<Millis>,
@@ -67,7 +67,7 @@ pub(super) struct Wish<'w> {
 /// Takes drafts and keeps what they become.
 pub(super) struct Basket<'b> {
     pub(super) workshop: Workshop,
-    wish: Wish<'b>,
+    config: BasketConfig<'b>,
     meter: &'b Meter,
     progress: &'b mut dyn FnMut(Progress),
     bytes: u64,
@@ -77,13 +77,13 @@ pub(super) struct Basket<'b> {
 impl<'b> Basket<'b> {
     /// An empty one.
     pub(super) fn new(
-        wish: Wish<'b>,
+        config: BasketConfig<'b>,
         meter: &'b Meter,
         progress: &'b mut dyn FnMut(Progress),
     ) -> Self {
         Self {
-            workshop: Workshop::new(wish.account, wish.now),
-            wish,
+            workshop: Workshop::new(config.account, config.now),
+            config,
             meter,
             progress,
             bytes: 0,
@@ -92,8 +92,8 @@ impl<'b> Basket<'b> {
     }
 
     /// What is wanted.
-    pub(super) fn wish(&self) -> Wish<'b> {
-        self.wish
+    pub(super) fn config(&self) -> BasketConfig<'b> {
+        self.config
     }
 
     /// Takes a post.
@@ -138,7 +138,7 @@ impl<'b> Basket<'b> {
                 tally.lost_media += 1;
             }
         }
-        if self.wish.linked {
+        if self.config.linked {
             // So the files that are fetched of them are no difference from the source.
             post.missing |= !linked.is_empty();
             post.linked = (!linked.is_empty()).then(|| linked.into_boxed_slice());
@@ -157,7 +157,7 @@ impl<'b> Basket<'b> {
     /// says less than the item is, and would become a worse version of it.
     fn is_own(&self, draft: &Draft) -> bool {
         let identity = draft.identity.as_deref().map(str::parse);
-        matches!(identity, Some(Ok(Target::Item(account, _))) if account == self.wish.account)
+        matches!(identity, Some(Ok(Target::Item(account, _))) if account == self.config.account)
     }
 
     /// Counts an entry that must not be imported.
@@ -177,7 +177,7 @@ impl<'b> Basket<'b> {
         if tally.found.is_multiple_of(STEP) {
             (self.progress)(Progress::Read(self.meter.total()));
         }
-        let wanted = match (self.wish.since, date) {
+        let wanted = match (self.config.since, date) {
             (Some(since), Some(date)) => date >= since,
             _ => true,
         };

@@ -34,13 +34,13 @@ use crate::{
 
 /// Takes files for posts.
 #[derive(Debug)]
-pub(super) struct Porter<'h, 'v> {
+pub(super) struct MediaImporter<'h, 'v> {
     vault: &'v Vault,
     attacher: Attacher<'h>,
     tally: &'v mut Tally,
 }
 
-impl<'h, 'v> Porter<'h, 'v> {
+impl<'h, 'v> MediaImporter<'h, 'v> {
     /// # Errors
     /// [`ImportError::Attach`] when the home cannot be written.
     pub(super) fn new(
@@ -106,8 +106,8 @@ impl<'h, 'v> Porter<'h, 'v> {
         now: Millis,
     ) -> Result<(Option<Attachment>, Option<Attachment>), ImportError> {
         self.attacher.date(now);
-        let taken = |porter: &mut Self, name: &Option<String>, wide| match name {
-            Some(name) => porter.portrait(name, wide),
+        let taken = |importer: &mut Self, name: &Option<String>, wide| match name {
+            Some(name) => importer.portrait(name, wide),
             None => Ok(None),
         };
         let avatar = taken(self, &persona.avatar, false)?;

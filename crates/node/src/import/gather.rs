@@ -8,7 +8,7 @@ use std::{
 
 use super::{
     Progress, Source,
-    basket::{Basket, Gathered, Wish},
+    basket::{Basket, BasketConfig, Gathered},
     error::ImportError,
     input::{Decoded, Meter},
     jsonfeed, mastodon, site,
@@ -24,14 +24,14 @@ use super::{
 /// [`ImportError`].
 pub(super) fn gather(
     source: Source<'_>,
-    wish: Wish<'_>,
+    config: BasketConfig<'_>,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Gathered, ImportError> {
     let meter = Meter::default();
-    let mut basket = Basket::new(wish, &meter, progress);
+    let mut basket = Basket::new(config, &meter, progress);
     match source {
         Source::Path(path) if path.is_dir() => {
-            let vault = Vault::folder(path, wish.scratch)?;
+            let vault = Vault::folder(path, config.scratch)?;
             of_vault(vault, &meter, &mut basket)?;
         }
         Source::Path(path) => {
@@ -41,18 +41,18 @@ pub(super) fn gather(
             };
             let mut file = File::open(path).map_err(fail)?;
             if !file.metadata().map_err(fail)?.is_file() {
-                let file = whole(&mut file, wish.scratch)?;
+                let file = whole(&mut file, config.scratch)?;
                 of_file(file, None, &meter, &mut basket)?;
                 return Ok(basket.gathered);
             }
             let beside = path
                 .parent()
                 .filter(|parent| !parent.as_os_str().is_empty());
-            let beside = Vault::folder(beside.unwrap_or(Path::new(".")), wish.scratch)?;
+            let beside = Vault::folder(beside.unwrap_or(Path::new(".")), config.scratch)?;
             of_file(file, Some(beside), &meter, &mut basket)?;
         }
         Source::Pipe(pipe) => {
-            let file = whole(pipe, wish.scratch)?;
+            let file = whole(pipe, config.scratch)?;
             of_file(file, None, &meter, &mut basket)?;
         }
     }
@@ -108,7 +108,7 @@ fn of_file(
     let head = head(&mut file)?;
     if let Some(packing) = Packing::of(&head) {
         file.rewind().map_err(ImportError::Read)?;
-        let vault = Vault::archive(file, packing, basket.wish().scratch)?;
+        let vault = Vault::archive(file, packing, basket.config().scratch)?;
         return of_vault(vault, meter, basket);
     }
     basket.gathered.vault = beside;

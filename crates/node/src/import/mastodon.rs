@@ -247,7 +247,7 @@ const ACTOR: u64 = 4 << 20;
 /// [`ImportError::Syntax`], [`ImportError::Read`], [`ImportError::Archive`].
 pub(super) fn person(basket: &mut Basket<'_>) -> Result<(), ImportError> {
     let vault = basket.gathered.vault.as_ref();
-    let Some(vault) = vault.filter(|_| basket.wish().profile) else {
+    let Some(vault) = vault.filter(|_| basket.config().profile) else {
         return Ok(());
     };
     let Some(file) = vault.open("actor.json")? else {

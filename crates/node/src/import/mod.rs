@@ -50,17 +50,20 @@ use ourspace_protocol::{
 };
 use ourspace_store::Stage;
 
-pub use self::chapters::{CHAPTERS, Chapter};
 use self::{
-    basket::{Gathered, Wish},
-    files::Porter,
+    basket::{BasketConfig, Gathered},
+    files::MediaImporter,
     merge::{Planned, Planner},
+};
+pub use self::{
+    chapters::{CHAPTERS, Chapter},
+    error::ImportError,
+    report::Report,
 };
 pub(crate) use self::{
     chapters::{of_file as chapters_of, written as written_chapters},
     plain::words,
 };
-pub use self::{error::ImportError, report::Report};
 use crate::{
     home::Home,
     publish::{PublishError, When, publish_after},
@@ -119,7 +122,7 @@ pub fn import(
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Report, ImportError> {
     let account = home.account()?;
-    let wish = Wish {
+    let config = BasketConfig {
         account,
         now,
         since: options.since,
@@ -127,7 +130,7 @@ pub fn import(
         linked: false,
         scratch: home.path(),
     };
-    let mut gathered = gather::gather(source, wish, progress)?;
+    let mut gathered = gather::gather(source, config, progress)?;
     let plan = compare(home, (account, now), &mut gathered)?;
     progress(Progress::Write((plan.posts.len() + plan.own.len()) as u64));
     if options.dry_run {
@@ -150,7 +153,7 @@ pub fn preview(
     source: Source<'_>,
     scratch: &Path,
 ) -> Result<Vec<Item>, ImportError> {
-    let wish = Wish {
+    let config = BasketConfig {
         account,
         now,
         since: None,
@@ -158,7 +161,7 @@ pub fn preview(
         linked: false,
         scratch,
     };
-    let gathered = gather::gather(source, wish, &mut |_| {})?;
+    let gathered = gather::gather(source, config, &mut |_| {})?;
     let empty = MemoryState::new();
     let mut tally = gathered.tally;
     let mut planner = Planner {
@@ -243,16 +246,16 @@ fn take_files<'h>(
     if let Some(vault) = &gathered.vault
         && (named || !waiting.is_empty() || gathered.persona.is_some())
     {
-        let mut porter = Porter::new(home, vault, &mut gathered.tally)?;
+        let mut importer = MediaImporter::new(home, vault, &mut gathered.tally)?;
         for mut post in std::mem::take(&mut waiting) {
-            if porter.attach(&mut post)? {
+            if importer.attach(&mut post)? {
                 waiting.push(post);
             }
         }
         if let Some(persona) = &gathered.persona {
-            portraits = porter.portraits(persona, now)?;
+            portraits = importer.portraits(persona, now)?;
         }
-        let mut taken = porter.finish();
+        let mut taken = importer.finish();
         files::keep(&mut taken, vault, &mut items, &mut gathered.tally)?;
         if let Some(profile) = &mut gathered.own_profile {
             files::keep_portraits(&mut taken, vault, profile)?;

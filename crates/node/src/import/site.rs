@@ -73,7 +73,7 @@ fn check(
         basket.gathered.tally.unsigned = Some(NO_RECORD);
         return Ok((None, None));
     }
-    let report = verify::site(path, None, basket.wish().now, &mut || {})?;
+    let report = verify::site(path, None, basket.config().now, &mut || {})?;
     if report.valid {
         return Ok((report.account, report.timestamp));
     }
@@ -125,7 +125,7 @@ impl From<Fault<Self>> for ImportError {
 /// [`ImportError`].
 pub(super) fn read(vault: Vault, basket: &mut Basket<'_>) -> Result<(), ImportError> {
     let (signed, at) = check(&vault, basket)?;
-    let own = basket.wish().account;
+    let own = basket.config().account;
     let mut author = signed;
     // Without a record the first page says whose it is; a newer program's pages are read as
     // far as they are understood.
@@ -147,7 +147,7 @@ pub(super) fn read(vault: Vault, basket: &mut Basket<'_>) -> Result<(), ImportEr
     if author == Some(own) {
         basket.gathered.signed = at;
         traces(&vault, own, basket)?;
-    } else if basket.wish().profile {
+    } else if basket.config().profile {
         let profile = readable(sources.profile())?;
         basket.gathered.persona = profile.map(persona);
     }
@@ -165,7 +165,7 @@ fn take(
     if !basket.count(Some(item.date)) {
         return Ok(());
     }
-    let now = basket.wish().now;
+    let now = basket.config().now;
     let named = item.attachments.len();
     let here = |attachment: &Attachment| attachment.files().all(|file| vault.has(&file.path));
     item.attachments.retain(here);
@@ -220,7 +220,7 @@ fn traces(vault: &Vault, own: Account, basket: &mut Basket<'_>) -> Result<(), Im
         known.extend(reactions.unwrap_or_default());
     }
     let signed = basket.gathered.signed.is_some();
-    if signed || basket.wish().profile {
+    if signed || basket.config().profile {
         basket.gathered.own_profile = readable(sources.profile())?;
     }
     if signed && let Some(follows) = readable(sources.follows())? {

@@ -13,7 +13,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    basket::{Basket, Gathered, Wish},
+    basket::{Basket, BasketConfig, Gathered},
     chapters::CHAPTERS,
     error::ImportError,
     input::{Decoded, Meter},
@@ -58,7 +58,7 @@ pub(crate) fn read(
     feed: &dyn FeedState,
     (account, now): (Account, Millis),
 ) -> Result<WebPosts, ImportError> {
-    let wish = Wish {
+    let config = BasketConfig {
         account,
         now,
         since: None,
@@ -69,7 +69,7 @@ pub(crate) fn read(
     };
     let meter = Meter::default();
     let mut silent = |_| {};
-    let mut basket = Basket::new(wish, &meter, &mut silent);
+    let mut basket = Basket::new(config, &meter, &mut silent);
     let input = Decoded::new(Cursor::new(bytes), &meter).map_err(ImportError::Read)?;
     basket.gathered.feed = match form(head(bytes)) {
         Form::Xml => xml::read(input, &meter, &mut |draft| basket.take(draft))?,

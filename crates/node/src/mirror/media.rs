@@ -24,8 +24,8 @@ use super::{
     large,
     pause::is_paused,
     pool::there,
-    promise::Promise,
     quotas::Quotas,
+    reservation::Reservation,
     space::{Space, cut, make_room},
     take::wanted,
 };
@@ -98,7 +98,7 @@ pub async fn media(
         note_whole(home, account)?;
         return Ok(MediaDone::default());
     }
-    let mut porter = Porter {
+    let mut fetcher = MediaFetcher {
         home,
         account,
         quotas: match budget {
@@ -108,25 +108,25 @@ pub async fn media(
         left: budget.saturating_sub(used),
         over: 0,
         space: None,
-        promise: Promise::new(home),
+        reservation: Reservation::new(home),
         done: MediaDone::default(),
         seen: HashSet::new(),
         watch,
     };
-    porter.portraits(session).await?;
+    fetcher.portraits(session).await?;
     let mut before = None;
     loop {
-        let (files, last) = porter.wanted(before)?;
-        porter.fetch(files, session).await?;
+        let (files, last) = fetcher.wanted(before)?;
+        fetcher.fetch(files, session).await?;
         match last {
             Some(last) => before = Some(last),
             None => break,
         }
     }
-    if porter.done.missing == 0 {
+    if fetcher.done.missing == 0 {
         note_whole(home, account)?;
     }
-    Ok(porter.done)
+    Ok(fetcher.done)
 }
 
 /// Bytes that may be kept of an account; none where no media are fetched.
@@ -164,7 +164,7 @@ impl<'h> Come<'h> {
     }
 }
 
-struct Porter<'h, 'w> {
+struct MediaFetcher<'h, 'w> {
     home: &'h Home,
     account: Account,
     /// Bytes that may be kept of the account, and in all.
@@ -174,13 +174,13 @@ struct Porter<'h, 'w> {
     /// Bytes that come at the cost of older files.
     over: u64,
     space: Option<Space>,
-    promise: Promise<'h>,
+    reservation: Reservation<'h>,
     done: MediaDone,
     seen: HashSet<Cid>,
     watch: &'w mut (dyn FnMut(MediaDone) + Send),
 }
 
-impl<'h> Porter<'h, '_> {
+impl<'h> MediaFetcher<'h, '_> {
     /// The pictures of the profile.
     async fn portraits(&mut self, session: &mut dyn Session) -> Result<(), MirrorError> {
         let mut files = Vec::new();
@@ -363,7 +363,7 @@ impl<'h> Porter<'h, '_> {
     /// A file for which there was room does not come.
     fn stays_away(&mut self, size: u64) {
         self.over = self.over.saturating_sub(size);
-        self.promise.take_back(size);
+        self.reservation.take_back(size);
     }
 
     fn came(&mut self, (cid, size): (Cid, u64), come: &mut Come<'h>) {
@@ -377,7 +377,7 @@ impl<'h> Porter<'h, '_> {
     /// but only when it has come: whoever names a file and goes empties nobody's home.
     fn has_room(&mut self, size: u64, date: Millis) -> Result<bool, MirrorError> {
         let (quota, total) = self.quotas;
-        if size <= self.left && (total == u64::MAX || self.promise.add(size, total)?) {
+        if size <= self.left && (total == u64::MAX || self.reservation.add(size, total)?) {
             return Ok(true);
         }
         if total == u64::MAX || quota == 0 {
@@ -389,10 +389,10 @@ impl<'h> Porter<'h, '_> {
         };
         let space = self.space.insert(space);
         // What has come and is not kept yet takes up room, too.
-        if space.at(date) < self.promise.bytes().saturating_add(size) {
+        if space.at(date) < self.reservation.bytes().saturating_add(size) {
             return Ok(false);
         }
-        let fits = self.promise.add_within(size, space.under_way(date));
+        let fits = self.reservation.add_within(size, space.under_way(date));
         self.over += if fits { size } else { 0 };
         Ok(fits)
     }
@@ -422,7 +422,7 @@ impl<'h> Porter<'h, '_> {
             }
             Ok::<_, MirrorError>(())
         })?;
-        self.promise.take_back(bytes);
+        self.reservation.take_back(bytes);
         self.space = None;
         if self.over > 0 {
             self.over = 0;

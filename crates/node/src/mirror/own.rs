@@ -16,13 +16,13 @@ use super::{
     batch::{Batch, commit_one},
     error::MirrorError,
     fetch::{Fetcher, Progress},
-    over::start_over,
+    rebase::start_over,
 };
 use crate::{
-    behind::{Behind, behind_in},
     home::Home,
     identity::{Identity, device_key_of},
     publish::{PublishError, When, publish_as},
+    restore_guard::{Behind, behind_in},
 };
 
 /// What became of another device's head.

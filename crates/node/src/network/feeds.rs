@@ -10,7 +10,7 @@ use std::{
 use ourspace_protocol::{account::Account, time::Millis};
 use tokio::{runtime::Handle, sync::Semaphore, task::spawn_blocking};
 
-use super::parts::{Happened, Happenings, Parts};
+use super::adapters::{Adapters, EventBus, NodeEvent};
 use crate::{
     mirror::Quotas,
     webfeeds::{self, WebFeedError},
@@ -30,7 +30,7 @@ pub(super) struct Feeds {
     busy: Arc<Mutex<BTreeMap<Account, Millis>>>,
     asked: Arc<Semaphore>,
     fetched: Arc<Semaphore>,
-    happened: Happenings,
+    happened: EventBus,
 }
 
 /// One feed, until nothing more is done for it.
@@ -42,7 +42,7 @@ struct Turn {
 }
 
 impl Feeds {
-    pub(super) fn new(happened: Happenings) -> Self {
+    pub(super) fn new(happened: EventBus) -> Self {
         Self {
             busy: Arc::default(),
             asked: Arc::new(Semaphore::new(ASKED)),
@@ -52,7 +52,7 @@ impl Feeds {
     }
 
     /// Asks those that are due and not under way.
-    pub(super) fn go(&self, parts: &Parts, now: Millis) {
+    pub(super) fn go(&self, parts: &Adapters, now: Millis) {
         let due = webfeeds::due(&parts.home, now).unwrap_or_else(|error| {
             tracing::warn!(%error, "could not check which web feeds are due");
             Vec::new()
@@ -77,7 +77,7 @@ impl Feeds {
 }
 
 impl Turn {
-    async fn take(mut self, parts: Parts) {
+    async fn take(mut self, parts: Adapters) {
         let clock = Arc::clone(&parts.clock);
         if let Err(error) = self.poll(parts).await {
             tracing::warn!(account = %self.account, %error, "could not refresh a web feed");
@@ -85,7 +85,7 @@ impl Turn {
         }
     }
 
-    async fn poll(&self, parts: Parts) -> Result<(), WebFeedError> {
+    async fn poll(&self, parts: Adapters) -> Result<(), WebFeedError> {
         let (account, feeds) = (self.account, &self.feeds);
         let asked = feeds.asked.acquire().await;
         let (home, web, now) = (
@@ -118,7 +118,7 @@ impl Turn {
 
     fn tell(&self) {
         // Nobody may be listening.
-        self.feeds.happened.tell(Happened::Feed(self.account));
+        self.feeds.happened.tell(NodeEvent::Feed(self.account));
     }
 }
 

@@ -20,9 +20,9 @@ use ourspace_protocol::{
 use tokio::sync::Notify;
 
 use super::{
-    chain::Chain,
+    adapters::{EventBus, NodeEvent},
+    hedged_session::HedgedSession,
     older,
-    parts::{Happened, Happenings},
 };
 use crate::{
     home::Home,
@@ -147,7 +147,7 @@ pub(super) struct Tools {
     pub(super) now: Millis,
     /// Tells of news of the account.
     pub(super) news: Arc<Notify>,
-    pub(super) happened: Happenings,
+    pub(super) happened: EventBus,
 }
 
 impl Tools {
@@ -184,13 +184,13 @@ impl Tools {
         done
     }
 
-    fn session(&self, account: Account, part: Part, locations: &[String]) -> Chain {
+    fn session(&self, account: Account, part: Part, locations: &[String]) -> HedgedSession {
         let all: Vec<String> = self.hints.iter().chain(locations).cloned().collect();
         let open = |way: &Arc<dyn Transport>| match part {
             Part::Trees => way.open(Some(account), &all),
             Part::Media => way.open_media(Some(account), &all),
         };
-        Chain::new(self.transports.iter().map(open).collect())
+        HedgedSession::new(self.transports.iter().map(open).collect())
     }
 
     async fn trees(&self, account: Account, new: &mut bool) -> Result<(), MirrorError> {
@@ -374,7 +374,7 @@ impl Tools {
         let trees = self.trees(account, &mut new).await;
         if new {
             done.new = true;
-            self.happened.tell(Happened::Feed(account));
+            self.happened.tell(NodeEvent::Feed(account));
         }
         trees.is_err()
     }
@@ -395,7 +395,7 @@ impl Tools {
             // A picture that has come looks different in an open page.
             if media.files > told {
                 told = media.files;
-                self.happened.tell(Happened::Feed(account));
+                self.happened.tell(NodeEvent::Feed(account));
             }
         };
         let quotas = Quotas::of(&self.home)?;

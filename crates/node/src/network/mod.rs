@@ -7,23 +7,26 @@
 //!
 //! This room opens no socket: peers, transports and the DHT are behind the seams.
 
-mod chain;
+mod adapters;
+mod announcements;
 mod feeds;
+mod fetch_queue;
+mod hedged_session;
 mod jobs;
-mod news;
 mod older;
-mod parts;
-mod play;
-mod race;
-mod returning;
-mod rounds;
+mod polling;
+mod rate_limit;
+mod resolver;
+mod restore_sync;
 mod runtime;
-mod shares;
+mod streaming;
 mod transfers;
-mod work;
 
-pub use parts::{Clock, Happened, Happenings, Input, Parts};
-pub use play::{Player, Playing};
-pub use race::{Found, Way, resolve};
+pub use adapters::{Adapters, Clock, EventBus, Input, NodeEvent};
+pub use resolver::{Found, ResolverKind, resolve};
 pub use runtime::Runtime;
+pub use streaming::{Player, Playing};
 pub use transfers::{NEWS, Transfer, Transfers};
+
+#[doc(hidden)]
+pub use crate::compat::network::*;

@@ -19,7 +19,7 @@ use crate::home::Home;
 /// What the way by mirrors is called.
 const SWARM: &str = "swarm";
 /// So long they are listened to, and for so many records.
-const PATIENCE: Duration = Duration::from_secs(3);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 const HEARD: usize = 64;
 
 /// The record of the tree that is here, where a newer one is known that does not revoke it.
@@ -47,7 +47,7 @@ pub(super) async fn offered(
         now,
         highest_epoch: heads.epoch(),
     };
-    let (mut lookup, until) = (swarm.resolve(account, &[]), Instant::now() + PATIENCE);
+    let (mut lookup, until) = (swarm.resolve(account, &[]), Instant::now() + LOOKUP_TIMEOUT);
     let (mut offers, mut grants) = (BTreeMap::new(), KnownGrants::new());
     for _ in 0..HEARD {
         let Ok(Some(candidate)) = timeout_at(until, lookup.next()).await else {

@@ -15,20 +15,22 @@ use tokio::{sync::mpsc, task::JoinError};
 use tokio_util::sync::CancellationToken;
 
 use super::{
+    adapters::{Adapters, EventBus, Input, NodeEvent},
+    announcements,
+    announcements::Outcome,
+    fetch_queue::Work,
     jobs::{Done, Tools},
-    news::{self, Outcome},
     older,
-    parts::{Happened, Happenings, Input, Parts},
-    returning::Returning,
-    rounds::Rounds,
-    shares::Shares,
-    work::Work,
+    polling::Rounds,
+    rate_limit::Shares,
+    restore_sync::Returning,
 };
 use crate::{
     HomeError, follows,
     home::Home,
-    mirror::{self, Applied, MirrorError},
-    reached, webfeeds,
+    mirror,
+    mirror::{Applied, MirrorError},
+    replication_status, webfeeds,
 };
 
 /// How often it is looked whether a command has changed something. A command says so, too;
@@ -46,9 +48,9 @@ const INPUTS: usize = 1024;
 /// A node.
 #[derive(Debug)]
 pub struct Runtime {
-    parts: Parts,
+    parts: Adapters,
     inputs: mpsc::Receiver<Input>,
-    happened: Happenings,
+    happened: EventBus,
     own: Account,
     /// Public follows that the network knows of.
     joined: BTreeSet<Account>,
@@ -67,9 +69,9 @@ impl Runtime {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn new(parts: Parts) -> Result<(Self, mpsc::Sender<Input>, Happenings), HomeError> {
+    pub fn new(parts: Adapters) -> Result<(Self, mpsc::Sender<Input>, EventBus), HomeError> {
         let (give, inputs) = mpsc::channel(INPUTS);
-        let happened = Happenings::new();
+        let happened = EventBus::new();
         let own = parts.home.account()?;
         let runtime = Self {
             returning: Returning::begin(&parts)?,
@@ -170,7 +172,7 @@ impl Runtime {
 
     /// Applies news in the order in which it came, as far as each account's share goes.
     async fn admit(&mut self, news: &[Arc<Announcement>]) {
-        for some in news.chunk_by(news::go_together) {
+        for some in news.chunk_by(announcements::go_together) {
             let (now, mut admitted) = (self.now(), Vec::new());
             for one in some {
                 match self.shares.admits(one.record(), now) {
@@ -191,7 +193,7 @@ impl Runtime {
             return Vec::new();
         }
         let home = Arc::clone(&self.parts.home);
-        let applied = tokio::task::spawn_blocking(move || news::apply(&home, some));
+        let applied = tokio::task::spawn_blocking(move || announcements::apply(&home, some));
         applied.await.unwrap_or_default()
     }
 
@@ -221,7 +223,7 @@ impl Runtime {
         }
         self.work.news(&account);
         if shown {
-            self.happened.tell(Happened::Feed(account));
+            self.happened.tell(NodeEvent::Feed(account));
         }
         self.work.push(account, self.now());
     }
@@ -257,9 +259,9 @@ impl Runtime {
             Arc::clone(&self.parts.mirrors),
         );
         let now = self.now();
-        let reach = move || reached::look(&home, &*mirrors, now);
+        let reach = move || replication_status::look(&home, &*mirrors, now);
         match tokio::task::spawn_blocking(reach).await {
-            Ok(Ok(true)) => self.happened.tell(Happened::Feed(self.own)),
+            Ok(Ok(true)) => self.happened.tell(NodeEvent::Feed(self.own)),
             Ok(Err(error)) => {
                 tracing::warn!(%error, "could not update which peers have your newest posts")
             }
@@ -328,7 +330,7 @@ impl Runtime {
             self.parts.push.publish(news).await;
             numbers.push(number);
         }
-        self.happened.tell(Happened::Feed(self.own));
+        self.happened.tell(NodeEvent::Feed(self.own));
         // It is in the node's hands now; the DHT is asked again and again whether it has it.
         let home = Arc::clone(&self.parts.home);
         let removed = tokio::task::spawn_blocking(move || {
@@ -364,11 +366,11 @@ impl Runtime {
             return;
         };
         if done.new {
-            self.happened.tell(Happened::Feed(done.account));
+            self.happened.tell(NodeEvent::Feed(done.account));
         }
         self.work.done(&done, self.now());
         if done.missing {
-            self.happened.tell(Happened::Waiting(done.account));
+            self.happened.tell(NodeEvent::Waiting(done.account));
         }
         match older::here(&self.parts.home, done.account) {
             Ok(record) => self.parts.push.offer_older(done.account, record).await,

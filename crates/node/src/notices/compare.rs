@@ -10,8 +10,8 @@ use ourspace_protocol::{
     hash::sha256,
     limits,
     machine::{
-        dice::Dice,
         mailbox::{Key, Mailbox},
+        rng::Rng,
     },
     message::{Mail, Short, Sums},
     time::Millis,
@@ -75,7 +75,7 @@ pub(super) fn exchange(
     let (missed, wanted) = mailbox.compare(parts, theirs);
     let mut out = notices(reader, target, missed, now)?;
     // By chance: else what is refused again and again would hide the rest.
-    let wanted = Dice::new(now).take(wanted, AT_ONCE);
+    let wanted = Rng::new(now).take(wanted, AT_ONCE);
     if !wanted.is_empty() {
         let marks = wanted;
         out.push(Mail::Wanted { target, marks });
@@ -109,7 +109,7 @@ fn notices(
     let mut out = Vec::new();
     // One record may speak of several items.
     let mut sent = BTreeSet::new();
-    for key in Dice::new(now).take(keys, AT_ONCE) {
+    for key in Rng::new(now).take(keys, AT_ONCE) {
         if let Some(kept) = reader.notice(target, key)?
             && sent.insert(sha256(&kept.record))
         {

@@ -8,16 +8,19 @@
 
 mod compare;
 mod echo;
-mod room;
+mod service;
 mod thread;
 mod view;
 
 pub use crate::mailbox::unheard;
 pub use echo::{Echo, echo, known};
-pub use room::{Letter, Mailroom};
+pub use service::{Letter, NoticeService};
 pub(crate) use thread::filtered_thread;
 pub use thread::{
     Branch, Outline, ThreadEntry, ThreadError, ThreadView, first_of_thread, outline, thread,
 };
 pub use view::{NotificationView, count_unread, item, mark_read, notifications, unread};
 pub(crate) use view::{filtered, filtered_unread};
+
+#[doc(hidden)]
+pub use crate::compat::notices::*;

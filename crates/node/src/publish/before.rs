@@ -9,8 +9,8 @@ use ourspace_store::{Feed, Writer};
 
 use super::PublishError;
 use crate::{
-    behind::{Behind, behind_in},
     identity::Identity,
+    restore_guard::{Behind, behind_in},
 };
 
 /// Checks every part of a change.

@@ -18,7 +18,7 @@ use crate::{
     attach::{AttachError, Attacher, HEAD},
     home::Home,
     import::{CHAPTERS, chapters_of, web::Episode, written_chapters},
-    mirror::{Promise, Quotas, Space, make_room},
+    mirror::{Quotas, Reservation, Space, make_room},
 };
 
 /// Posts whose episodes are fetched: the newest.
@@ -231,14 +231,14 @@ fn attach(
         return Ok(false);
     }
     // Until it is kept.
-    let mut promise = Promise::new(home);
-    promise.add_at_cost(bytes);
+    let mut reservation = Reservation::new(home);
+    reservation.add_at_cost(bytes);
     item.attachments.push(attachment);
     item.attachments.truncate(limits::ATTACHMENTS);
     item.written = Some(item.written() + 1);
     item.edits = item.edits.saturating_add(1);
     keep(home, feed, item, attacher.finish())?;
-    drop(promise);
+    drop(reservation);
     make_room(home, feed.account, (quota, total))?;
     Ok(true)
 }

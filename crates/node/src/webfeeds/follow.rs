@@ -13,7 +13,7 @@ use crate::{compose, home::Home};
 
 /// What is asked of a follow of a web feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct WebWish<'w> {
+pub struct WebFeedOptions<'w> {
     /// Tell nobody. Addresses of paid podcasts and the like hold a secret: those must not
     /// be followed otherwise.
     pub quiet: bool,
@@ -59,14 +59,14 @@ pub fn follow(
     home: &Home,
     now: Millis,
     url: &str,
-    wish: WebWish<'_>,
+    options: WebFeedOptions<'_>,
 ) -> Result<Account, WebFeedError> {
     let wrong = || WebFeedError::Address(url.chars().take(200).collect());
     let url = address::canonical(url).ok_or_else(wrong)?;
-    if !wish.private && address::is_private(&url) {
+    if !options.private && address::is_private(&url) {
         return Err(WebFeedError::Private(url));
     }
-    if !wish.quiet && address::is_private(&url) {
+    if !options.quiet && address::is_private(&url) {
         return Err(WebFeedError::Secret(url));
     }
     let account = address::account(&url);
@@ -81,15 +81,15 @@ pub fn follow(
     let at = at.unwrap_or_else(|| url.clone());
     // The public list first: what it says and the home does not know yet, the next
     // `reconcile` makes up for.
-    if !wish.quiet {
-        compose::follow(home, now, &who, wish.title)?;
+    if !options.quiet {
+        compose::follow(home, now, &who, options.title)?;
     }
     // A follow that becomes quiet begins with the end of the public one, and before it: else
     // `reconcile` would take that for the end of both.
     let since = listed.map_or(now, |written| now.max(written + 1));
     home.store()
-        .write(|writer| begin(writer, since, (&url, &at), wish))?;
-    if wish.quiet && listed.is_some() {
+        .write(|writer| begin(writer, since, (&url, &at), options))?;
+    if options.quiet && listed.is_some() {
         compose::unfollow(home, now, &who)?;
     }
     Ok(account)
@@ -99,7 +99,7 @@ pub fn follow(
 ///
 /// # Errors
 /// [`WebFeedError`] of the store.
-pub fn wish_of(home: &Home, url: &str) -> Result<Option<WebWish<'static>>, WebFeedError> {
+pub fn options_of(home: &Home, url: &str) -> Result<Option<WebFeedOptions<'static>>, WebFeedError> {
     let Some(url) = address::canonical(url) else {
         return Ok(None);
     };
@@ -107,7 +107,7 @@ pub fn wish_of(home: &Home, url: &str) -> Result<Option<WebWish<'static>>, WebFe
     let quiet = listed(home, &Followee::Feed(url))?.is_none();
     let reader = home.store().read()?;
     let (feed, follow) = (reader.web_feed(account)?, reader.follow(account)?);
-    Ok(feed.zip(follow).map(|(feed, follow)| WebWish {
+    Ok(feed.zip(follow).map(|(feed, follow)| WebFeedOptions {
         quiet,
         text_only: follow.text_only,
         quota: follow.quota,
@@ -181,7 +181,7 @@ pub fn reconcile(home: &Home, now: Millis) -> Result<bool, WebFeedError> {
             let account = address::account(&url);
             let known = writer.is_web_feed(account)?;
             if row.value.following && !known && !writer.denies_account(account)? {
-                begin(writer, now, (&url, &url), WebWish::default())?;
+                begin(writer, now, (&url, &url), WebFeedOptions::default())?;
                 changed = true;
             } else if !row.value.following && known && row.written > since(writer, account)? {
                 writer.forget(account)?;
@@ -210,16 +210,16 @@ fn begin(
     writer: &Writer<'_>,
     now: Millis,
     (url, at): (&str, &str),
-    wish: WebWish<'_>,
+    options: WebFeedOptions<'_>,
 ) -> Result<(), WebFeedError> {
     let account = address::account(url);
     let known = writer.follow(account)?;
     let known = known.unwrap_or_else(|| Follow::new(account, now));
     writer.put_follow(&Follow {
         quiet: true,
-        text_only: wish.text_only,
-        quota: wish.quota,
-        since: if wish.quiet { now } else { known.since },
+        text_only: options.text_only,
+        quota: options.quota,
+        since: if options.quiet { now } else { known.since },
         ..known
     })?;
     let fresh = WebFeed {
@@ -232,7 +232,7 @@ fn begin(
         failures: 0,
         error: None,
         gone: false,
-        private: wish.private,
+        private: options.private,
     };
     Ok(writer.put_web_feed(&fresh)?)
 }

@@ -26,5 +26,8 @@ pub use address::{account, canonical};
 pub use card::{CARD, Card, Linked, card};
 pub use discover::discover;
 pub use error::WebFeedError;
-pub use follow::{WebFeedView, WebWish, follow, list_all, reconcile, unfollow, wish_of};
+pub use follow::{WebFeedOptions, WebFeedView, follow, list_all, options_of, reconcile, unfollow};
 pub use poll::{Polled, due, episodes, poll};
+
+#[doc(hidden)]
+pub use crate::compat::webfeeds::*;

@@ -11,9 +11,9 @@ use ourspace_protocol::{
 use ourspace_store::WebFeed;
 use url::Url;
 
-use super::{WebFeedError, unfollow, wish_of};
+use super::{WebFeedError, options_of, unfollow};
 use crate::{
-    follows::{self, FollowError, Wish},
+    follows::{self, AccountOptions, FollowError},
     home::Home,
     site::RECORD,
 };
@@ -63,16 +63,16 @@ pub(super) fn follow_instead(
     (account, base): (Account, String),
     now: Millis,
 ) -> Result<Result<(), FollowError>, WebFeedError> {
-    let before = wish_of(home, &feed.url)?.unwrap_or_default();
-    let wish = Wish {
+    let before = options_of(home, &feed.url)?.unwrap_or_default();
+    let options = AccountOptions {
         quiet: before.quiet,
         text_only: before.text_only,
         quota: before.quota,
-        ..Wish::default()
+        ..AccountOptions::default()
     };
-    let followed = follows::wish_of(home, account).and_then(|known| match known {
+    let followed = follows::options_of(home, account).and_then(|known| match known {
         Some(_) => Ok(()),
-        None => follows::follow(home, now, account, wish),
+        None => follows::follow(home, now, account, options),
     });
     let found = followed.and_then(|()| follows::found_at(home, account, &[base]));
     if found.is_ok() {

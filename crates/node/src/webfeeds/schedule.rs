@@ -30,10 +30,10 @@ pub(super) fn after_answer(
 pub(super) fn after_failure(
     (account, now): (Account, Millis),
     failures: u32,
-    wish: Option<Duration>,
+    options: Option<Duration>,
 ) -> Millis {
     let doubled = SHORTEST.saturating_mul(1 << failures.saturating_sub(1).min(12));
-    let wait = doubled.max(wish.unwrap_or_default()).min(GIVEN_UP);
+    let wait = doubled.max(options.unwrap_or_default()).min(GIVEN_UP);
     now.saturating_add(apart(account, wait))
 }
 
@@ -66,7 +66,8 @@ mod tests {
 
     #[test]
     fn failures_make_the_pause_longer() {
-        let after = |failures, wish| after_failure((Account([0; 20]), 0), failures, wish) / MINUTE;
+        let after =
+            |failures, options| after_failure((Account([0; 20]), 0), failures, options) / MINUTE;
         assert_eq!([1, 2, 3, 4].map(|n| after(n, None)), [15, 30, 60, 120]);
         assert_eq!(after(1, minutes(600)), 600);
         assert_eq!(after(u32::MAX, minutes(1)), 3 * 24 * 60);

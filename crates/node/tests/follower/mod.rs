@@ -1,6 +1,6 @@
 //! A home that follows the filled one, and the files that it keeps.
 
-use ourspace_node::follows::{Wish, follow};
+use ourspace_node::follows::{AccountOptions, follow};
 use ourspace_protocol::dag::Cid;
 use ourspace_testkit::signing::NOW;
 
@@ -9,15 +9,15 @@ use crate::{
     place::Place,
 };
 
-pub(crate) fn follower(author: &Place, wish: Wish<'_>) -> Place {
+pub(crate) fn follower(author: &Place, options: AccountOptions<'_>) -> Place {
     let place = Place::of("follower");
-    follows(&place, author, wish);
+    follows(&place, author, options);
     place
 }
 
 /// Follows an author, and has the newest version of the feed but its media.
-pub(crate) fn follows(place: &Place, author: &Place, wish: Wish<'_>) {
-    follow(&place.home, NOW, author.account(), wish).unwrap();
+pub(crate) fn follows(place: &Place, author: &Place, options: AccountOptions<'_>) {
+    follow(&place.home, NOW, author.account(), options).unwrap();
     tell(&author.home, &place.home, author.account());
     pull(&served(&author.home), &place.home, author.account()).unwrap();
 }

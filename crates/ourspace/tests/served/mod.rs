@@ -13,8 +13,8 @@ use crate::support::Place;
 /// Sends a request as it is, and reads the answer to its end.
 pub(crate) fn send(host: &str, request: &[u8]) -> Reply {
     let mut stream = TcpStream::connect(host).unwrap();
-    let patience = Some(Duration::from_secs(60));
-    stream.set_read_timeout(patience).unwrap();
+    let timeout = Some(Duration::from_secs(60));
+    stream.set_read_timeout(timeout).unwrap();
     stream.write_all(request).unwrap();
     let mut bytes = Vec::new();
     stream.read_to_end(&mut bytes).unwrap();

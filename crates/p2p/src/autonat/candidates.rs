@@ -9,10 +9,10 @@ use std::{
 };
 
 use libp2p::{Multiaddr, PeerId, swarm::ConnectionId};
-use ourspace_protocol::{machine::dice::Dice, seams::is_public};
+use ourspace_protocol::{machine::rng::Rng, seams::is_public};
 
 use super::{Tried, dial_request::DialRequest};
-use crate::dialling::{self, is_relayed};
+use crate::{dial_filter, dial_filter::is_relayed};
 
 /// Addresses at once. Symmetric routers show another one to everybody.
 const MOST: usize = 32;
@@ -54,7 +54,7 @@ pub(super) struct Candidates {
     servers: HashMap<ConnectionId, Server>,
     /// When servers were asked lately.
     lately: VecDeque<Instant>,
-    dice: Dice,
+    rng: Rng,
 }
 
 #[derive(Debug)]
@@ -87,7 +87,7 @@ impl Default for Candidates {
             all: BTreeMap::new(),
             servers: HashMap::new(),
             lately: VecDeque::new(),
-            dice: Dice::new(random()),
+            rng: Rng::new(random()),
         }
     }
 }
@@ -103,13 +103,13 @@ fn random() -> u64 {
 impl Candidates {
     /// Somebody says that this node is at an address.
     pub(super) fn seen(&mut self, address: &Multiaddr, now: Instant) {
-        if let Some(ip @ IpAddr::V4(_)) = dialling::ip(address).filter(|ip| is_public(*ip))
+        if let Some(ip @ IpAddr::V4(_)) = dial_filter::ip(address).filter(|ip| is_public(*ip))
             && !self.all.contains_key(address)
         {
             // The router may have a new address, and then the old one no longer works.
             let other = |known: IpAddr| known.is_ipv4() && known != ip;
             let all = self.all.iter_mut();
-            all.filter(|(known, one)| one.works && dialling::ip(known).is_some_and(other))
+            all.filter(|(known, one)| one.works && dial_filter::ip(known).is_some_and(other))
                 .for_each(|(_, one)| one.due = now);
         }
         if let Some(one) = self.entry(address, now) {
@@ -129,7 +129,7 @@ impl Candidates {
         if let Some(one) = self.entry(address, now) {
             one.due = now;
         }
-        choose(self.servers.values(), address, None, &mut self.dice).is_some()
+        choose(self.servers.values(), address, None, &mut self.rng).is_some()
     }
 
     /// An address may work no longer.
@@ -146,7 +146,7 @@ impl Candidates {
         let translated = from.is_ipv4() && !is_public(from);
         let depends = |ip: IpAddr| ip == from || translated && ip.is_ipv4();
         let all = self.all.iter_mut().filter(|(_, one)| one.works);
-        let all = all.filter(|(address, _)| dialling::ip(address).is_some_and(depends));
+        let all = all.filter(|(address, _)| dial_filter::ip(address).is_some_and(depends));
         let doubtful = all.map(|(address, one)| {
             one.works = false;
             one.due = now;
@@ -154,14 +154,14 @@ impl Candidates {
         });
         let doubtful = doubtful.collect();
         self.all
-            .retain(|address, _| dialling::ip(address) != Some(from));
+            .retain(|address, _| dial_filter::ip(address) != Some(from));
         doubtful
     }
 
     /// What is known of an address: nothing yet, maybe. It takes the place of one that fewer
     /// peers have seen.
     fn entry(&mut self, address: &Multiaddr, now: Instant) -> Option<&mut Candidate> {
-        if dialling::ip(address).is_none() || is_relayed(address) {
+        if dial_filter::ip(address).is_none() || is_relayed(address) {
             return None;
         }
         if !self.all.contains_key(address) && self.all.len() >= MOST {
@@ -221,7 +221,7 @@ impl Candidates {
             }
             let servers = self.servers.values();
             let free = servers.filter(|server| !busy.contains(&server.peer));
-            let Some(server) = choose(free, address, one.last, &mut self.dice) else {
+            let Some(server) = choose(free, address, one.last, &mut self.rng) else {
                 continue;
             };
             busy.insert(server.peer);
@@ -309,18 +309,18 @@ fn choose<'a>(
     servers: impl Iterator<Item = &'a Server>,
     address: &Multiaddr,
     last: Option<PeerId>,
-    dice: &mut Dice,
+    rng: &mut Rng,
 ) -> Option<Server> {
-    let outside = dialling::ip(address).is_some_and(is_public);
+    let outside = dial_filter::ip(address).is_some_and(is_public);
     let able = servers.filter(|server| server.ip.map_or(outside, is_public) == outside);
     // A server that is connected over IPv4 may have no IPv6, and the other way round.
     let version = |ip: IpAddr| ip.is_ipv4();
-    let wanted = dialling::ip(address).map(version);
+    let wanted = dial_filter::ip(address).map(version);
     let able = able.filter(|server| server.ip.is_none_or(|ip| Some(version(ip)) == wanted));
     let (others, same): (Vec<&Server>, Vec<&Server>) =
         able.partition(|server| Some(server.peer) != last);
     let from = if others.is_empty() { same } else { others };
-    let at = usize::try_from(dice.below(from.len() as u64)).unwrap_or_default();
+    let at = usize::try_from(rng.below(from.len() as u64)).unwrap_or_default();
     from.get(at).map(|server| **server)
 }
 

@@ -35,7 +35,7 @@ use self::{
     dial_back::DialBacks,
     dial_request::{DialRequests, Said},
 };
-use crate::dialling::{self, is_relayed};
+use crate::{dial_filter, dial_filter::is_relayed};
 
 /// It is looked so often which addresses are to be tried.
 const LOOK: Duration = Duration::from_secs(5);
@@ -87,7 +87,7 @@ impl Client {
 
     /// Whether this node listens to such addresses at all: by IPv4, by IPv6.
     fn is_able(&self, address: &Multiaddr) -> bool {
-        let kind = |address| dialling::ip(address).map(|ip| ip.is_ipv4());
+        let kind = |address| dial_filter::ip(address).map(|ip| ip.is_ipv4());
         self.listening.iter().any(|own| kind(own) == kind(address))
     }
 
@@ -130,7 +130,7 @@ impl NetworkBehaviour for Client {
         _: Endpoint,
         _: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        let server = (!is_relayed(address)).then(|| dialling::ip(address));
+        let server = (!is_relayed(address)).then(|| dial_filter::ip(address));
         Ok(Either::Left(DialRequests::new(server)))
     }
 
@@ -144,7 +144,7 @@ impl NetworkBehaviour for Client {
             FromSwarm::ExternalAddrConfirmed(new) => self.candidates.confirmed(new.addr, now),
             FromSwarm::ExternalAddrExpired(old) => self.candidates.expired(old.addr, now),
             FromSwarm::ExpiredListenAddr(old) if !is_relayed(old.addr) => {
-                let from = dialling::ip(old.addr).filter(|ip| !ip.is_loopback());
+                let from = dial_filter::ip(old.addr).filter(|ip| !ip.is_loopback());
                 let doubtful = from.map(|from| self.candidates.moved(from, now));
                 let doubtful = doubtful.into_iter().flatten();
                 self.events

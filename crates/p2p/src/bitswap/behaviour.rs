@@ -33,7 +33,7 @@ use super::{
     server::{self, Server},
     session::{TICK, Time},
 };
-use crate::{circuits::CircuitLimits, pace::Meters};
+use crate::{circuits::CircuitLimits, ip_rate_limit::Meters};
 
 /// Wants that one part of the network may send: a node of ours that fetches the smallest files as
 /// fast as it can stays below, and what may come at once is the largest list that anybody needs,

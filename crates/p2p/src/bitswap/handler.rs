@@ -3,7 +3,10 @@
 
 use std::{
     collections::VecDeque,
-    sync::{Arc, atomic::AtomicU64, atomic::Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     task::{Context, Poll},
     time::Duration,
 };
@@ -31,7 +34,7 @@ use super::{
     outbound::{Left, Outgoing, Writer},
     protocol::Protocol,
 };
-use crate::pace::Pace;
+use crate::ip_rate_limit::Pace;
 
 /// Messages whose blocks are being hashed; while there are more, no more are read.
 const CHECKS: usize = 8;

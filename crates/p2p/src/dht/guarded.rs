@@ -21,7 +21,7 @@ use ourspace_protocol::machine::{
 };
 
 use super::{RowStore, place};
-use crate::{pace::Meters, paced::Paced};
+use crate::{ip_rate_limit::Meters, request_rate_limit::Paced};
 
 /// Questions of one part of the network: each costs up to a millisecond where few nodes are known,
 /// for Kademlia looks through all of its buckets then. Whoever begins with hundreds of follows asks a

@@ -4,10 +4,10 @@
 //! so nothing is acknowledged that was not believed. [`Guarded`] tells the store whose
 //! request is being handled, which Kademlia itself does not. [`ipfs`] is the other DHT.
 
-mod budget;
 mod guarded;
 pub(crate) mod ipfs;
 mod providers;
+mod rate_limit;
 mod store;
 
 pub(crate) use self::{guarded::Guarded, store::RowStore};

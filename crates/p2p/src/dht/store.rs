@@ -14,10 +14,10 @@ use ourspace_protocol::{
         density::{self, Spacing},
         rows::{Key, Put, Room, RowRefusal, Rows, Situation},
     },
-    seams::RowShelf,
+    seams::DhtStore,
 };
 
-use super::{budget::Budgets, place, place_of_key, providers::Providers};
+use super::{place, place_of_key, providers::Providers, rate_limit::Budgets};
 use crate::config::Clock;
 
 /// Refusals that wait to be looked at.
@@ -37,7 +37,7 @@ pub(crate) struct RowStore {
     own: PeerId,
     rows: Rows,
     providers: Providers,
-    shelf: Option<Arc<dyn RowShelf>>,
+    shelf: Option<Arc<dyn DhtStore>>,
     clock: Clock,
     /// Where the nodes stand that are known.
     known: Vec<Key>,
@@ -54,7 +54,7 @@ impl RowStore {
     pub(crate) fn new(
         own: PeerId,
         room: Room,
-        shelf: Option<Arc<dyn RowShelf>>,
+        shelf: Option<Arc<dyn DhtStore>>,
         clock: Clock,
     ) -> Self {
         let mut store = Self {

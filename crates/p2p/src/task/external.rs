@@ -14,7 +14,7 @@ use super::Task;
 use crate::{
     address::{host_name, is_outside, is_quic},
     autonat::Tried,
-    dialling, dns,
+    dial_filter, dns,
 };
 
 /// Between lookups of the names: after an answer, and after a failure.
@@ -110,7 +110,8 @@ impl Task {
             external.verified.insert(tried.address.clone());
         } else if !tried.works && tried.changed {
             external.verified.remove(&tried.address);
-            let same_ip = |one: &&Multiaddr| dialling::ip(one) == dialling::ip(&tried.address);
+            let same_ip =
+                |one: &&Multiaddr| dial_filter::ip(one) == dial_filter::ip(&tried.address);
             for address in configured.iter().filter(same_ip) {
                 if !external.verified.contains(address) {
                     self.swarm.remove_external_address(address);

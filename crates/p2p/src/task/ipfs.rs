@@ -16,7 +16,7 @@ use libp2p::{
     kad::{self, QueryId},
     swarm::{ConnectionId, FromSwarm, NetworkBehaviour as _, behaviour::ExternalAddrConfirmed},
 };
-use ourspace_protocol::{account::Account, dag::Cid, machine::dice::Dice, time::Millis};
+use ourspace_protocol::{account::Account, dag::Cid, machine::rng::Rng, time::Millis};
 use tokio::task::{JoinError, JoinSet};
 
 use self::{
@@ -29,7 +29,7 @@ pub(super) use self::{
 };
 use super::{
     Task,
-    offers::Offers,
+    provide::Offers,
     queries::{For, Heard},
     routes::route,
 };
@@ -37,8 +37,8 @@ use crate::{
     address::{is_outside, is_supported},
     bitswap::Blocks,
     config::{Config, Ipfs},
-    dht,
-    dialling::{self, is_relayed},
+    dht, dial_filter,
+    dial_filter::is_relayed,
     internet::{IpfsState, IpfsStatus},
 };
 
@@ -72,11 +72,11 @@ pub(super) struct Side {
 }
 
 impl Side {
-    pub(super) fn new(config: &Config, bootstrap: Bootstrap, dice: Dice) -> Self {
+    pub(super) fn new(config: &Config, bootstrap: Bootstrap, rng: Rng) -> Self {
         Self {
             which: config.switches.ipfs,
             blocks: Arc::clone(&config.blocks),
-            offers: Offers::new(dice),
+            offers: Offers::new(rng),
             checks: JoinSet::new(),
             lookups: HashMap::new(),
             open: BTreeMap::new(),
@@ -115,7 +115,7 @@ impl Side {
 
     /// Whether an address from the DHT may be dialled.
     fn may_dial(&self, address: &Multiaddr) -> bool {
-        let private = dialling::ip(address).is_some() && !is_outside(address);
+        let private = dial_filter::ip(address).is_some() && !is_outside(address);
         is_supported(address) && !(private && self.which == Ipfs::Public)
     }
 
@@ -185,7 +185,7 @@ impl Side {
 impl Task {
     /// Looks which roots are the newest.
     pub(super) fn note_newest(&mut self, now: Millis) {
-        for (account, heads) in &self.talk.heads {
+        for (account, heads) in &self.gossip.heads {
             if let Some(newest) = heads.newest() {
                 let root = newest.record().root;
                 if self.ipfs.offers.newest(*account, root, now) {
@@ -269,7 +269,7 @@ impl Task {
     pub(super) fn look_in_ipfs(&mut self, session: u64, account: Account) {
         self.search_ipfs(Some(account), Waiter::Session(session));
         let now = self.now();
-        let newest = self.talk.heads(account).and_then(|heads| heads.newest());
+        let newest = self.gossip.heads(account).and_then(|heads| heads.newest());
         let root = newest.map(|head| head.record().root);
         let side = &mut self.ipfs;
         if let (Some(root), Some(ipfs)) = (root, self.swarm.behaviour_mut().ipfs.as_mut())
@@ -421,7 +421,7 @@ impl Task {
             peer.way.ipfs_server && !needed && !again.is_named(id) && peer.since + idle <= now
         });
         for peer in unused.map(|(id, _)| *id).collect::<Vec<_>>() {
-            self.swarm.behaviour_mut().lines.hang_up(peer);
+            self.swarm.behaviour_mut().peer_protocol.hang_up(peer);
         }
     }
 

@@ -18,7 +18,8 @@ use ourspace_protocol::time::Millis;
 use super::{Task, observed::Observed};
 use crate::{
     address::{is_outside, is_supported},
-    dialling::{self, is_relayed},
+    dial_filter,
+    dial_filter::is_relayed,
 };
 
 /// A connection is closed so long after there is a better one: what was in flight has arrived by then.
@@ -85,7 +86,7 @@ impl Task {
             (true, true) => Quality::Limited,
         };
         let (remote, reach) = (endpoint.get_remote_address(), &mut self.desk.reach);
-        let ip = dialling::ip(remote).filter(|_| quality == Quality::Direct);
+        let ip = dial_filter::ip(remote).filter(|_| quality == Quality::Direct);
         if ip.is_some() {
             reach.neighbours.connected(peer, remote);
         }
@@ -97,7 +98,7 @@ impl Task {
             quality,
             since,
             ip,
-            relay: dialling::peer(remote).filter(|_| is_relayed(remote)),
+            relay: dial_filter::peer(remote).filter(|_| is_relayed(remote)),
             unsolicited,
             upgraded: false,
         };
@@ -133,7 +134,7 @@ impl Task {
         let mut seen = BTreeSet::new();
         relayed.retain(|address| {
             let untried = |relay| !circuits.limits(relay) && seen.insert(relay);
-            quality == Quality::Limited && dialling::peer(address).is_some_and(untried)
+            quality == Quality::Limited && dial_filter::peer(address).is_some_and(untried)
         });
         // Each relay by itself: the first one to answer may be another limited one.
         let relayed = relayed.into_iter().take(3).map(|address| vec![address]);
@@ -157,7 +158,7 @@ impl Task {
             .filter(|peer| self.peers.speaks(peer) && direct.iter().all(|one| one.peer != *peer))
             .collect();
         for peer in peers {
-            self.swarm.behaviour_mut().lines.hang_up(peer);
+            self.swarm.behaviour_mut().peer_protocol.hang_up(peer);
             self.desk.reach.again.note(peer, None, now);
         }
     }

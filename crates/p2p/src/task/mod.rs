@@ -3,26 +3,26 @@
 //! Commands and the network's events go in, answers and [`Event`]s come out. What is
 //! decided, the machines of the protocol decide; here it is only carried out.
 
-mod again;
 mod backoff;
+mod conn_limit;
 mod external;
+mod gossip;
 mod ipfs;
 mod links;
+mod maintenance;
+mod notices;
 mod observed;
-mod offers;
 mod peers;
-mod post;
+mod provide;
 mod queries;
 mod ranges;
-mod reach;
+mod reachability;
+mod reconnect;
 mod regions;
 mod relays;
 mod report;
 mod routes;
-mod surplus;
 mod swarm;
-mod talk;
-mod upkeep;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -43,23 +43,25 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use self::{
+    gossip::{Do, Gossip},
     ipfs::{Bootstrap, Waiter},
     peers::Peers,
     queries::Queries,
     ranges::Ranges,
-    reach::Reach,
+    reachability::Reach,
     regions::Unasked,
-    talk::{Do, Talk},
 };
 use crate::{
     NodeError,
     address::parse,
-    behaviour::{self, Behaviour},
+    behaviour,
+    behaviour::Behaviour,
     config::{Clock, Config},
-    counted::Meter,
     handle::{Command, Event, Join, Node, Way},
     internet::Internet,
-    transport::{self, Kinds},
+    metering::Meter,
+    transport,
+    transport::Kinds,
 };
 
 /// Commands that wait.
@@ -80,7 +82,7 @@ pub struct Task {
     commands: mpsc::Receiver<Command>,
     events: mpsc::Sender<Event>,
     clock: Clock,
-    talk: Talk,
+    gossip: Gossip,
     queries: Queries,
     peers: Peers,
     upkeep: Upkeep,
@@ -103,7 +105,7 @@ struct Desk {
     ranges: Ranges,
     /// Nodes of crowded regions that are asked for rows as soon as they speak.
     unasked: Vec<Unasked>,
-    leases: surplus::Leases,
+    leases: conn_limit::Leases,
     /// What connections over memory have carried.
     memory: Meter,
 }
@@ -119,7 +121,7 @@ impl Desk {
             early: BTreeSet::new(),
             ranges: Ranges::new(config.blocks.clone()),
             unasked: Vec::new(),
-            leases: surplus::Leases::beside(config.budget.connections as usize),
+            leases: conn_limit::Leases::beside(config.budget.connections as usize),
             memory,
         }
     }
@@ -171,24 +173,24 @@ impl Task {
         let reach = Reach::new(built.relayed, built.neighbours, external);
         let (commands, come) = mpsc::channel(COMMANDS);
         let (events, told) = mpsc::channel(EVENTS);
-        let mut dice = behaviour::dice(&own);
+        let mut rng = behaviour::rng(&own);
         let mut task = Self {
             swarm,
             commands: come,
             events,
             clock: config.clock.clone(),
-            upkeep: Upkeep::new(behaviour::dice(&own)),
+            upkeep: Upkeep::new(behaviour::rng(&own)),
             queries: {
-                dice.roll();
-                Queries::new(config.budget.replicas.get(), dice.clone())
+                rng.roll();
+                Queries::new(config.budget.replicas.get(), rng.clone())
             },
-            talk: {
-                dice.roll();
-                Talk::new(dice.clone())
+            gossip: {
+                rng.roll();
+                Gossip::new(rng.clone())
             },
             ipfs: {
-                dice.roll();
-                ipfs::Side::new(config, bootstrap(internet)?, dice.clone())
+                rng.roll();
+                ipfs::Side::new(config, bootstrap(internet)?, rng.clone())
             },
             peers: Peers::default(),
             desk: Desk::new(config, reach, built.memory),
@@ -242,7 +244,7 @@ impl Task {
 
     fn until_wake(&self) -> Duration {
         let wakes = [
-            self.talk.wake(),
+            self.gossip.wake(),
             self.queries.wake(),
             self.upkeep.wake(),
             self.ipfs.wake(),
@@ -258,7 +260,7 @@ impl Task {
     fn put_soon(&mut self, news: &Announcement, now: Millis) {
         let record = news.record().record();
         self.upkeep.published(record.account, now);
-        let before = self.talk.heads(record.account);
+        let before = self.gossip.heads(record.account);
         if before.is_some_and(|heads| heads.epoch() < record.epoch) {
             self.upkeep.revoked(record.account, now);
         }
@@ -274,20 +276,20 @@ impl Task {
                 self.rows().stop_providing(&swarm::row_key(account));
                 self.upkeep.leave(account);
                 self.offer_no_more(account);
-                let out = self.talk.leave(account, now);
+                let out = self.gossip.leave(account, now);
                 self.carry_out(out);
             }
             Command::Publish(news) => {
                 self.put_soon(&news, now);
-                let out = self.talk.publish(news, now);
+                let out = self.gossip.publish(news, now);
                 self.carry_out(out);
                 self.note_newest(now);
             }
             Command::Learnt(news) => {
-                let out = self.talk.take_in(news, now);
+                let out = self.gossip.take_in(news, now);
                 self.carry_out(out);
             }
-            Command::Older(account, record) => self.talk.offer_older(account, *record),
+            Command::Older(account, record) => self.gossip.offer_older(account, *record),
             Command::Count(what) => self.count(what, 1),
             Command::Put(account, tell) => self.put_row(account, Some(tell)),
             Command::Resolve(account, Way::Dht, found) => {
@@ -301,7 +303,7 @@ impl Task {
             Command::Dial(address, tell) => drop(tell.send(self.dial(&address))),
             Command::HangUp(peer) => {
                 if let Ok(peer) = peer.parse() {
-                    self.swarm.behaviour_mut().lines.hang_up(peer);
+                    self.swarm.behaviour_mut().peer_protocol.hang_up(peer);
                 }
             }
             Command::Status(tell) => drop(tell.send(self.status())),
@@ -318,7 +320,7 @@ impl Task {
 
     /// Asks the connected mirrors of an account for its records, or else searches for mirrors.
     fn ask_mirrors(&mut self, account: Account, found: mpsc::Sender<Candidate>) {
-        let mut members = self.talk.members(account);
+        let mut members = self.gossip.members(account);
         members.truncate(ASKED);
         if members.is_empty() {
             let rows = &mut self.swarm.behaviour_mut().rows;
@@ -326,7 +328,7 @@ impl Task {
             self.queries.seek(rows, wanted, found.clone());
             return self.search_ipfs(Some(account), Waiter::Records(found));
         }
-        let out = self.talk.ask(&members, account, &found);
+        let out = self.gossip.ask(&members, account, &found);
         self.carry_out(out);
     }
 
@@ -335,7 +337,7 @@ impl Task {
         self.rows().store_mut().set_followed(key, true);
         self.upkeep.join(account, own, now);
         self.ipfs.join(account, own);
-        let out = self.talk.join(account, heads, now);
+        let out = self.gossip.join(account, heads, now);
         self.carry_out(out);
         self.note_newest(now);
     }
@@ -355,7 +357,7 @@ impl Task {
 
     /// Gives a session the connected nodes that keep the feed; says whether there are any.
     pub(super) fn give_members(&self, session: u64, account: Account) -> bool {
-        let members = self.talk.members(account);
+        let members = self.gossip.members(account);
         let members: Vec<String> = members.iter().map(PeerId::to_string).collect();
         let bitswap = self.swarm.behaviour().bitswap.handle();
         bitswap.add_providers(session, &members) > 0
@@ -377,13 +379,13 @@ impl Task {
             match one {
                 Do::Send(peer, frame) => {
                     self.count("bytes_talked", frame.len() as u64);
-                    self.swarm.behaviour_mut().lines.send(peer, frame);
+                    self.swarm.behaviour_mut().peer_protocol.send(peer, frame);
                 }
                 Do::Tell(event) => self.tell(event),
                 Do::Mail(peer, mail) => self.mail(peer, mail),
                 Do::Fault(peer, what) => self.fault(peer, what),
                 Do::Count(what) => self.count(what, 1),
-                Do::EndOlder(peer) => self.swarm.behaviour_mut().lines.end_older(peer),
+                Do::EndOlder(peer) => self.swarm.behaviour_mut().peer_protocol.end_older(peer),
                 Do::Clock(peer, clock) => {
                     let ahead = clock.cast_signed().saturating_sub(self.now().cast_signed());
                     if let Some(peer) = self.peers.get_mut(&peer) {
@@ -423,7 +425,7 @@ impl Task {
         let now = self.now();
         if self.peers.fault(&peer, now) {
             self.count("peers_silenced", 1);
-            self.swarm.behaviour_mut().lines.hang_up(peer);
+            self.swarm.behaviour_mut().peer_protocol.hang_up(peer);
         }
     }
 

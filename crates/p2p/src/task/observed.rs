@@ -18,7 +18,8 @@ use ourspace_protocol::time::Millis;
 use super::Task;
 use crate::{
     address::{is_ipv6, is_outside, is_quic, port},
-    dialling::{self, is_relayed},
+    dial_filter,
+    dial_filter::is_relayed,
 };
 
 /// Observations that are remembered.
@@ -63,8 +64,11 @@ impl Task {
             return;
         }
         let first = observed.addresses.is_empty();
-        let mut ips = observed.addresses.iter().map(|(one, _)| dialling::ip(one));
-        let new_ip = !ips.any(|ip| ip == dialling::ip(address));
+        let mut ips = observed
+            .addresses
+            .iter()
+            .map(|(one, _)| dial_filter::ip(one));
+        let new_ip = !ips.any(|ip| ip == dial_filter::ip(address));
         observed.addresses.push_front((address.clone(), peer));
         observed.addresses.truncate(REMEMBERED);
         if first {
@@ -85,7 +89,7 @@ impl Task {
             !is_relayed(own) && !is_quic(own) && is_ipv6(own) == is_ipv6(observed)
         };
         let own = self.swarm.listeners().find(tcp).and_then(port);
-        if let (Some(ip), Some(port)) = (dialling::ip(observed), own) {
+        if let (Some(ip), Some(port)) = (dial_filter::ip(observed), own) {
             let address = Multiaddr::from(ip).with(Protocol::Tcp(port));
             let autonat = &mut self.swarm.behaviour_mut().reach.autonat;
             autonat.on_swarm_event(candidate(&address));

@@ -10,8 +10,8 @@ use libp2p::{Multiaddr, PeerId, core::ConnectedPoint, multiaddr::Protocol};
 use ourspace_protocol::{machine::rate::Rate, time::Millis};
 
 use crate::{
-    dialling,
-    rates::{Left, Part},
+    dial_filter,
+    token_bucket::{Left, Part},
 };
 
 /// Addresses of one peer that are looked at.
@@ -285,7 +285,9 @@ impl Peer {
         };
         let relayed = |address: &Multiaddr| address.iter().any(|part| part == Protocol::P2pCircuit);
         let direct = addresses.iter().take(LISTENS).filter(|one| !relayed(one));
-        let mut there = direct.filter(|one| dialling::ip(one) == Some(ip)).map(bare);
+        let mut there = direct
+            .filter(|one| dial_filter::ip(one) == Some(ip))
+            .map(bare);
         let thought = bare(&self.address);
         if there.clone().any(|one| one == thought) {
             self.way.lasting = true;

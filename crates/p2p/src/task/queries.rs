@@ -12,7 +12,7 @@ use libp2p::{
 use ourspace_protocol::{
     account::Account,
     heads::Heads,
-    machine::{density::Density, dice::Dice, lookup::Lookup, rows},
+    machine::{density::Density, lookup::Lookup, rng::Rng, rows},
     record::SignedRecord,
     seams::Candidate,
     time::Millis,
@@ -59,7 +59,7 @@ pub(super) enum Heard {
     /// Nodes that are said to have what was looked for, and for what.
     Providers(Vec<PeerId>, For),
     /// Nodes that are said to keep the feed of an account; and who wants to see what they say.
-    Keepers(Vec<PeerId>, Account, mpsc::Sender<Candidate>),
+    AccountProviders(Vec<PeerId>, Account, mpsc::Sender<Candidate>),
     /// There are no more for a session.
     SearchOver(u64),
 }
@@ -97,14 +97,14 @@ pub(super) struct Queries {
     known: KnownGrants,
     regions: Regions<Purpose>,
     density: Density,
-    dice: Dice,
+    rng: Rng,
     /// Nodes that a row should be at.
     pub(super) replicas: usize,
 }
 
 impl Queries {
     /// None yet; rows are kept at so many nodes.
-    pub(super) fn new(replicas: usize, dice: Dice) -> Self {
+    pub(super) fn new(replicas: usize, rng: Rng) -> Self {
         Self {
             looking: HashMap::new(),
             finding: HashMap::new(),
@@ -114,7 +114,7 @@ impl Queries {
             known: KnownGrants::new(),
             regions: Regions::default(),
             density: Density::new(replicas),
-            dice,
+            rng,
             replicas,
         }
     }
@@ -311,7 +311,7 @@ impl Queries {
             let mut heard = Vec::new();
             if let Ok(kad::GetProvidersOk::FoundProviders { providers, .. }) = result {
                 let peers = providers.into_iter().collect();
-                heard.push(Heard::Keepers(peers, *account, found.clone()));
+                heard.push(Heard::AccountProviders(peers, *account, found.clone()));
             }
             if last {
                 self.seeking.remove(&query);

@@ -13,7 +13,7 @@ use super::Task;
 use crate::{
     bitswap::Blocks,
     ranges::{Request, Response},
-    rates::Left,
+    token_bucket::Left,
 };
 
 /// Requests of one peer: each may cost rendering a page.
@@ -49,7 +49,7 @@ impl Ranges {
 impl Task {
     /// The connected mirrors of an account that are behind limited circuits.
     pub(super) fn limited_mirrors(&self, account: Account) -> Vec<PeerId> {
-        let mut mirrors = self.talk.members(account);
+        let mut mirrors = self.gossip.members(account);
         if mirrors.is_empty() {
             // A quiet follow has no members.
             mirrors = self.reached_providers(Some(account));

@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use libp2p::{PeerId, swarm::DialError};
 use ourspace_protocol::{
-    account::Account, machine::density::Spacing, machine::rows::Key, seams::Candidate, time::Millis,
+    account::Account,
+    machine::{density::Spacing, rows::Key},
+    seams::Candidate,
+    time::Millis,
 };
 use tokio::sync::mpsc;
 
@@ -12,7 +15,7 @@ use super::Task;
 use crate::dht;
 
 /// So long is waited for a node of a region to speak.
-const PATIENCE: Millis = 10_000;
+const PEER_TIMEOUT: Millis = 10_000;
 /// Nodes that are waited for at once.
 const UNASKED: usize = 1_024;
 
@@ -135,7 +138,7 @@ impl Task {
         // What this node follows, it takes in without anybody waiting for it.
         let found = found.unwrap_or_else(|| mpsc::channel(1).0);
         let own = *self.swarm.local_peer_id();
-        let until = self.now() + PATIENCE;
+        let until = self.now() + PEER_TIMEOUT;
         let mut ready = Vec::new();
         for peer in peers.into_iter().filter(|peer| *peer != own) {
             if self.peers.get_mut(&peer).is_some_and(|peer| peer.speaks) {
@@ -160,7 +163,7 @@ impl Task {
                 });
             }
         }
-        let out = self.talk.ask(&ready, account, &found);
+        let out = self.gossip.ask(&ready, account, &found);
         self.carry_out(out);
     }
 
@@ -170,7 +173,7 @@ impl Task {
         let (now, later): (Vec<_>, Vec<_>) = all.into_iter().partition(|one| one.peer == peer);
         self.desk.unasked = later;
         for one in now {
-            let out = self.talk.ask(&[peer], one.account, &one.found);
+            let out = self.gossip.ask(&[peer], one.account, &one.found);
             self.carry_out(out);
         }
     }

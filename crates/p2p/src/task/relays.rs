@@ -12,10 +12,7 @@ use libp2p::{Multiaddr, PeerId, StreamProtocol, core::transport::ListenerId, mul
 use ourspace_protocol::time::Millis;
 
 use super::{Task, backoff::Backoff, peers::Peer};
-use crate::{
-    address::without_peer,
-    dialling::{self, is_relayed},
-};
+use crate::{address::without_peer, dial_filter, dial_filter::is_relayed};
 
 /// The protocol that relays speak.
 pub(super) const HOP: StreamProtocol = StreamProtocol::new("/libp2p/circuit/relay/0.2.0/hop");
@@ -179,7 +176,7 @@ impl Task {
         let Some(reservation) = self.desk.reach.relays.reservations.get_mut(&listener) else {
             return;
         };
-        if dialling::peer(address) == Some(reservation.relay) {
+        if dial_filter::peer(address) == Some(reservation.relay) {
             reservation.addresses.push(address.clone());
             self.add_external(address);
         }

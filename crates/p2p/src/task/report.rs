@@ -6,9 +6,11 @@ use ourspace_protocol::seams::{Mirrors, Presence};
 use super::Task;
 use crate::{
     address::{is_ipv6, is_outside},
-    dialling::{self, is_relayed},
+    dial_filter,
+    dial_filter::is_relayed,
     internet::Connectivity,
-    status::{self, Status},
+    status,
+    status::Status,
 };
 
 impl Task {
@@ -40,16 +42,16 @@ impl Task {
         counts.insert("named_away", away as u64);
         let provided = self.rows().store_mut().provided().count();
         counts.insert("keys_provided", provided as u64);
-        let lines = &self.swarm.behaviour().lines;
+        let peer_protocol = &self.swarm.behaviour().peer_protocol;
         let peers = self.peers.iter().map(|(id, peer)| status::Peer {
             peer: id.to_string(),
             address: peer.address.to_string(),
             lasting: peer.way.lasting,
             agent: peer.agent.clone(),
-            relayed: peer.way.relayed && lines.is_relayed(id),
+            relayed: peer.way.relayed && peer_protocol.is_relayed(id),
             punched: peer.way.punched,
             speaks: peer.speaks,
-            overlap: self.talk.overlap(*id),
+            overlap: self.gossip.overlap(*id),
             round_trip: peer
                 .round_trip
                 .map(|time| u64::try_from(time.as_micros()).unwrap_or(u64::MAX)),
@@ -81,8 +83,8 @@ impl Task {
 
     pub(super) fn presence(&self) -> Presence {
         let bitswap = &self.swarm.behaviour().bitswap;
-        let accounts = self.talk.heads.iter().map(|(account, heads)| {
-            let members = self.talk.members(*account);
+        let accounts = self.gossip.heads.iter().map(|(account, heads)| {
+            let members = self.gossip.members(*account);
             let mirrors = Mirrors {
                 connected: members.len(),
                 limited: members.iter().filter(|id| bitswap.is_limited(id)).count(),
@@ -92,7 +94,7 @@ impl Task {
         });
         // On one machine there is no other network to be in.
         let local = self.desk.reach.neighbours.is_local();
-        let is_remote = |at: &Multiaddr| local || dialling::ip(at).is_none() || is_outside(at);
+        let is_remote = |at: &Multiaddr| local || dial_filter::ip(at).is_none() || is_outside(at);
         let speaking = self.peers.iter().filter(|(_, peer)| peer.speaks);
         Presence {
             peers: self.peers.speaking(),

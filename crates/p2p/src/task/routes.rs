@@ -9,9 +9,9 @@ use libp2p::{Multiaddr, PeerId, identify, kad::store::RecordStore, swarm::Connec
 use super::{Task, relays::HOP};
 use crate::{
     address::{is_ipv6, is_outside, is_supported},
-    dht,
-    dialling::{self, is_relayed},
-    lines,
+    dht, dial_filter,
+    dial_filter::is_relayed,
+    peer_protocol,
 };
 
 /// Addresses of one node that are told to others.
@@ -29,7 +29,7 @@ impl Task {
             }
             let relays = info.protocols.contains(&HOP);
             // Links carry IP addresses only, so a relay that was dialled by name needs one.
-            if relays && dialling::ip(&known.address).is_none() {
+            if relays && dial_filter::ip(&known.address).is_none() {
                 let mut listed = info.listen_addrs.iter();
                 let public =
                     |one: &&Multiaddr| is_outside(one) && is_supported(one) && !is_relayed(one);
@@ -53,7 +53,7 @@ impl Task {
         }
         self.observed_at(peer, link, &info.observed_addr);
         self.upgrade_link(link, &info.listen_addrs);
-        if info.protocols.contains(&lines::NAME) {
+        if info.protocols.contains(&peer_protocol::NAME) {
             let public = info.listen_addrs.iter();
             let public = public.filter(|one| is_outside(one) && is_supported(one));
             let public: Vec<Multiaddr> = public.cloned().collect();

@@ -14,8 +14,8 @@ use super::{
 use crate::{
     behaviour::{BehaviourEvent, ReachEvent},
     bitswap,
-    dialling::is_relayed,
-    lines,
+    dial_filter::is_relayed,
+    peer_protocol,
 };
 
 impl Task {
@@ -32,7 +32,7 @@ impl Task {
                 self.linked(peer_id, connection_id, &endpoint);
                 self.ipfs.searches.dial_ended(connection_id, now);
                 if self.peers.is_silenced(&peer_id, now) {
-                    self.swarm.behaviour_mut().lines.hang_up(peer_id);
+                    self.swarm.behaviour_mut().peer_protocol.hang_up(peer_id);
                     return;
                 }
                 self.peers.connected(peer_id, &endpoint, now);
@@ -107,7 +107,7 @@ impl Task {
 
     fn behaviour_event(&mut self, event: BehaviourEvent) {
         match event {
-            BehaviourEvent::Lines(event) => self.line_event(event),
+            BehaviourEvent::PeerProtocol(event) => self.line_event(event),
             BehaviourEvent::Rows(event) => self.rows_event(event),
             BehaviourEvent::Ipfs(event) => self.ipfs_event(event),
             BehaviourEvent::Identify(identify::Event::Received {
@@ -158,44 +158,44 @@ impl Task {
         }
     }
 
-    fn line_event(&mut self, event: lines::Event) {
+    fn line_event(&mut self, event: peer_protocol::Event) {
         let now = self.now();
         match event {
-            lines::Event::Open(peer) => {
+            peer_protocol::Event::Open(peer) => {
                 if let Some(peer) = self.peers.get_mut(&peer) {
                     peer.speaks = true;
                 }
-                let out = self.talk.opened(peer, now);
+                let out = self.gossip.opened(peer, now);
                 self.carry_out(out);
                 self.ask_who_speaks(peer);
                 self.queries.met(&mut self.swarm.behaviour_mut().rows, peer);
             }
-            lines::Event::Another(peer) => {
+            peer_protocol::Event::Another(peer) => {
                 // It may have lost the one before, and forgotten what was said on that.
-                let out = self.talk.introduce(peer, now);
+                let out = self.gossip.introduce(peer, now);
                 self.carry_out(out);
             }
-            lines::Event::Moved(peer) => {
-                let out = self.talk.introduce(peer, now);
+            peer_protocol::Event::Moved(peer) => {
+                let out = self.gossip.introduce(peer, now);
                 self.carry_out(out);
             }
-            lines::Event::Closed(peer) => {
-                let out = self.talk.closed(peer, now);
+            peer_protocol::Event::Closed(peer) => {
+                let out = self.gossip.closed(peer, now);
                 self.carry_out(out);
             }
-            lines::Event::Frame(peer, frame) => {
+            peer_protocol::Event::Frame(peer, frame) => {
                 if !self.peers.may_speak(&peer, now) {
                     self.too_much(peer, "frames_too_many");
                     return;
                 }
                 let rows = self.swarm.behaviour_mut().rows.store_mut();
-                let out = self.talk.frame(peer, &frame, rows, now);
+                let out = self.gossip.frame(peer, &frame, rows, now);
                 self.carry_out(out);
             }
-            lines::Event::Fault(peer, what) => {
+            peer_protocol::Event::Fault(peer, what) => {
                 tracing::debug!(%peer, what, "closing a faulty peer stream");
                 self.count("lines_faulty", 1);
-                self.swarm.behaviour_mut().lines.hang_up(peer);
+                self.swarm.behaviour_mut().peer_protocol.hang_up(peer);
             }
         }
     }
@@ -237,13 +237,13 @@ impl Task {
         for one in heard {
             match one {
                 Heard::Record(record, peer) => {
-                    let out = self.talk.learnt(&record, peer, now);
+                    let out = self.gossip.learnt(&record, peer, now);
                     self.carry_out(out);
                 }
                 Heard::Fault(peer, what) => self.fault(peer, what),
                 Heard::Looked(account, holders) => {
                     let wanted = self.queries.replicas.min(self.peers.speaking());
-                    let members = self.talk.members(account).len();
+                    let members = self.gossip.members(account).len();
                     self.upkeep.looked(account, (holders, wanted), members, now);
                 }
                 Heard::Region(account, peers, found) => self.ask_region(account, peers, found),
@@ -252,7 +252,7 @@ impl Task {
                     self.meet(peers);
                 }
                 Heard::Providers(peers, For::Mail) => self.meet(peers),
-                Heard::Keepers(mut peers, account, found) => {
+                Heard::AccountProviders(mut peers, account, found) => {
                     peers.truncate(super::ASKED);
                     self.ask_region(account, peers, Some(found));
                 }

@@ -13,7 +13,7 @@
 use std::collections::VecDeque;
 
 use super::{
-    dice::Dice,
+    rng::Rng,
     rows::{Key, distance, same_bits},
 };
 use crate::{hash::sha256, time::Millis};
@@ -90,7 +90,7 @@ impl Spacing {
     /// Kademlia takes keys, not places, so a fitting key is found by trying. That ends where
     /// the network has some millions of nodes: then the smaller parts are left out.
     #[must_use]
-    pub fn aims(self, place: &Key, wanted: usize, dice: &mut Dice) -> Vec<Key> {
+    pub fn aims(self, place: &Key, wanted: usize, rng: &mut Rng) -> Vec<Key> {
         let region = self.0 * wanted as f64;
         // The smallest subtree that holds the region.
         let begin = (-region.log2()).floor().max(0.0) as usize;
@@ -99,7 +99,7 @@ impl Spacing {
             .filter_map(|bit| {
                 let mut part = *place;
                 part[bit / 8] ^= 0x80 >> (bit % 8);
-                key_within(&part, bit + 1, dice.roll())
+                key_within(&part, bit + 1, rng.roll())
             })
             .collect()
     }

@@ -5,11 +5,14 @@
 //! program, in tests on virtual time, and in a simulation of ten thousand nodes.
 
 pub mod density;
-pub mod dice;
 pub mod leases;
 pub mod lookup;
 pub mod mailbox;
 pub mod push;
 pub mod rate;
+pub mod rng;
 pub mod rows;
 pub mod upkeep;
+
+#[doc(hidden)]
+pub use crate::compat::machine::*;

@@ -15,7 +15,7 @@
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
-use super::dice::Dice;
+use super::rng::Rng;
 use crate::{account::Account, time::Millis};
 
 /// Between two puts of one row.
@@ -150,7 +150,7 @@ impl Unsaid {
         Some((self.counted + pause).max(least))
     }
 
-    fn take(&mut self, now: Millis, dice: &mut Dice) -> Option<Account> {
+    fn take(&mut self, now: Millis, rng: &mut Rng) -> Option<Account> {
         if self.wake().is_none_or(|at| at > now) {
             return None;
         }
@@ -162,7 +162,7 @@ impl Unsaid {
         let (mut all, others): (Vec<_>, Vec<_>) = std::mem::take(&mut self.accounts)
             .into_iter()
             .partition(|(since, _)| *since == latest);
-        let chosen = usize::try_from(dice.below(all.len() as u64)).unwrap_or(0);
+        let chosen = usize::try_from(rng.below(all.len() as u64)).unwrap_or(0);
         let (_, account) = all.swap_remove(chosen);
         all.extend(others);
         self.accounts = all;
@@ -175,7 +175,7 @@ impl Unsaid {
 pub struct Upkeep {
     accounts: BTreeMap<Account, Care>,
     unsaid: Unsaid,
-    dice: Dice,
+    rng: Rng,
     /// How many were joined one right after the other, and when the last one was.
     lately: (Millis, u64),
     /// Nothing before.
@@ -185,11 +185,11 @@ pub struct Upkeep {
 impl Upkeep {
     /// Of a node that follows nobody.
     #[must_use]
-    pub fn new(dice: Dice) -> Self {
+    pub fn new(rng: Rng) -> Self {
         Self {
             accounts: BTreeMap::new(),
             unsaid: Unsaid::default(),
-            dice,
+            rng,
             lately: (0, 0),
             pause: 0,
         }
@@ -203,7 +203,7 @@ impl Upkeep {
         }
         (*since, *joined) = (now, *joined + 1);
         let soon = SEARCH_SOON + SEARCH_EACH * *joined;
-        let mut within = |end: Millis| now + self.dice.below(end);
+        let mut within = |end: Millis| now + self.rng.below(end);
         let care = Care {
             put: None,
             put_at: None,
@@ -257,7 +257,7 @@ impl Upkeep {
         members: usize,
         now: Millis,
     ) {
-        let likely = KEEPERS > self.dice.below(members as u64 + 1);
+        let likely = KEEPERS > self.rng.below(members as u64 + 1);
         let Some(care) = self.accounts.get_mut(&account) else {
             return;
         };
@@ -294,7 +294,7 @@ impl Upkeep {
                 let times = if now < last + SHORT { times + 1 } else { 1 };
                 care.parted.0 = times.min(16);
                 let pause = POLL.min(SEARCH_SOON << times.saturating_sub(PARTINGS));
-                let soon = now + pause / 2 + self.dice.below(pause);
+                let soon = now + pause / 2 + self.rng.below(pause);
                 care.search_at = care.search_at.min(soon);
             }
             if alone {
@@ -338,7 +338,7 @@ impl Upkeep {
                     0 => LOOK_AGAIN,
                     _ => LOOK_TOGETHER,
                 };
-                care.look_at = now + pause / 2 + self.dice.below(pause);
+                care.look_at = now + pause / 2 + self.rng.below(pause);
                 tasks.push(Task::Look(*account));
             }
             if care.search_at <= now {
@@ -352,7 +352,7 @@ impl Upkeep {
                     false => SEARCH_AGAIN.min(SEARCH_SOON << care.searches.min(16)),
                 };
                 let least = if first { 0 } else { pause / 2 };
-                care.search_at = now + least + self.dice.below(pause);
+                care.search_at = now + least + self.rng.below(pause);
                 if members < ENOUGH && !first {
                     tasks.push(Task::Search(*account));
                     if care.voice == Voice::Silent {
@@ -381,12 +381,12 @@ impl Upkeep {
     /// Whose feeds this node says now that it keeps: of many who keep one, some twenty do.
     fn say(&mut self, now: Millis, members: impl Fn(Account) -> usize, tasks: &mut Vec<Task>) {
         while tasks.len() < AT_ONCE
-            && let Some(account) = self.unsaid.take(now, &mut self.dice)
+            && let Some(account) = self.unsaid.take(now, &mut self.rng)
             && let Some(care) = self.accounts.get_mut(&account)
         {
             let swarm = members(account) as u64 + 1;
             let spare = care.voice == Voice::Willing && swarm > KEEPERS;
-            if spare && self.dice.below(swarm) >= KEEPERS {
+            if spare && self.rng.below(swarm) >= KEEPERS {
                 care.voice = Voice::Silent;
             } else {
                 tasks.push(Task::Provide(account));

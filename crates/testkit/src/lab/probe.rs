@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, ensure};
 use super::{Host, space::output};
 
 /// So long a packet is waited for, beside the link's own delay: on a busy machine too.
-const PATIENCE: Duration = Duration::from_millis(400);
+const PACKET_TIMEOUT: Duration = Duration::from_millis(400);
 /// A packet is sent so often: some are lost.
 const TRIES: u32 = 5;
 
@@ -76,7 +76,7 @@ impl Host {
 
     fn socket(&self) -> Result<UdpSocket> {
         let socket = self.within(|| UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)))??;
-        socket.set_read_timeout(Some(PATIENCE))?;
+        socket.set_read_timeout(Some(PACKET_TIMEOUT))?;
         Ok(socket)
     }
 

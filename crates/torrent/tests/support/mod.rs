@@ -29,7 +29,7 @@ use tokio::{
 
 /// Dials at once, and how long each may take.
 const DIALS: usize = 32;
-const PATIENCE: Duration = Duration::from_millis(500);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A DHT of this machine.
 pub(crate) struct Net {
@@ -176,7 +176,7 @@ pub(crate) async fn record_of(account: Account, mut peers: Peers) -> Option<Sign
     loop {
         tokio::select! {
             found = peers.next(), if more && dials.len() < DIALS => match found {
-                Some(peer) => drop(dials.spawn(timeout(PATIENCE, ask(peer, account)))),
+                Some(peer) => drop(dials.spawn(timeout(REQUEST_TIMEOUT, ask(peer, account)))),
                 None => more = false,
             },
             Some(asked) = dials.join_next() => {

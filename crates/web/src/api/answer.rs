@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Asked, ROUTES, Route, method};
-use crate::door::Refusal;
+use crate::auth::Refusal;
 
 /// Of those who change something: one of them may do so only where it is as it was read.
 static TURN: Mutex<()> = Mutex::new(());

@@ -26,7 +26,7 @@ use axum::{
     routing::{MethodFilter, get, on},
 };
 
-use crate::{door::safe, files, live, place::Place};
+use crate::{auth::safe, files, live, state::AppState};
 use answer::{Answer, Problem};
 pub(crate) use tokens::make as make_token;
 
@@ -37,7 +37,7 @@ const BODY: usize = 64 << 20;
 
 /// What a call brings.
 struct Asked {
-    place: Arc<Place>,
+    app: Arc<AppState>,
     path: BTreeMap<String, String>,
     query: BTreeMap<String, String>,
     headers: HeaderMap,
@@ -337,8 +337,7 @@ const ROUTES: &[Route] = &[
     route(
         ("GET", "/moderation"),
         "List blocked accounts, the block lists you subscribe to, and the accounts they hide and \
-         why. Item pages still include hidden and muted items; the client decides whether to \
-         collapse or omit them.",
+         why. Timelines, threads, searches and notifications leave out hidden and muted posts.",
         Some("moderation"),
         people::moderated,
     ),
@@ -403,7 +402,7 @@ const ROUTES: &[Route] = &[
 ];
 
 /// The API of a home.
-pub(crate) fn router(place: Arc<Place>) -> Router {
+pub(crate) fn router(app: Arc<AppState>) -> Router {
     let mut router = Router::new()
         .route("/openapi.json", get(describe::openapi))
         .route("/", get(describe::page))
@@ -412,7 +411,7 @@ pub(crate) fn router(place: Arc<Place>) -> Router {
         .merge(uploads::router());
     for route in ROUTES {
         let filter = MethodFilter::try_from(method(route)).unwrap_or(MethodFilter::GET);
-        let handler = move |State(place): State<Arc<Place>>,
+        let handler = move |State(app): State<Arc<AppState>>,
                             path: RawPathParams,
                             Query(query): Query<BTreeMap<String, String>>,
                             headers: HeaderMap,
@@ -421,7 +420,7 @@ pub(crate) fn router(place: Arc<Place>) -> Router {
                 .iter()
                 .map(|(name, value)| (name.to_owned(), value.to_owned()));
             let asked = Asked {
-                place,
+                app,
                 path: path.collect(),
                 query,
                 headers,
@@ -435,8 +434,8 @@ pub(crate) fn router(place: Arc<Place>) -> Router {
         .fallback(|| async { Problem::absent().response() })
         .method_not_allowed_fallback(|| async { Problem::method().response() })
         .layer(DefaultBodyLimit::max(BODY))
-        .layer(middleware::from_fn_with_state(Arc::clone(&place), door))
-        .with_state(place)
+        .layer(middleware::from_fn_with_state(Arc::clone(&app), auth))
+        .with_state(app)
 }
 
 fn method(route: &Route) -> Method {
@@ -444,35 +443,35 @@ fn method(route: &Route) -> Method {
 }
 
 async fn file(
-    State(place): State<Arc<Place>>,
+    State(app): State<Arc<AppState>>,
     Path((account, year, month, name)): Path<(String, String, String, String)>,
     request: Request,
 ) -> Response {
     let (parts, _) = request.into_parts();
     let path = format!("media/{year}/{month}/{name}");
-    let given = files::give(&place, (&account, path), &parts).await;
+    let given = files::give(&app, (&account, path), &parts).await;
     match given.status() {
         StatusCode::NOT_FOUND => Problem::absent().response(),
         _ => given,
     }
 }
 
-async fn events(State(place): State<Arc<Place>>, headers: HeaderMap) -> Response {
+async fn events(State(app): State<Arc<AppState>>, headers: HeaderMap) -> Response {
     let shown = headers.get(AUTHORIZATION).cloned();
-    let happened = place.node.daemon().events().cloned();
+    let happened = app.node.daemon().events().cloned();
     live::events(happened.as_ref(), None, move || {
         let shown = shown.as_ref().and_then(|value| value.to_str().ok());
-        shown.is_none_or(|shown| tokens::is_known(&place, shown))
+        shown.is_none_or(|shown| tokens::is_known(&app, shown))
     })
 }
 
 /// Programs show a token; pages of the app show what they always show.
-async fn door(State(place): State<Arc<Place>>, request: Request, next: Next) -> Response {
+async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) -> Response {
     let (parts, body) = request.into_parts();
     let token = parts.headers.get(AUTHORIZATION);
     let let_in = match token.and_then(|value| value.to_str().ok()) {
-        Some(value) => tokens::allows(&place, &parts, value),
-        None => place.door.check_program(&parts).map_err(Problem::from),
+        Some(value) => tokens::allows(&app, &parts, value),
+        None => app.auth.check_program(&parts).map_err(Problem::from),
     };
     safe(match let_in {
         Ok(()) => answer::explained(next.run(Request::from_parts(parts, body)).await).await,

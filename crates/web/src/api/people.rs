@@ -8,7 +8,7 @@ use super::{
     Asked,
     answer::{Answer, Problem},
 };
-use crate::words::Words;
+use crate::i18n::Locale;
 
 /// Accounts of one list in an answer.
 const MOST: usize = 10_000;
@@ -53,7 +53,7 @@ struct Treatment {
 }
 
 pub(super) fn treat(asked: &Asked) -> Result<Answer, Problem> {
-    let (node, account) = (&asked.place.node, asked.account()?);
+    let (node, account) = (&asked.app.node, asked.account()?);
     let wanted: Treatment = asked.sent()?;
     if account == node.account() {
         return Err(Problem::refused("you cannot moderate your own account"));
@@ -67,7 +67,7 @@ pub(super) fn treat(asked: &Asked) -> Result<Answer, Problem> {
     match wanted.advice {
         Some(reason) if reason.trim().is_empty() => node.remove_from_block_list(account)?,
         Some(reason) => {
-            let title = Words::wanted(&asked.headers).x("advised-title", &account.to_string());
+            let title = Locale::wanted(&asked.headers).x("advised-title", &account.to_string());
             node.add_to_block_list(account, title, reason)?;
         }
         None => {}

@@ -85,7 +85,7 @@ fn attach(
 
 pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
     let change: Change = asked.sent()?;
-    let (home, now) = (asked.place.node.home(), asked.place.node.now());
+    let (home, now) = (asked.app.node.home(), asked.app.node.now());
     let mut attacher = Attacher::new(home, now)?;
     let mut used = Vec::new();
     let mut taken = |picture: Option<Option<File>>, wide| -> Result<_, Problem> {
@@ -109,18 +109,15 @@ pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
         language: change.language,
     };
     as_read(asked, &profile(asked)?)?;
-    asked
-        .place
-        .node
-        .edit_profile(edit, Some(attacher.finish()))?;
+    asked.app.node.edit_profile(edit, Some(attacher.finish()))?;
     used.iter().for_each(Upload::forget);
     profile(asked)
 }
 
 pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
     Answer::of(&read::profile_of(
-        asked.place.node.home(),
-        asked.place.node.account(),
+        asked.app.node.home(),
+        asked.app.node.account(),
     )?)
 }
 
@@ -137,26 +134,22 @@ pub(super) fn bookmarks(asked: &Asked) -> Result<Answer, Problem> {
     let mut items = Vec::new();
     for mark in marks {
         // One that was deleted since is not shown.
-        items.extend(notices::item(
-            asked.place.node.home(),
-            mark.account,
-            mark.id,
-        )?);
+        items.extend(notices::item(asked.app.node.home(), mark.account, mark.id)?);
     }
     page(&items, next)
 }
 
 pub(super) fn bookmark(asked: &Asked) -> Result<Answer, Problem> {
     let (account, id) = (asked.account()?, asked.id()?);
-    let home = asked.place.node.home();
+    let home = asked.app.node.home();
     notices::item(home, account, id)?.ok_or_else(Problem::absent)?;
-    asked.place.node.bookmark((account, id), true)?;
+    asked.app.node.bookmark((account, id), true)?;
     Ok(Answer::done())
 }
 
 pub(super) fn unmark(asked: &Asked) -> Result<Answer, Problem> {
     let post = (asked.account()?, asked.id()?);
-    asked.place.node.bookmark(post, false)?;
+    asked.app.node.bookmark(post, false)?;
     Ok(Answer::done())
 }
 
@@ -229,13 +222,13 @@ pub(super) fn silence(asked: &Asked) -> Result<Answer, Problem> {
         at.ok_or_else(|| Problem::unreadable("`until` must be an RFC 3339 timestamp"))
     });
     let (muted, until) = (wish.muted()?, until.transpose()?);
-    asked.place.node.mute(&muted, until)?;
+    asked.app.node.mute(&muted, until)?;
     Ok(Answer::done())
 }
 
 pub(super) fn unsilence(asked: &Asked) -> Result<Answer, Problem> {
     let muted = asked.object::<Silence>()?.muted()?;
-    asked.place.node.unmute(&muted)?;
+    asked.app.node.unmute(&muted)?;
     Ok(Answer::done())
 }
 
@@ -263,7 +256,7 @@ pub(super) fn put_list(asked: &Asked) -> Result<Answer, Problem> {
     let put = |lists: &mut Lists| {
         lists.insert(name.trim().to_owned(), accounts);
     };
-    match asked.place.node.change_lists(put)? {
+    match asked.app.node.change_lists(put)? {
         true => Ok(Answer::done()),
         false => Err(Problem::refused(
             "a list needs a name of 1 to 40 characters and at most 100 members, and you can have \
@@ -273,14 +266,14 @@ pub(super) fn put_list(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn all_devices(asked: &Asked) -> Result<Answer, Problem> {
-    let now = asked.place.node.now();
-    let all = devices::list(asked.place.node.home(), now).map_err(Problem::refused)?;
+    let now = asked.app.node.now();
+    let all = devices::list(asked.app.node.home(), now).map_err(Problem::refused)?;
     Answer::of(&all)
 }
 
 pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
     // Calls are done where one may wait.
-    let Some(network) = Handle::current().block_on(asked.place.node.daemon().network()) else {
+    let Some(network) = Handle::current().block_on(asked.app.node.daemon().network()) else {
         return Err(Problem::refused("the node is not running"));
     };
     let peers = network.peers.iter().map(|peer| {
@@ -304,10 +297,10 @@ pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
         "link": network.link,
         "peers": peers.collect::<Vec<_>>(),
         "brought": brought.collect::<Vec<_>>(),
-        "connectivity": Handle::current().block_on(asked.place.node.daemon().connectivity()),
+        "connectivity": Handle::current().block_on(asked.app.node.daemon().connectivity()),
     }))
 }
 
 pub(super) fn invite(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&Handle::current().block_on(asked.place.node.invite()))
+    Answer::of(&Handle::current().block_on(asked.app.node.invite()))
 }

@@ -19,7 +19,7 @@ use super::{
 
 impl Asked {
     pub(super) fn snapshot(&self) -> Result<Snapshot<'_>, Problem> {
-        Ok(self.place.node.snapshot()?)
+        Ok(self.app.node.snapshot()?)
     }
 
     pub(super) fn account(&self) -> Result<Account, Problem> {
@@ -81,7 +81,7 @@ fn posts(found: &Timeline) -> Result<Answer, Problem> {
 }
 
 pub(super) fn item(asked: &Asked) -> Result<Answer, Problem> {
-    let found = notices::item(asked.place.node.home(), asked.account()?, asked.id()?)?;
+    let found = notices::item(asked.app.node.home(), asked.account()?, asked.id()?)?;
     Answer::of(&found.ok_or_else(Problem::absent)?)
 }
 
@@ -91,10 +91,7 @@ pub(super) fn thread(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&read::profile_of(
-        asked.place.node.home(),
-        asked.account()?,
-    )?)
+    Answer::of(&read::profile_of(asked.app.node.home(), asked.account()?)?)
 }
 
 pub(super) fn items(asked: &Asked) -> Result<Answer, Problem> {
@@ -124,9 +121,9 @@ pub(super) fn notifications(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn follows(asked: &Asked) -> Result<Answer, Problem> {
-    let home = asked.place.node.home();
+    let home = asked.app.node.home();
     let connectivity =
-        tokio::runtime::Handle::current().block_on(asked.place.node.daemon().connectivity());
+        tokio::runtime::Handle::current().block_on(asked.app.node.daemon().connectivity());
     Answer::of(&json!({
         "accounts": connectivity.annotate(following::list_all(home)?),
         "feeds": webfeeds::list_all(home)?,

@@ -7,31 +7,30 @@ use ourspace_node::{
 };
 
 use super::answer::Problem;
-use crate::place::Place;
+use crate::state::AppState;
 
 /// Creates a token and returns its secret, which cannot be shown again.
-pub(crate) fn make(place: &Place, name: &str, scope: Scope) -> Result<String, HomeError> {
-    let secret = place.door.token(place.node.now(), name);
-    place.node.add_token(name, scope, &secret)?;
+pub(crate) fn make(app: &AppState, name: &str, scope: Scope) -> Result<String, HomeError> {
+    let secret = app.auth.token(app.node.now(), name);
+    app.node.add_token(name, scope, &secret)?;
     Ok(secret)
 }
 
 /// The token in an `Authorization` header.
-fn find(place: &Place, header: &str) -> Result<Option<Token>, HomeError> {
-    place
-        .node
+fn find(app: &AppState, header: &str) -> Result<Option<Token>, HomeError> {
+    app.node
         .token(header.strip_prefix("Bearer ").unwrap_or_default())
 }
 
 /// Whether what a program shows was not taken back.
-pub(super) fn is_known(place: &Place, shown: &str) -> bool {
-    matches!(find(place, shown), Ok(Some(_)))
+pub(super) fn is_known(app: &AppState, shown: &str) -> bool {
+    matches!(find(app, shown), Ok(Some(_)))
 }
 
 /// Whether a program may do what it asks for. `shown` is the whole header.
-pub(super) fn allows(place: &Place, request: &Parts, shown: &str) -> Result<(), Problem> {
-    place.door.called_rightly(request)?;
-    let token = find(place, shown)?;
+pub(super) fn allows(app: &AppState, request: &Parts, shown: &str) -> Result<(), Problem> {
+    app.auth.called_rightly(request)?;
+    let token = find(app, shown)?;
     let reads = matches!(request.method, Method::GET | Method::HEAD);
     match token {
         Some(token) if reads || token.scope == Scope::Write => Ok(()),

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 
 use super::{ROOT, answer::Problem};
 use crate::{
-    place::Place,
+    state::AppState,
     uploads::{BYTES, Upload, UploadError},
 };
 
@@ -35,7 +35,7 @@ pub(super) const PATH: &str = "/uploads";
 /// One of them.
 pub(super) const ONE: &str = "/uploads/{id}";
 
-pub(super) fn router() -> Router<Arc<Place>> {
+pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
         .route(PATH, post(begin).options(abilities))
         .route(ONE, head(state).patch(append).delete(remove))
@@ -76,9 +76,9 @@ async fn abilities() -> Response {
     (StatusCode::NO_CONTENT, extensions, more).into_response()
 }
 
-async fn begin(State(place): State<Arc<Place>>, headers: HeaderMap) -> Response {
+async fn begin(State(app): State<Arc<AppState>>, headers: HeaderMap) -> Response {
     let begun = number(&headers, &LENGTH).and_then(|length| {
-        let upload = Upload::begin(place.node.home().path(), length, place.node.now())?;
+        let upload = Upload::begin(app.node.home().path(), length, app.node.now())?;
         HeaderValue::try_from(format!("{ROOT}{PATH}/{}", upload.id())).map_err(Problem::failed)
     });
     match begun {
@@ -87,12 +87,12 @@ async fn begin(State(place): State<Arc<Place>>, headers: HeaderMap) -> Response 
     }
 }
 
-fn find(place: &Place, id: &str) -> Result<Upload, UploadError> {
-    Upload::find(place.node.home().path(), id)
+fn find(app: &AppState, id: &str) -> Result<Upload, UploadError> {
+    Upload::find(app.node.home().path(), id)
 }
 
-async fn state(State(place): State<Arc<Place>>, Path(id): Path<String>) -> Response {
-    let found = find(&place, &id).and_then(|upload| Ok((upload.here()?, upload.length)));
+async fn state(State(app): State<Arc<AppState>>, Path(id): Path<String>) -> Response {
+    let found = find(&app, &id).and_then(|upload| Ok((upload.here()?, upload.length)));
     match found {
         Ok((here, length)) => {
             (said(OFFSET, here), [(LENGTH, HeaderValue::from(length))]).into_response()
@@ -102,7 +102,7 @@ async fn state(State(place): State<Arc<Place>>, Path(id): Path<String>) -> Respo
 }
 
 async fn append(
-    State(place): State<Arc<Place>>,
+    State(app): State<Arc<AppState>>,
     Path(id): Path<String>,
     headers: HeaderMap,
     body: Body,
@@ -112,7 +112,7 @@ async fn append(
             let why = format!("an upload chunk must have the content type `{PIECE}`");
             return Err(Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, why));
         }
-        let (at, upload) = (number(&headers, &OFFSET)?, find(&place, &id)?);
+        let (at, upload) = (number(&headers, &OFFSET)?, find(&app, &id)?);
         let here = upload.append(at, body).await?;
         if here == upload.length {
             usable(&upload)?;
@@ -136,8 +136,8 @@ fn usable(upload: &Upload) -> Result<(), Problem> {
     })
 }
 
-async fn remove(State(place): State<Arc<Place>>, Path(id): Path<String>) -> Response {
-    match find(&place, &id).and_then(|upload| upload.remove()) {
+async fn remove(State(app): State<Arc<AppState>>, Path(id): Path<String>) -> Response {
+    match find(&app, &id).and_then(|upload| upload.remove()) {
         Ok(()) => (StatusCode::NO_CONTENT, [(SPOKEN, VERSION)]).into_response(),
         Err(error) => Problem::from(error).response(),
     }

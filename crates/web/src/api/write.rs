@@ -133,16 +133,16 @@ impl Asked {
 
     /// An item of the own feed that is there.
     fn own_id(&self) -> Result<ItemId, Problem> {
-        let (own, id) = (self.place.node.account(), self.id()?);
+        let (own, id) = (self.app.node.account(), self.id()?);
         if self.account()? != own {
             return Err(Problem::forbidden("this item belongs to another account"));
         }
-        let there = notices::item(self.place.node.home(), own, id)?;
+        let there = notices::item(self.app.node.home(), own, id)?;
         there.map(|_| id).ok_or_else(Problem::absent)
     }
 
     fn shown(&self, id: ItemId) -> Result<Answer, Problem> {
-        let item = notices::item(self.place.node.home(), self.place.node.account(), id)?;
+        let item = notices::item(self.app.node.home(), self.app.node.account(), id)?;
         Answer::of(&item.ok_or_else(Problem::absent)?)
     }
 
@@ -197,13 +197,13 @@ impl Draft {
 }
 
 pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
-    let (home, key) = (asked.place.node.home(), asked.key());
+    let (home, key) = (asked.app.node.home(), asked.key());
     // The files of the first call may be gone.
     if let Some(id) = compose::published(home, key)? {
         return asked.shown(id);
     }
     let draft: Draft = asked.sent()?;
-    let now = asked.place.node.now();
+    let now = asked.app.node.now();
     let relation = draft.relation()?;
     let mut attacher = Attacher::new(home, now)?;
     let (attachments, uploads) = draft.attach(home, &mut attacher)?;
@@ -221,7 +221,7 @@ pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
         key,
         ..compose::Draft::default()
     };
-    let posted = asked.place.node.post(draft, Some(attacher.finish()))?;
+    let posted = asked.app.node.post(draft, Some(attacher.finish()))?;
     uploads.iter().for_each(Upload::forget);
     let item = asked.shown(posted.id)?;
     Ok(match posted.published.changed {
@@ -239,47 +239,43 @@ pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
         tags: change.tags,
         ..Edit::default()
     };
-    asked.place.node.edit(id, edit)?;
+    asked.app.node.edit(id, edit)?;
     asked.shown(id)
 }
 
 pub(super) fn delete(asked: &Asked) -> Result<Answer, Problem> {
     let id = asked.own_id()?;
-    asked.place.node.delete(&[id])?;
+    asked.app.node.delete(&[id])?;
     Ok(Answer::done())
 }
 
 pub(super) fn follow(asked: &Asked) -> Result<Answer, Problem> {
     let target = FollowTarget::Account(asked.account()?);
     let options: SentOptions = asked.sent()?;
-    asked.place.node.follow(&target, &options.into())?;
+    asked.app.node.follow(&target, &options.into())?;
     Ok(Answer::done())
 }
 
 pub(super) fn follow_named(asked: &Asked) -> Result<Answer, Problem> {
     let Named { whom, how } = asked.sent()?;
-    let account = asked
-        .place
-        .node
-        .follow(&whom.parse()?, &how.into())?
-        .account;
+    let account = asked.app.node.follow(&whom.parse()?, &how.into())?.account;
     Ok(Answer::of(&json!({ "account": account }))?.made())
 }
 
 pub(super) fn unfollow(asked: &Asked) -> Result<Answer, Problem> {
     asked
-        .place
+        .app
         .node
         .unfollow(&FollowTarget::Account(asked.account()?))?;
     Ok(Answer::done())
 }
 
 pub(super) fn retry_follow(asked: &Asked) -> Result<Answer, Problem> {
-    asked.place.node.retry_follow(asked.account()?)?;
+    asked.app.node.retry_follow(asked.account()?)?;
     Ok(Answer::done())
 }
 
 pub(super) fn read_notifications(asked: &Asked) -> Result<Answer, Problem> {
-    asked.place.node.mark_notifications_read(None)?;
+    asked.app.node.mark_notifications_read(None)?;
     Ok(Answer::done())
 }

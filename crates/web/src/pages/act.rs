@@ -18,16 +18,16 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
-    call::{Call, GIGABYTE, Shell, go, html, item},
-    trouble::Trouble,
+    error::PageError,
+    request::{GIGABYTE, PageRequest, Shell, go, html, item},
 };
-use crate::words::Words;
+use crate::i18n::Locale;
 
 /// What stands in place of a post that was hidden.
 #[derive(Template)]
 #[template(path = "gone.html")]
 struct Gone {
-    words: Words,
+    words: Locale,
     account: Account,
     id: ItemId,
 }
@@ -65,53 +65,58 @@ struct Sure {
     back: String,
 }
 
-pub(super) async fn act(call: Call, Path(what): Path<String>, Form(sent): Form<Sent>) -> Response {
-    call.answer(move |call| match what.as_str() {
-        "follow" | "unfollow" => {
-            let account = sent.account.parse().map_err(|_| Trouble::absent())?;
-            let target = FollowTarget::Account(account);
-            match what.as_str() {
-                "follow" => drop(call.node().follow(&target, &FollowOptions::default())?),
-                _ => call.node().unfollow(&target)?,
+pub(super) async fn act(
+    request: PageRequest,
+    Path(what): Path<String>,
+    Form(sent): Form<Sent>,
+) -> Response {
+    request
+        .answer(move |request| match what.as_str() {
+            "follow" | "unfollow" => {
+                let account = sent.account.parse().map_err(|_| PageError::absent())?;
+                let target = FollowTarget::Account(account);
+                match what.as_str() {
+                    "follow" => drop(request.node().follow(&target, &FollowOptions::default())?),
+                    _ => request.node().unfollow(&target)?,
+                }
+                Ok(go(&sent.back))
             }
-            Ok(go(&sent.back))
-        }
-        "mute" | "unmute" | "block" | "unblock" | "subscribe" | "unsubscribe" | "show-anyway"
-        | "show-by-advice" => {
-            let account = sent.account.parse().map_err(|_| Trouble::absent())?;
-            on_account(call.node(), (&what, sent.days), account)?;
-            Ok(go(&sent.back))
-        }
-        "delete" if !call.swaps && sent.sure.is_none() => {
-            let (account, id) = item(&sent.item)?;
-            let snapshot = call.node().snapshot()?;
-            let show = call.show(&snapshot)?;
-            let post = snapshot.item(account, id)?.ok_or_else(Trouble::absent)?;
-            html(&Sure {
-                shell: call.shell(&show, "", call.words.t("delete"))?,
-                said: show.line(account, &post).excerpt,
-                item: sent.item,
-                back: sent.back,
-            })
-        }
-        _ => {
-            let named = item(&sent.item)?;
-            let stays = on_post(call, (&what, sent.days), named)?;
-            match (call.swaps, stays) {
-                (true, true) => again(call, named, sent.by),
-                (true, false) if what == "hide" => html(&Gone {
-                    words: call.words,
-                    account: named.0,
-                    id: named.1,
-                }),
-                // The page takes it out.
-                (true, false) => Ok("".into_response()),
-                (false, true) => Ok(call.back(&sent.back)),
-                (false, false) => Ok(go(&sent.back)),
+            "mute" | "unmute" | "block" | "unblock" | "subscribe" | "unsubscribe"
+            | "show-anyway" | "show-by-advice" => {
+                let account = sent.account.parse().map_err(|_| PageError::absent())?;
+                on_account(request.node(), (&what, sent.days), account)?;
+                Ok(go(&sent.back))
             }
-        }
-    })
-    .await
+            "delete" if !request.swaps && sent.sure.is_none() => {
+                let (account, id) = item(&sent.item)?;
+                let snapshot = request.node().snapshot()?;
+                let view = request.view(&snapshot)?;
+                let post = snapshot.item(account, id)?.ok_or_else(PageError::absent)?;
+                html(&Sure {
+                    shell: request.shell(&view, "", request.words.t("delete"))?,
+                    said: view.line(account, &post).excerpt,
+                    item: sent.item,
+                    back: sent.back,
+                })
+            }
+            _ => {
+                let named = item(&sent.item)?;
+                let stays = on_post(request, (&what, sent.days), named)?;
+                match (request.swaps, stays) {
+                    (true, true) => again(request, named, sent.by),
+                    (true, false) if what == "hide" => html(&Gone {
+                        words: request.words,
+                        account: named.0,
+                        id: named.1,
+                    }),
+                    // The page takes it out.
+                    (true, false) => Ok("".into_response()),
+                    (false, true) => Ok(request.back(&sent.back)),
+                    (false, false) => Ok(go(&sent.back)),
+                }
+            }
+        })
+        .await
 }
 
 /// Mutes or blocks an account, subscribes to its block list, exempts it, or undoes one of these.
@@ -119,7 +124,7 @@ fn on_account(
     node: &Node,
     (what, days): (&str, Option<u64>),
     account: Account,
-) -> Result<(), Trouble> {
+) -> Result<(), PageError> {
     match what {
         "mute" => node.mute(&Muted::Account(account), until(node.now(), days))?,
         "unmute" => {
@@ -138,15 +143,15 @@ fn on_account(
 
 /// Acts on a post, and returns whether it stays on the page.
 fn on_post(
-    call: &Call,
+    request: &PageRequest,
     (what, days): (&str, Option<u64>),
     (account, id): (Account, ItemId),
-) -> Result<bool, Trouble> {
-    let node = call.node();
+) -> Result<bool, PageError> {
+    let node = request.node();
     let until = until(node.now(), days);
     match what {
-        "like" => drop(node.react(Reaction::Like, Target::Item(account, id))?),
-        "repost" => drop(node.react(Reaction::Repost, Target::Item(account, id))?),
+        "like" => node.react(Reaction::Like, Target::Item(account, id))?,
+        "repost" => node.react(Reaction::Repost, Target::Item(account, id))?,
         "unlike" => node.undo_reaction(Reaction::Like, (account, id))?,
         "unrepost" => node.undo_reaction(Reaction::Repost, (account, id))?,
         "bookmark" | "unbookmark" => node.bookmark((account, id), what == "bookmark")?,
@@ -156,11 +161,11 @@ fn on_post(
             let (account, id) = node.snapshot()?.thread_root(account, id)?;
             node.mute(&Muted::Thread(account, id), until)?;
         }
-        "delete" if account == call.own() => {
+        "delete" if account == request.own() => {
             node.delete(&[id])?;
             node.refresh_clients();
         }
-        _ => return Err(Trouble::absent()),
+        _ => return Err(PageError::absent()),
     }
     Ok(!matches!(what, "hide" | "mute-thread" | "delete"))
 }
@@ -172,17 +177,17 @@ pub(super) fn until(now: Millis, days: Option<u64>) -> Option<Millis> {
 
 /// The post as it is now.
 fn again(
-    call: &Call,
+    request: &PageRequest,
     (account, id): (Account, ItemId),
     by: Option<Account>,
-) -> Result<Response, Trouble> {
-    let snapshot = call.node().snapshot()?;
-    let item = snapshot.item(account, id)?.ok_or_else(Trouble::absent)?;
-    let show = call.show(&snapshot)?;
-    let mut post = show.post(account, &item)?;
+) -> Result<Response, PageError> {
+    let snapshot = request.node().snapshot()?;
+    let item = snapshot.item(account, id)?.ok_or_else(PageError::absent)?;
+    let view = request.view(&snapshot)?;
+    let mut post = view.post(account, &item)?;
     // What one passed on oneself may be taken back by now.
-    let by = by.filter(|by| *by != call.own() || post.echo.own_repost.is_some());
-    post.by = by.map(|by| show.person(by)).transpose()?;
+    let by = by.filter(|by| *by != request.own() || post.echo.own_repost.is_some());
+    post.by = by.map(|by| view.person(by)).transpose()?;
     html(&post)
 }
 
@@ -194,15 +199,19 @@ pub(super) struct Row {
 }
 
 /// Advises those who have subscribed to the own list to hide somebody, and hides them here.
-pub(super) async fn advise(call: Call, Form(row): Form<Row>) -> Response {
-    call.answer(move |call| {
-        let whom = call.show(&call.node().snapshot()?)?.person(row.account)?;
-        let title = call.words.x("advised-title", &whom.name);
-        call.node()
-            .add_to_block_list(row.account, title, row.reason)?;
-        Ok(go(&format!("/at/{}", row.account)))
-    })
-    .await
+pub(super) async fn advise(request: PageRequest, Form(row): Form<Row>) -> Response {
+    request
+        .answer(move |request| {
+            let whom = request
+                .view(&request.node().snapshot()?)?
+                .person(row.account)?;
+            let title = request.words.x("advised-title", &whom.name);
+            request
+                .node()
+                .add_to_block_list(row.account, title, row.reason)?;
+            Ok(go(&format!("/at/{}", row.account)))
+        })
+        .await
 }
 
 /// How somebody is followed.
@@ -217,21 +226,22 @@ pub(super) struct Manner {
     quota: u64,
 }
 
-pub(super) async fn how(call: Call, Form(wanted): Form<Manner>) -> Response {
-    call.answer(move |call| {
-        let quota = Some(wanted.quota.saturating_mul(GIGABYTE)).filter(|quota| *quota > 0);
-        let options = FollowOptions {
-            quiet: Some(wanted.quiet.is_some()),
-            text_only: Some(wanted.text_only.is_some()),
-            pinned: Some(wanted.pinned.is_some()),
-            quota: Some(quota),
-            ..FollowOptions::default()
-        };
-        let account = call
-            .node()
-            .follow(&FollowTarget::Account(wanted.account), &options)?
-            .account;
-        Ok(go(&format!("/at/{account}")))
-    })
-    .await
+pub(super) async fn how(request: PageRequest, Form(wanted): Form<Manner>) -> Response {
+    request
+        .answer(move |request| {
+            let quota = Some(wanted.quota.saturating_mul(GIGABYTE)).filter(|quota| *quota > 0);
+            let options = FollowOptions {
+                quiet: Some(wanted.quiet.is_some()),
+                text_only: Some(wanted.text_only.is_some()),
+                pinned: Some(wanted.pinned.is_some()),
+                quota: Some(quota),
+                ..FollowOptions::default()
+            };
+            let account = request
+                .node()
+                .follow(&FollowTarget::Account(wanted.account), &options)?
+                .account;
+            Ok(go(&format!("/at/{account}")))
+        })
+        .await
 }

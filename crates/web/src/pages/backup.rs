@@ -13,7 +13,7 @@ use ourspace_node::backup::{self, Options};
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
-use super::{call::Call, trouble::Trouble};
+use super::{error::PageError, request::PageRequest};
 
 /// Bytes that are sent at once.
 const PIECE: usize = 256 * 1024;
@@ -25,25 +25,26 @@ pub(super) struct Wanted {
     again: Option<Zeroizing<String>>,
 }
 
-pub(super) async fn backup(call: Call, Form(wanted): Form<Wanted>) -> Response {
-    call.answer(move |call| {
-        let home = call.home();
-        let has_key = home.keystore_path().exists();
-        if !has_key && wanted.again.as_ref() != Some(&wanted.password) {
-            return Err(Trouble::known("password-differs"));
-        }
-        let folder = tempfile::tempdir_in(home.path())?;
-        let path = folder.path().join("backup");
-        let options = Options {
-            password: &wanted.password,
-            media: true,
-            now: call.node().now(),
-        };
-        backup::backup(home, &path, options, &mut |_, _| {})?;
-        // It can be read to its end without its name.
-        Ok(saved(&File::open(&path)?, "ourspace.backup")?)
-    })
-    .await
+pub(super) async fn backup(request: PageRequest, Form(wanted): Form<Wanted>) -> Response {
+    request
+        .answer(move |request| {
+            let home = request.home();
+            let has_key = home.keystore_path().exists();
+            if !has_key && wanted.again.as_ref() != Some(&wanted.password) {
+                return Err(PageError::known("password-differs"));
+            }
+            let folder = tempfile::tempdir_in(home.path())?;
+            let path = folder.path().join("backup");
+            let options = Options {
+                password: &wanted.password,
+                media: true,
+                now: request.node().now(),
+            };
+            backup::backup(home, &path, options, &mut |_, _| {})?;
+            // It can be read to its end without its name.
+            Ok(saved(&File::open(&path)?, "ourspace.backup")?)
+        })
+        .await
 }
 
 /// A file that the browser saves under this name.

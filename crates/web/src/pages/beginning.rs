@@ -28,11 +28,11 @@ use tokio::sync::{mpsc, watch};
 use zeroize::Zeroizing;
 
 use super::{
-    call::{go, html},
-    trouble::Trouble,
+    error::PageError,
+    request::{go, html},
     upload::Form,
 };
-use crate::words::Words;
+use crate::i18n::Locale;
 
 /// So long a browser waits for the node after the account was made.
 const STARTING: Duration = Duration::from_secs(30);
@@ -77,7 +77,7 @@ pub(super) struct Newcomer {
 impl Newcomer {
     /// # Errors
     /// A file that is no picture.
-    pub(super) fn of(form: &mut Form) -> Result<Self, Trouble> {
+    pub(super) fn of(form: &mut Form) -> Result<Self, PageError> {
         let mut picture = form.files.pop().map(|(file, _)| file);
         if let Some(file) = &mut picture {
             let mut bytes = Vec::new();
@@ -162,7 +162,7 @@ impl Beginning {
     }
 
     /// Reads a form. There is no home yet, so its files lie beside where that will be.
-    pub(super) async fn read(&self, body: Multipart) -> Result<Form, Trouble> {
+    pub(super) async fn read(&self, body: Multipart) -> Result<Form, PageError> {
         let above = self.home.parent().unwrap_or(&self.home);
         fs::create_dir_all(above)?;
         Form::read(body, above).await
@@ -257,8 +257,8 @@ impl Beginning {
 }
 
 /// What was wrong, in words for people.
-pub(super) fn told(trouble: Trouble, words: Words) -> String {
-    trouble.said(words).1
+pub(super) fn told(error: PageError, words: Locale) -> String {
+    error.said(words).1
 }
 
 /// A page that says what was wrong.

@@ -6,7 +6,7 @@ use ourspace_protocol::time::Millis;
 use serde::Deserialize;
 
 use super::{
-    call::{Call, Shell, html},
+    request::{PageRequest, Shell, html},
     timeline::Posts,
 };
 
@@ -25,33 +25,34 @@ struct Page {
     posts: Posts,
 }
 
-pub(super) async fn bookmarks(call: Call, Query(place): Query<Where>) -> Response {
-    call.answer(move |call| {
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        let marks = snapshot.bookmarks(place.before, POSTS)?;
-        let last = marks.last().filter(|_| marks.len() == POSTS);
-        let older = last.map(|last| format!("/bookmarks?before={}", last.since));
-        let mut posts = Vec::new();
-        for mark in marks {
-            // One that was deleted since is not shown.
-            if let Some(item) = snapshot.item(mark.account, mark.id)? {
-                posts.push(show.post(mark.account, &item)?);
+pub(super) async fn bookmarks(request: PageRequest, Query(place): Query<Where>) -> Response {
+    request
+        .answer(move |request| {
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let marks = snapshot.bookmarks(place.before, POSTS)?;
+            let last = marks.last().filter(|_| marks.len() == POSTS);
+            let older = last.map(|last| format!("/bookmarks?before={}", last.since));
+            let mut posts = Vec::new();
+            for mark in marks {
+                // One that was deleted since is not shown.
+                if let Some(item) = snapshot.item(mark.account, mark.id)? {
+                    posts.push(view.post(mark.account, &item)?);
+                }
             }
-        }
-        let posts = Posts {
-            words: call.words,
-            posts,
-            read: None,
-            older,
-        };
-        if call.swaps && place.before.is_some() {
-            return html(&posts);
-        }
-        html(&Page {
-            shell: call.shell(&show, "bookmarks", call.words.t("bookmarks"))?,
-            posts,
+            let posts = Posts {
+                words: request.words,
+                posts,
+                read: None,
+                older,
+            };
+            if request.swaps && place.before.is_some() {
+                return html(&posts);
+            }
+            html(&Page {
+                shell: request.shell(&view, "bookmarks", request.words.t("bookmarks"))?,
+                posts,
+            })
         })
-    })
-    .await
+        .await
 }

@@ -9,10 +9,10 @@ use ourspace_node::api::{Hit, Visit};
 use ourspace_protocol::time::Millis;
 
 use super::{
-    call::{Call, Shell, html},
+    request::{PageRequest, Shell, html},
     timeline::Tab,
 };
-use crate::show::{Named, Person};
+use crate::view::{Named, Person};
 
 /// Posts that are looked through.
 const POSTS: usize = 500;
@@ -37,43 +37,45 @@ struct New {
     first: Vec<Named>,
 }
 
-pub(super) async fn catch_up(call: Call) -> Response {
-    call.answer(|call| {
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        let Visit { newest, seen, .. } = snapshot.visit()?;
-        let since = newest.unwrap_or(show.now.saturating_sub(DAY));
-        let is_new = |hit: &&Hit| hit.item.date > seen.get(&hit.account).copied().unwrap_or(since);
-        let found = snapshot.home_timeline(None, POSTS)?;
-        let mut people: Vec<New> = Vec::new();
-        let mut places = HashMap::new();
-        for hit in found.hits.iter().filter(is_new) {
-            if hit.account == call.own() {
-                continue;
+pub(super) async fn catch_up(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let Visit { newest, seen, .. } = snapshot.visit()?;
+            let since = newest.unwrap_or(view.now.saturating_sub(DAY));
+            let is_new =
+                |hit: &&Hit| hit.item.date > seen.get(&hit.account).copied().unwrap_or(since);
+            let found = snapshot.home_timeline(None, POSTS)?;
+            let mut people: Vec<New> = Vec::new();
+            let mut places = HashMap::new();
+            for hit in found.hits.iter().filter(is_new) {
+                if hit.account == request.own() {
+                    continue;
+                }
+                let at = *places.entry(hit.account).or_insert(people.len());
+                if at == people.len() {
+                    people.push(New {
+                        person: view.person(hit.account)?,
+                        posts: 0,
+                        newest: hit.item.date,
+                        first: Vec::new(),
+                    });
+                }
+                let Some(new) = people.get_mut(at) else {
+                    continue;
+                };
+                new.posts += 1;
+                if new.first.len() < SHOWN {
+                    new.first.push(view.line(hit.account, &hit.item));
+                }
             }
-            let at = *places.entry(hit.account).or_insert(people.len());
-            if at == people.len() {
-                people.push(New {
-                    person: show.person(hit.account)?,
-                    posts: 0,
-                    newest: hit.item.date,
-                    first: Vec::new(),
-                });
-            }
-            let Some(new) = people.get_mut(at) else {
-                continue;
-            };
-            new.posts += 1;
-            if new.first.len() < SHOWN {
-                new.first.push(show.line(hit.account, &hit.item));
-            }
-        }
-        people.sort_by_key(|new| new.posts);
-        html(&Page {
-            shell: call.shell(&show, "timeline", call.words.t("catch-up"))?,
-            tabs: Tab::all(call.words, &snapshot, "/catch-up")?,
-            people,
+            people.sort_by_key(|new| new.posts);
+            html(&Page {
+                shell: request.shell(&view, "timeline", request.words.t("catch-up"))?,
+                tabs: Tab::all(request.words, &snapshot, "/catch-up")?,
+                people,
+            })
         })
-    })
-    .await
+        .await
 }

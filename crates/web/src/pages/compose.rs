@@ -22,11 +22,11 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
-    call::{Call, Shell, Typed, html, item},
-    trouble::Trouble,
+    error::PageError,
+    request::{PageRequest, Shell, Typed, html, item},
     upload::Form,
 };
-use crate::{show::Post, uploads::Upload, words::Words};
+use crate::{i18n::Locale, uploads::Upload, view::Post};
 
 /// What is written about: `ACCOUNT/ID`.
 #[derive(Debug, Deserialize)]
@@ -43,52 +43,56 @@ struct Page {
     /// `reply` or `quote`, and of what.
     relation: Option<(&'static str, String)>,
     /// Why it could not be published.
-    trouble: Option<String>,
+    error: Option<String>,
 }
 
 /// The page on which one writes.
-pub(super) async fn page(call: Call, Query(about): Query<About>) -> Response {
-    call.answer(move |call| {
-        let relation = match (about.reply, about.quote) {
-            (Some(name), _) => Some(("reply", name)),
-            (None, Some(name)) => Some(("quote", name)),
-            (None, None) => None,
-        };
-        html(&sheet(call, relation)?)
-    })
-    .await
+pub(super) async fn page(request: PageRequest, Query(about): Query<About>) -> Response {
+    request
+        .answer(move |request| {
+            let relation = match (about.reply, about.quote) {
+                (Some(name), _) => Some(("reply", name)),
+                (None, Some(name)) => Some(("quote", name)),
+                (None, None) => None,
+            };
+            html(&sheet(request, relation)?)
+        })
+        .await
 }
 
-fn sheet(call: &Call, relation: Option<(&'static str, String)>) -> Result<Page, Trouble> {
-    let snapshot = call.node().snapshot()?;
-    let show = call.show(&snapshot)?;
+fn sheet(
+    request: &PageRequest,
+    relation: Option<(&'static str, String)>,
+) -> Result<Page, PageError> {
+    let snapshot = request.node().snapshot()?;
+    let view = request.view(&snapshot)?;
     let mut post = None;
     if let Some((_, name)) = &relation {
         let (account, id) = item(name)?;
         let known = snapshot.item(account, id)?;
-        post = Some(show.post(account, &known.ok_or_else(Trouble::absent)?)?);
+        post = Some(view.post(account, &known.ok_or_else(PageError::absent)?)?);
     }
     let title = match &relation {
-        Some(("reply", _)) => call.words.t("reply"),
-        Some(_) => call.words.t("quote"),
-        None => call.words.t("write"),
+        Some(("reply", _)) => request.words.t("reply"),
+        Some(_) => request.words.t("quote"),
+        None => request.words.t("write"),
     };
     Ok(Page {
-        shell: call.shell(&show, "write", title)?,
+        shell: request.shell(&view, "write", title)?,
         about: post,
         relation,
-        trouble: None,
+        error: None,
     })
 }
 
 /// The page on which one writes, with a text that could not be published and the reason.
-fn again(call: &Call, form: &Form, trouble: Trouble) -> Result<Response, Trouble> {
+fn again(request: &PageRequest, form: &Form, error: PageError) -> Result<Response, PageError> {
     let about = ["reply", "quote"]
         .into_iter()
         .find_map(|kind| Some((kind, form.given(kind)?.to_owned())));
-    let mut page = sheet(call, about)?;
-    let (status, why) = trouble.said(call.words);
-    page.trouble = Some(why);
+    let mut page = sheet(request, about)?;
+    let (status, why) = error.said(request.words);
+    page.error = Some(why);
     page.shell.typed = Typed {
         text: form.text("text").to_owned(),
         warning: form.text("warning").to_owned(),
@@ -105,36 +109,37 @@ pub(super) struct Link {
 #[derive(Template)]
 #[template(path = "card.html")]
 struct Shown {
-    words: Words,
+    words: Locale,
     card: Card,
     /// The upload that has its picture.
     picture: Option<String>,
 }
 
 /// What a linked page is, for a text that is being written. The own node asks it, and no reader has to.
-pub(super) async fn card(call: Call, Fields(link): Fields<Link>) -> Response {
-    let found = call.node().daemon().link_preview(&link.url).await;
+pub(super) async fn card(request: PageRequest, Fields(link): Fields<Link>) -> Response {
+    let found = request.node().daemon().link_preview(&link.url).await;
     let Some(Linked { card, picture }) = found else {
-        return call.answer(|_| Ok("".into_response())).await;
+        return request.answer(|_| Ok("".into_response())).await;
     };
     let picture = match picture {
-        Some(bytes) => keep(&call, bytes).await,
+        Some(bytes) => keep(&request, bytes).await,
         None => None,
     };
-    call.answer(|call| {
-        html(&Shown {
-            words: call.words,
-            card,
-            picture,
+    request
+        .answer(|request| {
+            html(&Shown {
+                words: request.words,
+                card,
+                picture,
+            })
         })
-    })
-    .await
+        .await
 }
 
 /// Puts a picture with what waits to be published; none where there is no room for it.
-async fn keep(call: &Call, bytes: Vec<u8>) -> Option<String> {
-    let now = call.node().now();
-    let upload = Upload::begin(call.home().path(), bytes.len() as u64, now).ok()?;
+async fn keep(request: &PageRequest, bytes: Vec<u8>) -> Option<String> {
+    let now = request.node().now();
+    let upload = Upload::begin(request.home().path(), bytes.len() as u64, now).ok()?;
     upload.append(0, Body::from(bytes)).await.ok()?;
     Some(upload.id().to_owned())
 }
@@ -168,35 +173,36 @@ fn linked(
 }
 
 /// Publishes what was written.
-pub(super) async fn publish(call: Call, body: Multipart) -> Response {
-    let form = Form::read(body, call.home().path()).await;
-    call.answer(move |call| {
-        let form = form?;
-        match post(call, &form) {
-            // A script keeps what is in the form.
-            Err(trouble) if !call.swaps => again(call, &form, trouble),
-            done => done,
-        }
-    })
-    .await
+pub(super) async fn publish(request: PageRequest, body: Multipart) -> Response {
+    let form = Form::read(body, request.home().path()).await;
+    request
+        .answer(move |request| {
+            let form = form?;
+            match post(request, &form) {
+                // A script keeps what is in the form.
+                Err(error) if !request.swaps => again(request, &form, error),
+                done => done,
+            }
+        })
+        .await
 }
 
-fn post(call: &Call, form: &Form) -> Result<Response, Trouble> {
+fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     let text = form.text("text").replace("\r\n", "\n");
     if text.trim().is_empty() && form.files.is_empty() {
-        return Err(Trouble::known("write-nothing"));
+        return Err(PageError::known("write-nothing"));
     }
     if text.len() > limits::TEXT_BYTES {
-        return Err(Trouble::known("write-long"));
+        return Err(PageError::known("write-long"));
     }
     let relation = relation(form)?;
-    let now = call.node().now();
-    let mut attacher = Attacher::new(call.home(), now)?;
+    let now = request.node().now();
+    let mut attacher = Attacher::new(request.home(), now)?;
     let mut attachments = Vec::new();
     for (file, alt) in &form.files {
         attachments.push(attacher.add(file, alt, false)?);
     }
-    let more = linked(call.home(), form, (&mut attacher, &mut attachments));
+    let more = linked(request.home(), form, (&mut attacher, &mut attachments));
     let once = form.given("once");
     let draft = Draft {
         // Another text from the same form is another post.
@@ -212,15 +218,15 @@ fn post(call: &Call, form: &Form) -> Result<Response, Trouble> {
         more,
         ..Draft::default()
     };
-    let posted = call.node().post(draft, Some(attacher.finish()))?;
+    let posted = request.node().post(draft, Some(attacher.finish()))?;
     form.done();
     let back = form.given("back").unwrap_or("/");
     let more = if back.contains('?') { '&' } else { '?' };
-    Ok(call.lead(&format!("{back}{more}posted={}", posted.id)))
+    Ok(request.lead(&format!("{back}{more}posted={}", posted.id)))
 }
 
-fn relation(form: &Form) -> Result<Relation, Trouble> {
-    let target = |name| -> Result<Option<Target>, Trouble> {
+fn relation(form: &Form) -> Result<Relation, PageError> {
+    let target = |name| -> Result<Option<Target>, PageError> {
         let named = form.given(name).map(item).transpose()?;
         Ok(named.map(|(account, id)| Target::Item(account, id)))
     };

@@ -21,8 +21,8 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
-    call::{Call, Shell, go, html},
-    trouble::Trouble,
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
 };
 
 /// What shall be done with a device.
@@ -87,34 +87,35 @@ impl Page {
     }
 }
 
-pub(super) async fn devices(call: Call, Query(read): Query<Read>) -> Response {
-    call.answer(|call| {
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        html(&Page {
-            shell: call.shell(&show, "settings", call.words.t("devices"))?,
-            devices: devices::list(call.home(), show.now)?,
-            code: read.code,
+pub(super) async fn devices(request: PageRequest, Query(read): Query<Read>) -> Response {
+    request
+        .answer(|request| {
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            html(&Page {
+                shell: request.shell(&view, "settings", request.words.t("devices"))?,
+                devices: devices::list(request.home(), view.now)?,
+                code: read.code,
+            })
         })
-    })
-    .await
+        .await
 }
 
 /// A device, by its address or by the code that it shows.
 #[derive(Debug, Deserialize)]
-pub(super) struct Wish {
+pub(super) struct Fields {
     what: What,
     device: String,
 }
 
-impl Wish {
-    fn device(&self) -> Result<Account, Trouble> {
+impl Fields {
+    fn device(&self) -> Result<Account, PageError> {
         let named = self.device.trim();
         match is_code(named) {
             true => Ok(Request::decode(named)?.device()),
             false => named
                 .parse()
-                .map_err(|_| Trouble::known("device-code-wrong")),
+                .map_err(|_| PageError::known("device-code-wrong")),
         }
     }
 }
@@ -132,48 +133,49 @@ struct Asked {
 }
 
 /// Shows what is going to be signed.
-pub(super) async fn ask(call: Call, Form(wish): Form<Wish>) -> Response {
-    call.answer(move |call| {
-        let (home, now, device) = (call.home(), call.node().now(), wish.device()?);
-        let requests = match wish.what {
-            What::Revoke => {
-                devices::may_revoke(home, (device, Keep::Newest), now)?;
-                let draft = || devices::draft_revocation(home, (device, Keep::Newest), now);
-                let typed = |draft: devices::Revocation| {
-                    let grants = draft.grants.iter().map(TypedData::typed_data);
-                    std::iter::once(draft.record.typed_data())
-                        .chain(grants)
-                        .collect()
-                };
-                elsewhere(call, draft, typed)?
-            }
-            What::Add | What::Renew => {
-                let known = wish.what == What::Renew;
-                devices::propose(home, device, known, now)?;
-                let draft = || devices::draft(home, device, known, now);
-                elsewhere(call, draft, |draft| vec![draft.typed_data()])?
-            }
-        };
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        html(&Asked {
-            shell: call.shell(&show, "settings", call.words.t("devices"))?,
-            what: wish.what,
-            device,
-            fingerprint: fingerprint(&device),
-            requests,
+pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Response {
+    request
+        .answer(move |request| {
+            let (home, now, device) = (request.home(), request.node().now(), wish.device()?);
+            let requests = match wish.what {
+                What::Revoke => {
+                    devices::may_revoke(home, (device, Keep::Newest), now)?;
+                    let draft = || devices::draft_revocation(home, (device, Keep::Newest), now);
+                    let typed = |draft: devices::Revocation| {
+                        let grants = draft.grants.iter().map(TypedData::typed_data);
+                        std::iter::once(draft.record.typed_data())
+                            .chain(grants)
+                            .collect()
+                    };
+                    elsewhere(request, draft, typed)?
+                }
+                What::Add | What::Renew => {
+                    let known = wish.what == What::Renew;
+                    devices::propose(home, device, known, now)?;
+                    let draft = || devices::draft(home, device, known, now);
+                    elsewhere(request, draft, |draft| vec![draft.typed_data()])?
+                }
+            };
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            html(&Asked {
+                shell: request.shell(&view, "settings", request.words.t("devices"))?,
+                what: wish.what,
+                device,
+                fingerprint: fingerprint(&device),
+                requests,
+            })
         })
-    })
-    .await
+        .await
 }
 
 /// What a wallet in the browser has to sign, where the account's key is not here.
 fn elsewhere<D>(
-    call: &Call,
+    request: &PageRequest,
     draft: impl FnOnce() -> Result<D, devices::DevicesError>,
     typed: impl FnOnce(D) -> Vec<serde_json::Value>,
-) -> Result<Option<String>, Trouble> {
-    match call.home().keystore_path().exists() {
+) -> Result<Option<String>, PageError> {
+    match request.home().keystore_path().exists() {
         true => Ok(None),
         false => Ok(Some(serde_json::Value::from(typed(draft()?)).to_string())),
     }
@@ -183,7 +185,7 @@ fn elsewhere<D>(
 #[derive(Deserialize)]
 pub(super) struct Given {
     #[serde(flatten)]
-    wish: Wish,
+    wish: Fields,
     #[serde(default)]
     password: Zeroizing<String>,
     #[serde(default)]
@@ -206,54 +208,55 @@ struct Answer {
 }
 
 /// Does what was agreed to.
-pub(super) async fn consent(call: Call, Form(given): Form<Given>) -> Response {
-    call.answer(move |call| {
-        let signatures: Vec<String> = given
-            .signature
-            .split_whitespace()
-            .map(str::to_owned)
-            .collect();
-        let key = match signatures.is_empty() {
-            true => Some(keystore::open(
-                &call.home().keystore_path(),
-                &given.password,
-            )?),
-            false => None,
-        };
-        let consent = match &key {
-            Some(key) => Consent::Key(key),
-            None => Consent::Signatures(&signatures),
-        };
-        let granted = call
-            .node()
-            .publish_with(|home, now| done((home, now), &given.wish, consent))?;
-        let this = devices::list(call.home(), call.node().now())?;
-        let this = this
-            .iter()
-            .find(|device| device.this)
-            .map(|device| device.device);
-        let others = granted.iter().map(Verified::get);
-        let others = others.filter(|grant| Some(grant.grant.device) != this);
-        let answers: Vec<Answer> = others.map(answer).collect::<Result<_, _>>()?;
-        if answers.is_empty() {
-            return Ok(go("/devices"));
-        }
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        html(&Answers {
-            shell: call.shell(&show, "settings", call.words.t("devices"))?,
-            answers,
+pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> Response {
+    request
+        .answer(move |request| {
+            let signatures: Vec<String> = given
+                .signature
+                .split_whitespace()
+                .map(str::to_owned)
+                .collect();
+            let key = match signatures.is_empty() {
+                true => Some(keystore::open(
+                    &request.home().keystore_path(),
+                    &given.password,
+                )?),
+                false => None,
+            };
+            let consent = match &key {
+                Some(key) => Consent::Key(key),
+                None => Consent::Signatures(&signatures),
+            };
+            let granted = request
+                .node()
+                .publish_with(|home, now| done((home, now), &given.wish, consent))?;
+            let this = devices::list(request.home(), request.node().now())?;
+            let this = this
+                .iter()
+                .find(|device| device.this)
+                .map(|device| device.device);
+            let others = granted.iter().map(Verified::get);
+            let others = others.filter(|grant| Some(grant.grant.device) != this);
+            let answers: Vec<Answer> = others.map(answer).collect::<Result<_, _>>()?;
+            if answers.is_empty() {
+                return Ok(go("/devices"));
+            }
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            html(&Answers {
+                shell: request.shell(&view, "settings", request.words.t("devices"))?,
+                answers,
+            })
         })
-    })
-    .await
+        .await
 }
 
 /// Gives what was granted.
 fn done(
     (home, now): (&Home, Millis),
-    wish: &Wish,
+    wish: &Fields,
     consent: Consent<'_>,
-) -> Result<Vec<Verified<SignedGrant>>, Trouble> {
+) -> Result<Vec<Verified<SignedGrant>>, PageError> {
     let device = wish.device()?;
     if wish.what == What::Revoke {
         let draft = devices::draft_revocation(home, (device, Keep::Newest), now)?;
@@ -263,11 +266,11 @@ fn done(
     Ok(vec![devices::grant(home, draft, consent)?])
 }
 
-fn answer(grant: &SignedGrant) -> Result<Answer, Trouble> {
+fn answer(grant: &SignedGrant) -> Result<Answer, PageError> {
     let text = join::encode_answer(grant);
     Ok(Answer {
         fingerprint: fingerprint(&grant.grant.device),
-        qr: Qr::of(&text).map_err(Trouble::failed)?.svg(),
+        qr: Qr::of(&text).map_err(PageError::failed)?.svg(),
         text,
     })
 }

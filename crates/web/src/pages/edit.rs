@@ -15,10 +15,10 @@ use ourspace_protocol::{
 };
 
 use super::{
-    call::{Call, Shell, go, html, item},
-    trouble::Trouble,
+    error::PageError,
+    request::{PageRequest, Shell, go, html, item},
 };
-use crate::{show::Body, words::Words};
+use crate::{i18n::Locale, view::Body};
 
 #[derive(Template)]
 #[template(path = "edit.html")]
@@ -26,7 +26,7 @@ struct Page {
     shell: Shell,
     item: Item,
     /// Why it could not be published.
-    trouble: Option<String>,
+    error: Option<String>,
 }
 
 #[derive(Template)]
@@ -41,42 +41,50 @@ struct History {
 #[derive(Template)]
 #[template(path = "version.html")]
 struct Version {
-    words: Words,
+    words: Locale,
     written: String,
     ago: String,
     body: Body,
 }
 
 /// The page on which one changes a post.
-pub(super) async fn edit(call: Call, Path(id): Path<String>) -> Response {
-    call.answer(move |call| {
-        let id: ItemId = id.parse().map_err(|_| Trouble::absent())?;
-        let snapshot = call.node().snapshot()?;
-        let item = snapshot.item(call.own(), id)?.ok_or_else(Trouble::absent)?;
-        let show = call.show(&snapshot)?;
-        html(&Page {
-            shell: call.shell(&show, "", call.words.t("edit"))?,
-            item,
-            trouble: None,
+pub(super) async fn edit(request: PageRequest, Path(id): Path<String>) -> Response {
+    request
+        .answer(move |request| {
+            let id: ItemId = id.parse().map_err(|_| PageError::absent())?;
+            let snapshot = request.node().snapshot()?;
+            let item = snapshot
+                .item(request.own(), id)?
+                .ok_or_else(PageError::absent)?;
+            let view = request.view(&snapshot)?;
+            html(&Page {
+                shell: request.shell(&view, "", request.words.t("edit"))?,
+                item,
+                error: None,
+            })
         })
-    })
-    .await
+        .await
 }
 
 /// What a form sends: fields by name.
 type Fields = BTreeMap<String, String>;
 
 /// Publishes the new version.
-pub(super) async fn save(call: Call, Path(id): Path<String>, Form(sent): Form<Fields>) -> Response {
-    call.answer(move |call| {
-        let id: ItemId = id.parse().map_err(|_| Trouble::absent())?;
-        match change(call, id, &sent) {
-            // A script keeps what is in the form.
-            Err(trouble) if !call.swaps => again(call, id, &sent, trouble),
-            done => done,
-        }
-    })
-    .await
+pub(super) async fn save(
+    request: PageRequest,
+    Path(id): Path<String>,
+    Form(sent): Form<Fields>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let id: ItemId = id.parse().map_err(|_| PageError::absent())?;
+            match change(request, id, &sent) {
+                // A script keeps what is in the form.
+                Err(error) if !request.swaps => again(request, id, &sent, error),
+                done => done,
+            }
+        })
+        .await
 }
 
 fn wanted(sent: &Fields) -> Edit {
@@ -96,9 +104,16 @@ fn wanted(sent: &Fields) -> Edit {
 
 /// The form once more, with what was typed and why it could not be published. It shows the post's newest version to
 /// be changed: whoever sends it again has seen that there is another one.
-fn again(call: &Call, id: ItemId, sent: &Fields, trouble: Trouble) -> Result<Response, Trouble> {
-    let snapshot = call.node().snapshot()?;
-    let mut item = snapshot.item(call.own(), id)?.ok_or_else(Trouble::absent)?;
+fn again(
+    request: &PageRequest,
+    id: ItemId,
+    sent: &Fields,
+    error: PageError,
+) -> Result<Response, PageError> {
+    let snapshot = request.node().snapshot()?;
+    let mut item = snapshot
+        .item(request.own(), id)?
+        .ok_or_else(PageError::absent)?;
     let edit = wanted(sent);
     item.text = edit.text.unwrap_or(item.text);
     item.title = edit.title.or(item.title);
@@ -108,61 +123,65 @@ fn again(call: &Call, id: ItemId, sent: &Fields, trouble: Trouble) -> Result<Res
             attachment.alt = alt;
         }
     }
-    let (status, why) = trouble.said(call.words);
-    let show = call.show(&snapshot)?;
+    let (status, why) = error.said(request.words);
+    let view = request.view(&snapshot)?;
     let page = html(&Page {
-        shell: call.shell(&show, "", call.words.t("edit"))?,
+        shell: request.shell(&view, "", request.words.t("edit"))?,
         item,
-        trouble: Some(why),
+        error: Some(why),
     })?;
     Ok((status, page).into_response())
 }
 
-fn change(call: &Call, id: ItemId, sent: &Fields) -> Result<Response, Trouble> {
+fn change(request: &PageRequest, id: ItemId, sent: &Fields) -> Result<Response, PageError> {
     let edit = wanted(sent);
     let bare = |text: &Option<String>| text.as_ref().is_none_or(|text| text.trim().is_empty());
-    let item = call.node().snapshot()?.item(call.own(), id)?;
+    let item = request.node().snapshot()?.item(request.own(), id)?;
     if item.is_none() {
-        return Err(Trouble::known("edit-gone"));
+        return Err(PageError::known("edit-gone"));
     }
     // Changed on another page or device meanwhile: that would be undone without a word.
     let seen: Option<Millis> = sent.get("written").and_then(|at| at.parse().ok());
     if let (Some(item), Some(seen)) = (&item, seen)
         && item.written() != seen
     {
-        return Err(Trouble::known("edit-changed"));
+        return Err(PageError::known("edit-changed"));
     }
     let files = item.is_some_and(|item| !item.attachments.is_empty());
     if bare(&edit.text) && bare(&edit.title) && !files {
-        return Err(Trouble::known("write-nothing"));
+        return Err(PageError::known("write-nothing"));
     }
-    call.node().edit(id, edit)?;
-    Ok(go(&format!("/at/{}/{id}", call.own())))
+    request.node().edit(id, edit)?;
+    Ok(go(&format!("/at/{}/{id}", request.own())))
 }
 
 /// All versions of a post, the newest first.
-pub(super) async fn history(call: Call, Path((account, id)): Path<(String, String)>) -> Response {
-    call.answer(move |call| {
-        let (account, id) = item(&format!("{account}/{id}"))?;
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        let mut versions = Vec::new();
-        for version in snapshot.versions(account, id)? {
-            versions.push(Version {
-                words: call.words,
-                written: rfc3339(version.written()),
-                ago: call.words.ago(version.written(), show.now),
-                body: show.body(account, &version)?,
-            });
-        }
-        if versions.is_empty() {
-            return Err(Trouble::absent());
-        }
-        html(&History {
-            shell: call.shell(&show, "", call.words.t("history"))?,
-            post: format!("/at/{account}/{id}"),
-            versions,
+pub(super) async fn history(
+    request: PageRequest,
+    Path((account, id)): Path<(String, String)>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let (account, id) = item(&format!("{account}/{id}"))?;
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let mut versions = Vec::new();
+            for version in snapshot.versions(account, id)? {
+                versions.push(Version {
+                    words: request.words,
+                    written: rfc3339(version.written()),
+                    ago: request.words.ago(version.written(), view.now),
+                    body: view.body(account, &version)?,
+                });
+            }
+            if versions.is_empty() {
+                return Err(PageError::absent());
+            }
+            html(&History {
+                shell: request.shell(&view, "", request.words.t("history"))?,
+                post: format!("/at/{account}/{id}"),
+                versions,
+            })
         })
-    })
-    .await
+        .await
 }

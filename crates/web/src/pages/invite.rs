@@ -6,8 +6,8 @@ use ourspace_media::Qr;
 use ourspace_node::connectivity::Invite;
 
 use super::{
-    call::{Call, Shell, html},
-    trouble::Trouble,
+    error::PageError,
+    request::{PageRequest, Shell, html},
 };
 use crate::explain::Explain;
 
@@ -22,17 +22,18 @@ struct Page {
     code: String,
 }
 
-pub(super) async fn invite(call: Call) -> Response {
-    let invite = call.node().invite().await;
-    call.answer(move |call| {
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        html(&Page {
-            shell: call.shell(&show, "people", call.words.t("invite"))?,
-            scope: Explain(call.words).invite(invite.reach),
-            code: Qr::of(&invite.link).map_err(Trouble::failed)?.svg(),
-            invite,
+pub(super) async fn invite(request: PageRequest) -> Response {
+    let invite = request.node().invite().await;
+    request
+        .answer(move |request| {
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            html(&Page {
+                shell: request.shell(&view, "people", request.words.t("invite"))?,
+                scope: Explain(request.words).invite(invite.reach),
+                code: Qr::of(&invite.link).map_err(PageError::failed)?.svg(),
+                invite,
+            })
         })
-    })
-    .await
+        .await
 }

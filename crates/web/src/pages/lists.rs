@@ -8,13 +8,13 @@ use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
-    call::{Call, go},
-    trouble::Trouble,
+    error::PageError,
+    request::{PageRequest, go},
 };
 
 /// On which lists somebody shall be: those that are ticked, and one with a new name.
 #[derive(Debug, Deserialize)]
-pub(super) struct Wish {
+pub(super) struct Fields {
     account: Account,
     #[serde(default)]
     new: String,
@@ -25,32 +25,37 @@ pub(super) struct Wish {
 /// Before the name of a list in a form.
 const ON: &str = "on-";
 
-pub(super) async fn put(call: Call, Form(wish): Form<Wish>) -> Response {
-    call.answer(move |call| {
-        let new = wish.new.trim();
-        if new.chars().count() > LIST_NAME_CHARS {
-            return Err(Trouble::refused(call.words.n("list-long", LIST_NAME_CHARS)));
-        }
-        let ticked = wish.ticked.keys().filter_map(|name| name.strip_prefix(ON));
-        let mut wanted: BTreeSet<&str> = ticked.collect();
-        wanted.extend(Some(new).filter(|new| !new.is_empty()));
-        let put = |lists: &mut Lists| {
-            for name in &wanted {
-                lists.entry((*name).to_owned()).or_default();
+pub(super) async fn put(request: PageRequest, Form(wish): Form<Fields>) -> Response {
+    request
+        .answer(move |request| {
+            let new = wish.new.trim();
+            if new.chars().count() > LIST_NAME_CHARS {
+                return Err(PageError::refused(
+                    request.words.n("list-long", LIST_NAME_CHARS),
+                ));
             }
-            for (name, people) in lists {
-                match wanted.contains(name.as_str()) {
-                    true => people.insert(wish.account),
-                    false => people.remove(&wish.account),
-                };
+            let ticked = wish.ticked.keys().filter_map(|name| name.strip_prefix(ON));
+            let mut wanted: BTreeSet<&str> = ticked.collect();
+            wanted.extend(Some(new).filter(|new| !new.is_empty()));
+            let put = |lists: &mut Lists| {
+                for name in &wanted {
+                    lists.entry((*name).to_owned()).or_default();
+                }
+                for (name, people) in lists {
+                    match wanted.contains(name.as_str()) {
+                        true => people.insert(wish.account),
+                        false => people.remove(&wish.account),
+                    };
+                }
+            };
+            match request.node().change_lists(put)? {
+                true => Ok(go(&format!("/at/{}", wish.account))),
+                false => Err(PageError::refused(
+                    request.words.n("list-full", LIST_MEMBERS),
+                )),
             }
-        };
-        match call.node().change_lists(put)? {
-            true => Ok(go(&format!("/at/{}", wish.account))),
-            false => Err(Trouble::refused(call.words.n("list-full", LIST_MEMBERS))),
-        }
-    })
-    .await
+        })
+        .await
 }
 
 /// The path of a list's timeline.

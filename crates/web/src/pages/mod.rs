@@ -2,32 +2,32 @@
 //! buttons change only the part of the page that is different.
 
 mod act;
-mod alerts;
 mod backup;
 pub(crate) mod beginning;
 mod bookmarks;
-mod call;
 mod catch_up;
 mod compose;
+mod demo;
 mod devices;
 mod edit;
-mod face;
+mod error;
+mod identicon;
+mod import_export;
 mod invite;
 mod lists;
-mod look;
-mod moving;
 pub(crate) mod network;
+mod notifications;
 mod people;
 mod profile;
-mod reading;
-mod returning;
+mod read_position;
+mod request;
+mod restore;
 mod scan;
 mod search;
 mod settings;
 pub(crate) mod start;
 mod thread;
 mod timeline;
-mod trouble;
 mod upload;
 mod wallet;
 
@@ -42,49 +42,47 @@ use axum::{
     routing::{get, post},
 };
 
-use call::Call;
+use request::PageRequest;
 
 use crate::{
     assets,
-    door::{Door, Refusal, safe},
+    auth::{Auth, Refusal, safe},
+    i18n::Locale,
     live,
-    place::Place,
-    words::Words,
+    state::AppState,
 };
 
 /// Bytes of a form without files: the longest text, as browsers write it.
 const BODY: usize = 8 << 20;
 
 /// The app of a home.
-pub(crate) fn router(place: Arc<Place>) -> Router {
+pub(crate) fn router(app: Arc<AppState>) -> Router {
     Router::new()
         .route("/", get(timeline::timeline))
         .route("/newest", get(timeline::newest))
         .route(
             "/catch-up",
-            get(catch_up::catch_up).post(reading::caught_up),
+            get(catch_up::catch_up).post(read_position::caught_up),
         )
         .route("/lists", post(lists::put))
         .route("/scan", post(scan::scan).layer(files()))
-        .route(
-            "/moving",
-            get(moving::page).post(moving::take).layer(files()),
-        )
-        .route("/moving/pack", post(moving::pack))
-        .route("/moving/ourspace.zip", get(moving::packed))
+        .merge(import_and_export())
         .route("/follows/how", post(act::how))
         .route("/advise", post(act::advise))
         .route("/settings/alerts", post(settings::alerts))
-        .route("/read", post(reading::note))
+        .route("/read", post(read_position::note))
         .route("/at/{account}", get(profile::profile))
         .route("/at/{account}/{id}", get(thread::thread))
         .route("/at/{account}/{id}/history", get(edit::history))
         .route("/edit/{id}", get(edit::edit).post(edit::save))
         .route("/bookmarks", get(bookmarks::bookmarks))
-        .route("/look", post(look::look))
+        .route("/look", post(demo::look))
         .route("/people", get(people::people).post(people::follow))
-        .route("/alerts", get(alerts::alerts).post(alerts::read))
-        .route("/alerts/count", get(alerts::count))
+        .route(
+            "/alerts",
+            get(notifications::alerts).post(notifications::read),
+        )
+        .route("/alerts/count", get(notifications::count))
         .route("/search", get(search::search))
         .route("/names", get(search::names))
         .merge(connecting())
@@ -102,8 +100,8 @@ pub(crate) fn router(place: Arc<Place>) -> Router {
         .route("/card", post(compose::card))
         .route("/live", get(hear))
         .route("/media/{account}/{*path}", get(media))
-        .route("/face/{account}", get(face::face))
-        .route("/preview/{hash}", get(face::preview))
+        .route("/face/{account}", get(identicon::face))
+        .route("/preview/{hash}", get(identicon::preview))
         .route("/backup", post(backup::backup))
         .route("/tokens", post(settings::token))
         .route("/devices", get(devices::devices).post(devices::consent))
@@ -113,12 +111,24 @@ pub(crate) fn router(place: Arc<Place>) -> Router {
         .fallback(absent)
         .method_not_allowed_fallback(elsewhere)
         .layer(DefaultBodyLimit::max(BODY))
-        .layer(middleware::from_fn_with_state(Arc::clone(&place), door))
-        .with_state(place)
+        .layer(middleware::from_fn_with_state(Arc::clone(&app), auth))
+        .with_state(app)
+}
+
+fn import_and_export() -> Router<Arc<AppState>> {
+    Router::new()
+        .route(
+            "/moving",
+            get(import_export::page)
+                .post(import_export::take)
+                .layer(files()),
+        )
+        .route("/moving/pack", post(import_export::pack))
+        .route("/moving/ourspace.zip", get(import_export::packed))
 }
 
 /// The pages about finding people and being found.
-fn connecting() -> Router<Arc<Place>> {
+fn connecting() -> Router<Arc<AppState>> {
     Router::new()
         .route("/invite", get(invite::invite))
         .route("/link.svg", get(people::qr))
@@ -128,9 +138,9 @@ fn connecting() -> Router<Arc<Place>> {
 }
 
 /// The pages on which the account was made: whoever goes back to them has it.
-fn begun() -> Router<Arc<Place>> {
+fn begun() -> Router<Arc<AppState>> {
     let pages = ["/new", "/words", "/wallet", "/return", "/join", "/finish"];
-    let leads = |router: Router<_>, page| router.route(page, get(|| async { call::go("/") }));
+    let leads = |router: Router<_>, page| router.route(page, get(|| async { request::go("/") }));
     pages.into_iter().fold(Router::new(), leads)
 }
 
@@ -151,29 +161,29 @@ fn is_open(path: &str) -> bool {
 }
 
 /// Looks at every request before any page does.
-async fn door(State(place): State<Arc<Place>>, request: Request, next: Next) -> Response {
-    guard(&place.door, request, next).await
+async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) -> Response {
+    guard(&app.auth, request, next).await
 }
 
-pub(super) async fn guard(door: &Door, request: Request, next: Next) -> Response {
+pub(super) async fn guard(auth: &Auth, request: Request, next: Next) -> Response {
     let (parts, body) = request.into_parts();
     let path = parts.uri.path().to_owned();
     let code = path.strip_prefix("/enter/");
-    let checked = door.check(&parts, code.is_some() || is_open(&path));
-    let words = Words::wanted(&parts.headers);
+    let checked = auth.check(&parts, code.is_some() || is_open(&path));
+    let words = Locale::wanted(&parts.headers);
     let response = match (checked, code) {
         (Err(refusal), _) => refuse(refusal, words, &path),
-        (Ok(()), Some(code)) => enter(door, code, words),
+        (Ok(()), Some(code)) => enter(auth, code, words),
         (Ok(()), None) => next.run(Request::from_parts(parts, body)).await,
     };
     safe(response)
 }
 
-fn enter(door: &Door, code: &str, words: Words) -> Response {
-    let Some(cookie) = door.enter(code) else {
+fn enter(auth: &Auth, code: &str, words: Locale) -> Response {
+    let Some(cookie) = auth.enter(code) else {
         return refuse(Refusal::Locked, words, "/");
     };
-    let mut response = call::go("/");
+    let mut response = request::go("/");
     if let Ok(cookie) = HeaderValue::try_from(cookie) {
         response.headers_mut().insert(SET_COOKIE, cookie);
     }
@@ -181,7 +191,7 @@ fn enter(door: &Door, code: &str, words: Words) -> Response {
 }
 
 /// Says why nobody is let in, in a page that shows nothing of the home.
-fn refuse(refusal: Refusal, words: Words, path: &str) -> Response {
+fn refuse(refusal: Refusal, words: Locale, path: &str) -> Response {
     let (status, title, text) = match refusal {
         Refusal::Misdirected => (
             StatusCode::MISDIRECTED_REQUEST,
@@ -207,7 +217,7 @@ fn refuse(refusal: Refusal, words: Words, path: &str) -> Response {
         // Another site's link does not bring the key along; the same link on this page does.
         again: (refusal == Refusal::Locked).then(|| path.to_owned()),
     };
-    match call::html(&page) {
+    match request::html(&page) {
         Ok(mut response) => {
             *response.status_mut() = status;
             response
@@ -217,12 +227,12 @@ fn refuse(refusal: Refusal, words: Words, path: &str) -> Response {
 }
 
 async fn media(
-    State(place): State<Arc<Place>>,
+    State(app): State<Arc<AppState>>,
     Path((account, path)): Path<(String, String)>,
     request: Request,
 ) -> Response {
     let (parts, _) = request.into_parts();
-    crate::files::give(&place, (&account, format!("media/{path}")), &parts).await
+    crate::files::give(&app, (&account, format!("media/{path}")), &parts).await
 }
 
 /// What a page has heard of already.
@@ -231,10 +241,8 @@ struct Heard {
     after: Option<String>,
 }
 
-async fn hear(State(place): State<Arc<Place>>, Query(heard): Query<Heard>) -> Response {
-    live::events(place.node.daemon().events(), heard.after.as_deref(), || {
-        true
-    })
+async fn hear(State(app): State<Arc<AppState>>, Query(heard): Query<Heard>) -> Response {
+    live::events(app.node.daemon().events(), heard.after.as_deref(), || true)
 }
 
 /// What a form was sent to has no page of its own: whoever comes back to it, or has its address from somewhere, finds the
@@ -243,7 +251,7 @@ async fn elsewhere(method: Method, uri: Uri) -> Response {
     if !matches!(method, Method::GET | Method::HEAD) {
         return StatusCode::METHOD_NOT_ALLOWED.into_response();
     }
-    call::go(match uri.path().split('/').nth(1).unwrap_or_default() {
+    request::go(match uri.path().split('/').nth(1).unwrap_or_default() {
         "devices" => "/devices",
         "moving" => "/moving",
         "settings" | "tokens" | "backup" => "/settings",
@@ -253,6 +261,6 @@ async fn elsewhere(method: Method, uri: Uri) -> Response {
     })
 }
 
-async fn absent(call: Call) -> Response {
-    call.answer(|_| Err(trouble::Trouble::absent())).await
+async fn absent(call: PageRequest) -> Response {
+    call.answer(|_| Err(error::PageError::absent())).await
 }

@@ -17,14 +17,14 @@ use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
-    call::{Call, Shell, go, html},
-    trouble::Trouble,
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
 };
 use crate::{
     explain::{Explain, Finding},
-    place::Place,
-    show::{Person, Show},
-    words::Words,
+    i18n::Locale,
+    state::AppState,
+    view::{Person, View},
 };
 
 #[derive(Template)]
@@ -61,23 +61,24 @@ pub(super) struct Sharing {
 }
 
 /// Switches the public side on or off, for good.
-pub(super) async fn share(call: Call, Form(wish): Form<Sharing>) -> Response {
+pub(super) async fn share(request: PageRequest, Form(wish): Form<Sharing>) -> Response {
     let on = wish.on.is_some();
-    let shared = call.node().daemon().set_public_server(on).await;
-    call.answer(move |call| {
-        shared.map_err(Trouble::refused)?;
-        PUBLIC_SERVER.set(call.home(), &on)?;
-        Ok(go("/network"))
-    })
-    .await
+    let shared = request.node().daemon().set_public_server(on).await;
+    request
+        .answer(move |request| {
+            shared.map_err(PageError::refused)?;
+            PUBLIC_SERVER.set(request.home(), &on)?;
+            Ok(go("/network"))
+        })
+        .await
 }
 
 /// Switches it on where it was on when the program ended.
-pub(crate) async fn go_on_sharing(place: Arc<Place>) {
-    if !matches!(PUBLIC_SERVER.get(place.node.home()), Ok(true)) {
+pub(crate) async fn go_on_sharing(app: Arc<AppState>) {
+    if !matches!(PUBLIC_SERVER.get(app.node.home()), Ok(true)) {
         return;
     }
-    if let Err(error) = place.node.daemon().set_public_server(true).await {
+    if let Err(error) = app.node.daemon().set_public_server(true).await {
         tracing::warn!(error, "could not start the public web server");
     }
 }
@@ -105,25 +106,25 @@ struct Kept {
 
 impl Kept {
     fn new(
-        call: &Call,
-        show: &Show<'_>,
+        request: &PageRequest,
+        view: &View<'_>,
         transfers: Option<&BTreeMap<Account, Transfer>>,
         media_waiting: &[Account],
-    ) -> Result<Self, Trouble> {
-        let kept = mirror::mirrors(call.home())?;
+    ) -> Result<Self, PageError> {
+        let kept = mirror::mirrors(request.home())?;
         let mut mirrors = Vec::new();
         let others = kept.accounts.into_iter();
-        for one in others.filter(|one| one.account != call.own()) {
+        for one in others.filter(|one| one.account != request.own()) {
             let transfer = transfers.and_then(|all| all.get(&one.account));
             mirrors.push(Mirror {
-                person: show.person(one.account)?,
+                person: view.person(one.account)?,
                 posts: one.posts,
-                size: call.words.size(&one.media.media_bytes_here),
+                size: request.words.size(&one.media.media_bytes_here),
                 is_whole: one.is_whole(),
                 comes: transfer.is_some_and(|transfer| transfer.open > 0),
-                brought: brought(call.words, transfer.into_iter()),
-                trouble: match media_waiting.contains(&one.account) {
-                    true => Some(Explain(call.words).media_waiting()),
+                brought: brought(request.words, transfer.into_iter()),
+                error: match media_waiting.contains(&one.account) {
+                    true => Some(Explain(request.words).media_waiting()),
                     false => one.state.trouble,
                 },
             });
@@ -131,9 +132,9 @@ impl Kept {
         let all = transfers.into_iter().flat_map(BTreeMap::values);
         Ok(Self {
             mirrors,
-            brought: brought(call.words, all),
-            used: call.words.size(&kept.media_bytes),
-            quota: call.words.size(&kept.quota),
+            brought: brought(request.words, all),
+            used: request.words.size(&kept.media_bytes),
+            quota: request.words.size(&kept.quota),
             paused: kept.paused,
         })
     }
@@ -154,11 +155,11 @@ struct Mirror {
     /// Something of it is coming, or looked for.
     comes: bool,
     brought: Vec<String>,
-    trouble: Option<String>,
+    error: Option<String>,
 }
 
 /// How much came by which way, in words.
-fn brought<'t>(words: Words, transfers: impl Iterator<Item = &'t Transfer>) -> Vec<String> {
+fn brought<'t>(words: Locale, transfers: impl Iterator<Item = &'t Transfer>) -> Vec<String> {
     let mut all: BTreeMap<&str, u64> = BTreeMap::new();
     for (way, bytes) in transfers.flat_map(|transfer| &transfer.brought) {
         *all.entry(way).or_default() += bytes;
@@ -174,33 +175,34 @@ fn brought<'t>(words: Words, transfers: impl Iterator<Item = &'t Transfer>) -> V
     all.into_iter().map(say).collect()
 }
 
-pub(super) async fn network(call: Call) -> Response {
-    let network = call.node().daemon().network().await;
-    let connectivity = call.node().daemon().connectivity().await;
-    call.answer(move |call| {
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        let transfers = network.as_ref().map(|network| &network.transfers);
-        let kept = Kept::new(call, &show, transfers, &connectivity.media_waiting)?;
-        let port = call.node().daemon().public_port();
-        let followers = snapshot.followers(call.own(), FOLLOWERS)?;
-        let told = notices::notifications(call.home(), None, FOLLOWERS)?.into_iter();
-        let told = told.filter(|one| one.reason == "follow");
-        let keep: BTreeSet<_> = told.map(|one| one.account).chain(followers).collect();
-        let shared = port.map(|port| addresses(network.as_ref(), port));
-        let peers = network.iter().flat_map(|network| &network.peers);
-        html(&Page {
-            shell: call.shell(&show, "network", call.words.t("network"))?,
-            peers: peers.clone().filter(|peer| peer.ourspace).count(),
-            status: Explain(call.words).status(&connectivity),
-            third_parties: Explain(call.words).third_parties(&connectivity),
-            friends: peers.filter(|peer| peer.overlap > 0).count(),
-            network,
-            kept_by: keep.len(),
-            waits: snapshot.has_unsent()?,
-            kept,
-            shared,
+pub(super) async fn network(request: PageRequest) -> Response {
+    let network = request.node().daemon().network().await;
+    let connectivity = request.node().daemon().connectivity().await;
+    request
+        .answer(move |request| {
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let transfers = network.as_ref().map(|network| &network.transfers);
+            let kept = Kept::new(request, &view, transfers, &connectivity.media_waiting)?;
+            let port = request.node().daemon().public_port();
+            let followers = snapshot.followers(request.own(), FOLLOWERS)?;
+            let told = notices::notifications(request.home(), None, FOLLOWERS)?.into_iter();
+            let told = told.filter(|one| one.reason == "follow");
+            let keep: BTreeSet<_> = told.map(|one| one.account).chain(followers).collect();
+            let shared = port.map(|port| addresses(network.as_ref(), port));
+            let peers = network.iter().flat_map(|network| &network.peers);
+            html(&Page {
+                shell: request.shell(&view, "network", request.words.t("network"))?,
+                peers: peers.clone().filter(|peer| peer.ourspace).count(),
+                status: Explain(request.words).status(&connectivity),
+                third_parties: Explain(request.words).third_parties(&connectivity),
+                friends: peers.filter(|peer| peer.overlap > 0).count(),
+                network,
+                kept_by: keep.len(),
+                waits: snapshot.has_unsent()?,
+                kept,
+                shared,
+            })
         })
-    })
-    .await
+        .await
 }

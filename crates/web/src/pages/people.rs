@@ -15,11 +15,11 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
-    call::{Call, Shell, go, html},
     devices,
-    trouble::Trouble,
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
 };
-use crate::show::{Person, Show};
+use crate::view::{Person, View};
 
 /// People who are suggested.
 const SUGGESTED: usize = 8;
@@ -58,51 +58,52 @@ pub(super) struct Whom {
     whom: String,
 }
 
-pub(super) async fn people(call: Call) -> Response {
-    call.answer(move |call| {
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        let mut people = Vec::new();
-        for follow in snapshot.follows()? {
-            let person = show.person(follow.account)?;
-            people.push(Followed {
-                here: snapshot.has_feed(follow.account)? || person.web.is_some(),
-                person,
-                quiet: follow.quiet,
-            });
-        }
-        people.sort_by_key(|one| one.person.name.to_lowercase());
-        let mut pending = Vec::new();
-        for (account, tried) in call.pending().into_iter().take(PENDING) {
-            pending.push((show.person(account)?, tried));
-        }
-        let suggested = suggested(&show)?;
-        html(&Page {
-            shell: call.shell(&show, "people", call.words.t("people"))?,
-            people,
-            spoken_of: spoken_of(&show, &suggested)?,
-            suggested,
-            pending,
+pub(super) async fn people(request: PageRequest) -> Response {
+    request
+        .answer(move |request| {
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let mut people = Vec::new();
+            for follow in snapshot.follows()? {
+                let person = view.person(follow.account)?;
+                people.push(Followed {
+                    here: snapshot.has_feed(follow.account)? || person.web.is_some(),
+                    person,
+                    quiet: follow.quiet,
+                });
+            }
+            people.sort_by_key(|one| one.person.name.to_lowercase());
+            let mut pending = Vec::new();
+            for (account, tried) in request.pending().into_iter().take(PENDING) {
+                pending.push((view.person(account)?, tried));
+            }
+            let suggested = suggested(&view)?;
+            html(&Page {
+                shell: request.shell(&view, "people", request.words.t("people"))?,
+                people,
+                spoken_of: spoken_of(&view, &suggested)?,
+                suggested,
+                pending,
+            })
         })
-    })
-    .await
+        .await
 }
 
 /// Those whom friends follow, each by the name that a friend has for them where they are not known
 /// otherwise.
-fn suggested(show: &Show<'_>) -> Result<Vec<Suggested>, Trouble> {
+fn suggested(view: &View<'_>) -> Result<Vec<Suggested>, PageError> {
     let mut all = Vec::new();
-    for one in show.snapshot.suggestions(SUGGESTED)? {
-        let (mut person, friend) = (show.person(one.account)?, show.person(one.friend)?);
+    for one in view.snapshot.suggestions(SUGGESTED)? {
+        let (mut person, friend) = (view.person(one.account)?, view.person(one.friend)?);
         if person.name == person.short {
-            let follows = show.snapshot.public_follows(one.friend)?;
+            let follows = view.snapshot.public_follows(one.friend)?;
             let row = follows.get(&Followee::Account(one.account));
             let title = row.and_then(|row| row.value.title.clone());
             person.name = title.unwrap_or(person.name);
         }
         let why = match one.friends {
-            1 => show.words.x("followed-by", &friend.name),
-            friends => show.words.n("followed-by-some", friends),
+            1 => view.words.x("followed-by", &friend.name),
+            friends => view.words.n("followed-by-some", friends),
         };
         all.push(Suggested { person, why });
     }
@@ -110,13 +111,13 @@ fn suggested(show: &Show<'_>) -> Result<Vec<Suggested>, Trouble> {
 }
 
 /// Those of whose posts people here speak, but for those who are suggested anyway.
-fn spoken_of(show: &Show<'_>, suggested: &[Suggested]) -> Result<Vec<Suggested>, Trouble> {
+fn spoken_of(view: &View<'_>, suggested: &[Suggested]) -> Result<Vec<Suggested>, PageError> {
     let known = |account| suggested.iter().any(|one| one.person.account == account);
     let mut all = Vec::new();
-    for (account, people) in show.snapshot.talked_about(SUGGESTED)? {
+    for (account, people) in view.snapshot.talked_about(SUGGESTED)? {
         if !known(account) {
-            let why = show.words.n("spoken-of-why", people);
-            let person = show.person(account)?;
+            let why = view.words.n("spoken-of-why", people);
+            let person = view.person(account)?;
             all.push(Suggested { person, why });
         }
     }
@@ -124,8 +125,8 @@ fn spoken_of(show: &Show<'_>, suggested: &[Suggested]) -> Result<Vec<Suggested>,
 }
 
 /// The own link as a QR code.
-pub(super) async fn qr(call: Call) -> Response {
-    match call.node().daemon().network().await {
+pub(super) async fn qr(request: PageRequest) -> Response {
+    match request.node().daemon().network().await {
         Some(network) => picture(&network.link),
         None => StatusCode::NOT_FOUND.into_response(),
     }
@@ -146,28 +147,30 @@ pub(super) struct Retry {
 }
 
 /// Searches for a followed account again.
-pub(super) async fn retry(call: Call, Form(sent): Form<Retry>) -> Response {
-    call.answer(move |call| {
-        call.node().retry_follow(sent.account)?;
-        Ok(call.back(&format!("/at/{}", sent.account)))
-    })
-    .await
+pub(super) async fn retry(request: PageRequest, Form(sent): Form<Retry>) -> Response {
+    request
+        .answer(move |request| {
+            request.node().retry_follow(sent.account)?;
+            Ok(request.back(&format!("/at/{}", sent.account)))
+        })
+        .await
 }
 
 /// Follows whoever was named.
-pub(super) async fn follow(call: Call, Form(sent): Form<Whom>) -> Response {
-    call.answer(move |call| {
-        if let Ok(Target::Item(account, id)) = sent.whom.trim().parse() {
-            return Ok(go(&format!("/at/{account}/{id}")));
-        }
-        if let Some(address) = devices::address(sent.whom.trim()) {
-            return Ok(go(&address));
-        }
-        let account = call
-            .node()
-            .follow(&sent.whom.parse()?, &FollowOptions::default())?
-            .account;
-        Ok(go(&format!("/at/{account}")))
-    })
-    .await
+pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Response {
+    request
+        .answer(move |request| {
+            if let Ok(Target::Item(account, id)) = sent.whom.trim().parse() {
+                return Ok(go(&format!("/at/{account}/{id}")));
+            }
+            if let Some(address) = devices::address(sent.whom.trim()) {
+                return Ok(go(&address));
+            }
+            let account = request
+                .node()
+                .follow(&sent.whom.parse()?, &FollowOptions::default())?
+                .account;
+            Ok(go(&format!("/at/{account}")))
+        })
+        .await
 }

@@ -16,14 +16,14 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
-    call::{Call, GIGABYTE, Shell, html},
+    error::PageError,
+    request::{GIGABYTE, PageRequest, Shell, html},
     thread,
     timeline::{BEFORE, Posts, cursor},
-    trouble::Trouble,
 };
 use crate::{
-    show::{Person, Show},
-    words::Words,
+    i18n::Locale,
+    view::{Person, View},
 };
 
 /// Posts of a page.
@@ -136,7 +136,7 @@ impl Tab {
         Self::Followers,
     ];
 
-    fn title(self, words: &Words) -> String {
+    fn title(self, words: &Locale) -> String {
         match self {
             Self::Posts => words.t("posts"),
             Self::Replies => words.t("replies"),
@@ -168,76 +168,87 @@ impl Tab {
 }
 
 pub(super) async fn profile(
-    call: Call,
+    request: PageRequest,
     Path(account): Path<String>,
     Query(place): Query<Where>,
 ) -> Response {
-    call.answer(move |call| {
-        let account: Account = account.parse().map_err(|_| Trouble::absent())?;
-        let tab = Tab::of(place.tab.as_deref());
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        let posts = posts(&show, account, (tab, &place))?;
-        if call.swaps && place.before.is_some() {
-            return html(&posts);
-        }
-        let profile = snapshot.profile(account)?;
-        let person = show.with_profile(account, &profile)?;
-        let tried = call.pending().into_iter().find(|(who, _)| *who == account);
-        html(&Page {
-            tried: tried.map(|(_, tried)| tried),
-            shell: call.shell(
-                &show,
-                if account == call.own() { "own" } else { "" },
-                person.name.clone(),
-            )?,
-            about: About {
-                bio: markdown::note_html(&profile.bio.value)
-                    .replace("href=\"ourspace:", "href=\"/at/"),
-                links: links(&profile),
-                own: account == call.own(),
-                advised: match snapshot.listing(Subject::Account(account)) {
-                    Some(why) => Some(thread::advice(&show, &why)?),
-                    None => None,
+    request
+        .answer(move |request| {
+            let account: Account = account.parse().map_err(|_| PageError::absent())?;
+            let tab = Tab::of(place.tab.as_deref());
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let posts = posts(&view, account, (tab, &place))?;
+            if request.swaps && place.before.is_some() {
+                return html(&posts);
+            }
+            let profile = snapshot.profile(account)?;
+            let person = view.with_profile(account, &profile)?;
+            let tried = request
+                .pending()
+                .into_iter()
+                .find(|(who, _)| *who == account);
+            html(&Page {
+                tried: tried.map(|(_, tried)| tried),
+                shell: request.shell(
+                    &view,
+                    if account == request.own() { "own" } else { "" },
+                    person.name.clone(),
+                )?,
+                about: about(&view, &person, &profile, tab)?,
+                tab,
+                posts,
+                newest: place.before.is_none(),
+                people: match tab {
+                    Tab::Follows => follows(&view, account)?,
+                    Tab::Followers => followers(&view, account)?,
+                    _ => Vec::new(),
                 },
-                subscribed: snapshot.subscriptions()?.contains(&account),
-                follow: snapshot.follow(account)?,
-                away: match (
-                    snapshot.is_blocked(account)?,
-                    show.snapshot.is_muted(account),
-                ) {
-                    (true, _) => Away::Blocked,
-                    (false, true) => Away::Muted,
-                    (false, false) => Away::Not,
-                },
-                nothing: nothing(&show, account, tab)?,
-                posts: match snapshot.has_feed(account)? || person.web.is_some() {
-                    true => Some(snapshot.post_count(account)?),
-                    false => None,
-                },
-                lists: snapshot
-                    .lists()?
-                    .into_iter()
-                    .map(|(name, people)| (name, people.contains(&account)))
-                    .collect(),
-            },
-            tab,
-            posts,
-            newest: place.before.is_none(),
-            people: match tab {
-                Tab::Follows => follows(&show, account)?,
-                Tab::Followers => followers(&show, account)?,
-                _ => Vec::new(),
-            },
-            person,
+                person,
+            })
         })
+        .await
+}
+
+/// The profile's header, and how the user relates to the account.
+fn about(
+    view: &View<'_>,
+    person: &Person,
+    profile: &Profile,
+    tab: Tab,
+) -> Result<About, PageError> {
+    let (snapshot, account) = (view.snapshot, person.account);
+    Ok(About {
+        bio: markdown::note_html(&profile.bio.value).replace("href=\"ourspace:", "href=\"/at/"),
+        links: links(profile),
+        own: account == view.own,
+        advised: match snapshot.listing(Subject::Account(account)) {
+            Some(why) => Some(thread::advice(view, &why)?),
+            None => None,
+        },
+        subscribed: snapshot.subscriptions()?.contains(&account),
+        follow: snapshot.follow(account)?,
+        away: match (snapshot.is_blocked(account)?, snapshot.is_muted(account)) {
+            (true, _) => Away::Blocked,
+            (false, true) => Away::Muted,
+            (false, false) => Away::Not,
+        },
+        nothing: nothing(view, account, tab)?,
+        posts: match snapshot.has_feed(account)? || person.web.is_some() {
+            true => Some(snapshot.post_count(account)?),
+            false => None,
+        },
+        lists: snapshot
+            .lists()?
+            .into_iter()
+            .map(|(name, people)| (name, people.contains(&account)))
+            .collect(),
     })
-    .await
 }
 
 /// Why there is no post of somebody.
-fn nothing(show: &Show<'_>, account: Account, tab: Tab) -> Result<String, Trouble> {
-    let (snapshot, words) = (show.snapshot, show.words);
+fn nothing(view: &View<'_>, account: Account, tab: Tab) -> Result<String, PageError> {
+    let (snapshot, words) = (view.snapshot, view.words);
     match tab {
         Tab::Follows => return Ok(words.t("follows-none")),
         Tab::Followers => return Ok(words.t("followers-none")),
@@ -247,7 +258,7 @@ fn nothing(show: &Show<'_>, account: Account, tab: Tab) -> Result<String, Troubl
         return Ok(match (&feed.error, feed.next) {
             (Some(error), _) => words.x("profile-unread", error),
             // It is being asked.
-            (None, next) if next <= show.now => words.t("profile-coming"),
+            (None, next) if next <= view.now => words.t("profile-coming"),
             (None, _) => words.t("profile-empty"),
         });
     }
@@ -269,9 +280,13 @@ fn links(profile: &Profile) -> Vec<(String, String)> {
         .collect()
 }
 
-fn posts(show: &Show<'_>, account: Account, (tab, place): (Tab, &Where)) -> Result<Posts, Trouble> {
-    let key = |place: &Option<String>| -> Result<_, Trouble> {
-        let place = place.as_deref().map(|place| cursor(show.snapshot, place));
+fn posts(
+    view: &View<'_>,
+    account: Account,
+    (tab, place): (Tab, &Where),
+) -> Result<Posts, PageError> {
+    let key = |place: &Option<String>| -> Result<_, PageError> {
+        let place = place.as_deref().map(|place| cursor(view.snapshot, place));
         Ok(place.transpose()?.map(|place| place.key()))
     };
     let until = key(&place.until)?;
@@ -284,33 +299,33 @@ fn posts(show: &Show<'_>, account: Account, (tab, place): (Tab, &Where)) -> Resu
     let (hits, next) = match tab {
         Tab::Follows | Tab::Followers => (Vec::new(), None),
         _ => {
-            let page = show
+            let page = view
                 .snapshot
                 .account_timeline(query, |item| tab.has(item))?;
             (page.hits, page.next)
         }
     };
     let older = next.map(|next| format!("/at/{account}?tab={}&{BEFORE}{next}", tab.name()));
-    let posts = hits.iter().map(|hit| show.post(account, &hit.item));
+    let posts = hits.iter().map(|hit| view.post(account, &hit.item));
     Ok(Posts {
-        words: show.words,
+        words: view.words,
         posts: posts.collect::<Result<_, _>>()?,
         read: None,
         older,
     })
 }
 
-fn follows(show: &Show<'_>, account: Account) -> Result<Vec<Person>, Trouble> {
-    let rows = show.snapshot.public_follows(account)?;
+fn follows(view: &View<'_>, account: Account) -> Result<Vec<Person>, PageError> {
+    let rows = view.snapshot.public_follows(account)?;
     let rows = rows.iter().filter(|(_, row)| row.value.following);
     let accounts = rows.filter_map(|(who, _)| match who {
         Followee::Account(account) => Some(*account),
         Followee::Feed(_) => None,
     });
-    Ok(show.people(accounts)?)
+    Ok(view.people(accounts)?)
 }
 
 /// Those whose feeds are here.
-fn followers(show: &Show<'_>, account: Account) -> Result<Vec<Person>, Trouble> {
-    Ok(show.people(show.snapshot.followers(account, FOLLOWERS)?)?)
+fn followers(view: &View<'_>, account: Account) -> Result<Vec<Person>, PageError> {
+    Ok(view.people(view.snapshot.followers(account, FOLLOWERS)?)?)
 }

@@ -10,36 +10,37 @@ use axum::{
 use ourspace_media::{PICTURE_BYTES, read_code};
 use ourspace_node::api::FollowOptions;
 
-use super::{call::Call, devices, trouble::Trouble, upload::Form};
+use super::{devices, error::PageError, request::PageRequest, upload::Form};
 
 /// The text of the code in the photo of a form; none where no code is in it.
-pub(super) fn code(mut form: Form) -> Result<Option<String>, Trouble> {
+pub(super) fn code(mut form: Form) -> Result<Option<String>, PageError> {
     let mut photo = Vec::new();
     if let Some((file, _)) = form.files.pop() {
         file.take(PICTURE_BYTES + 1).read_to_end(&mut photo)?;
     }
-    read_code(&photo).map_err(Trouble::refused)
+    read_code(&photo).map_err(PageError::refused)
 }
 
 /// Leads to what a photo shows. A page that looks through a camera sends one picture after another, and is
 /// told nothing as long as there is no code in them.
-pub(super) async fn scan(call: Call, body: Multipart) -> Response {
-    let form = Form::read(body, call.home().path()).await;
-    call.answer(move |call| {
-        let Some(text) = code(form?)? else {
-            return match call.swaps {
-                true => Ok(StatusCode::NO_CONTENT.into_response()),
-                false => Err(Trouble::refused(call.words.t("scan-nothing"))),
+pub(super) async fn scan(request: PageRequest, body: Multipart) -> Response {
+    let form = Form::read(body, request.home().path()).await;
+    request
+        .answer(move |request| {
+            let Some(text) = code(form?)? else {
+                return match request.swaps {
+                    true => Ok(StatusCode::NO_CONTENT.into_response()),
+                    false => Err(PageError::refused(request.words.t("scan-nothing"))),
+                };
             };
-        };
-        if let Some(address) = devices::address(&text) {
-            return Ok(call.lead(&address));
-        }
-        let account = call
-            .node()
-            .follow(&text.parse()?, &FollowOptions::default())?
-            .account;
-        Ok(call.lead(&format!("/at/{account}")))
-    })
-    .await
+            if let Some(address) = devices::address(&text) {
+                return Ok(request.lead(&address));
+            }
+            let account = request
+                .node()
+                .follow(&text.parse()?, &FollowOptions::default())?
+                .account;
+            Ok(request.lead(&format!("/at/{account}")))
+        })
+        .await
 }

@@ -9,11 +9,11 @@ use ourspace_protocol::{account::Account, feed::model::Target};
 use serde::Deserialize;
 
 use super::{
-    call::{Call, Shell, go, html},
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
     timeline::Posts,
-    trouble::Trouble,
 };
-use crate::show::{Person, Show};
+use crate::view::{Person, View};
 
 /// Posts of a page, and people that are shown.
 const POSTS: usize = 20;
@@ -39,36 +39,37 @@ struct Page {
     posts: Posts,
 }
 
-pub(super) async fn search(call: Call, Query(asked): Query<Asked>) -> Response {
-    call.answer(move |call| {
-        // The link of a post leads to it.
-        if let Ok(Target::Item(account, id)) = asked.q.trim().parse() {
-            return Ok(go(&format!("/at/{account}/{id}")));
-        }
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        let posts = posts(&show, &asked)?;
-        if call.swaps && asked.from.is_some() {
-            return html(&posts);
-        }
-        html(&Page {
-            shell: call.shell(&show, "search", call.words.t("search"))?,
-            people: people(&show, &asked.q)?,
-            query: asked.q,
-            posts,
+pub(super) async fn search(request: PageRequest, Query(asked): Query<Asked>) -> Response {
+    request
+        .answer(move |request| {
+            // The link of a post leads to it.
+            if let Ok(Target::Item(account, id)) = asked.q.trim().parse() {
+                return Ok(go(&format!("/at/{account}/{id}")));
+            }
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let posts = posts(&view, &asked)?;
+            if request.swaps && asked.from.is_some() {
+                return html(&posts);
+            }
+            html(&Page {
+                shell: request.shell(&view, "search", request.words.t("search"))?,
+                people: people(&view, &asked.q)?,
+                query: asked.q,
+                posts,
+            })
         })
-    })
-    .await
+        .await
 }
 
-fn posts(show: &Show<'_>, asked: &Asked) -> Result<Posts, Trouble> {
+fn posts(view: &View<'_>, asked: &Asked) -> Result<Posts, PageError> {
     let from = asked.from.map(SearchCursor);
-    let (hits, next) = show.snapshot.search(&asked.q, from, POSTS)?;
+    let (hits, next) = view.snapshot.search(&asked.q, from, POSTS)?;
     let query: String = url::form_urlencoded::byte_serialize(asked.q.as_bytes()).collect();
-    let posts = hits.iter().map(|hit| show.post(hit.account, &hit.item));
+    let posts = hits.iter().map(|hit| view.post(hit.account, &hit.item));
     let posts = posts.collect::<Result<_, _>>()?;
     Ok(Posts {
-        words: show.words,
+        words: view.words,
         posts,
         read: None,
         older: next.map(|next| format!("/search?q={query}&from={}", next.0)),
@@ -82,33 +83,34 @@ struct Names {
     people: Vec<Person>,
 }
 
-pub(super) async fn names(call: Call, Query(asked): Query<Asked>) -> Response {
-    call.answer(move |call| {
-        let snapshot = call.node().snapshot()?;
-        let mut people = people(&call.show(&snapshot)?, &asked.q)?;
-        people.truncate(NAMES);
-        html(&Names { people })
-    })
-    .await
+pub(super) async fn names(request: PageRequest, Query(asked): Query<Asked>) -> Response {
+    request
+        .answer(move |request| {
+            let snapshot = request.node().snapshot()?;
+            let mut people = people(&request.view(&snapshot)?, &asked.q)?;
+            people.truncate(NAMES);
+            html(&Names { people })
+        })
+        .await
 }
 
 /// Of those whom one follows, oneself, and those who have told something: by a part of the name. Whoever is named by their address.
-fn people(show: &Show<'_>, query: &str) -> Result<Vec<Person>, Trouble> {
+fn people(view: &View<'_>, query: &str) -> Result<Vec<Person>, PageError> {
     if let Ok(account) = query.trim().parse::<Account>() {
-        return Ok(vec![show.person(account)?]);
+        return Ok(vec![view.person(account)?]);
     }
     let query = query.trim().to_lowercase();
     if query.is_empty() {
         return Ok(Vec::new());
     }
-    let follows = show.snapshot.follows()?.into_iter();
-    let known = follows.map(|follow| follow.account).chain([show.own]);
+    let follows = view.snapshot.follows()?.into_iter();
+    let known = follows.map(|follow| follow.account).chain([view.own]);
     let (mut found, mut seen) = (Vec::new(), HashSet::new());
-    for account in known.chain(show.snapshot.named_strangers(STRANGERS)?) {
+    for account in known.chain(view.snapshot.named_strangers(STRANGERS)?) {
         if !seen.insert(account) {
             continue;
         }
-        let person = show.person(account)?;
+        let person = view.person(account)?;
         if person.name.to_lowercase().contains(&query) && found.len() < PEOPLE {
             found.push(person);
         }

@@ -22,14 +22,14 @@ use serde::Deserialize;
 
 use super::{
     act::until,
-    call::{Call, GIGABYTE, Shell, go, html, item},
-    trouble::Trouble,
+    error::PageError,
+    request::{GIGABYTE, PageRequest, Shell, go, html, item},
     upload::Form,
 };
 use crate::{
     api,
-    show::{Person, Show},
-    words::Words,
+    i18n::Locale,
+    view::{Person, View},
 };
 
 /// Before a post that is hidden, in a form.
@@ -77,7 +77,7 @@ struct Hidden {
 
 impl Page {
     fn languages() -> Vec<(&'static str, &'static str)> {
-        Words::all().collect()
+        Locale::all().collect()
     }
 
     /// Days for which something can be muted.
@@ -86,51 +86,52 @@ impl Page {
     }
 }
 
-pub(super) async fn settings(call: Call) -> Response {
-    call.answer(|call| {
-        let status = status::status(call.home(), call.node().now());
-        let kept = mirror::mirrors(call.home())?;
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        let profile = snapshot.profile(call.own())?;
-        let quiet = snapshot.setting(&HIDDEN_NOTIFICATIONS)?;
-        html(&Page {
-            shell: call.shell(&show, "settings", call.words.t("settings"))?,
-            profile,
-            status: status.map_err(Trouble::failed)?,
-            quota: kept.quota.div_ceil(GIGABYTE),
-            paused: kept.paused,
-            has_key: call.home().keystore_path().exists(),
-            unseen: Unseen {
-                muted: hidden(&show)?,
-                blocked: show.people(snapshot.blocked(BLOCKED)?)?,
-                advisers: show.people(snapshot.subscriptions()?)?,
-                exempted: show.people(snapshot.exemptions()?)?,
-            },
-            alerts: NOTIFICATION_REASONS
-                .map(|reason| (reason, !quiet.iter().any(|quiet| quiet == reason)))
-                .to_vec(),
-            tokens: call.node().tokens()?,
-            language: snapshot.setting(&LANGUAGE)?,
+pub(super) async fn settings(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let status = status::status(request.home(), request.node().now());
+            let kept = mirror::mirrors(request.home())?;
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let profile = snapshot.profile(request.own())?;
+            let quiet = snapshot.setting(&HIDDEN_NOTIFICATIONS)?;
+            html(&Page {
+                shell: request.shell(&view, "settings", request.words.t("settings"))?,
+                profile,
+                status: status.map_err(PageError::failed)?,
+                quota: kept.quota.div_ceil(GIGABYTE),
+                paused: kept.paused,
+                has_key: request.home().keystore_path().exists(),
+                unseen: Unseen {
+                    muted: hidden(&view)?,
+                    blocked: view.people(snapshot.blocked(BLOCKED)?)?,
+                    advisers: view.people(snapshot.subscriptions()?)?,
+                    exempted: view.people(snapshot.exemptions()?)?,
+                },
+                alerts: NOTIFICATION_REASONS
+                    .map(|reason| (reason, !quiet.iter().any(|quiet| quiet == reason)))
+                    .to_vec(),
+                tokens: request.node().tokens()?,
+                language: snapshot.setting(&LANGUAGE)?,
+            })
         })
-    })
-    .await
+        .await
 }
 
-fn hidden(show: &Show<'_>) -> Result<Vec<Hidden>, Trouble> {
+fn hidden(view: &View<'_>) -> Result<Vec<Hidden>, PageError> {
     let mut all = Vec::new();
-    for (muted, ends) in show.snapshot.mutes()? {
+    for (muted, ends) in view.snapshot.mutes()? {
         let (name, what) = match muted {
-            Muted::Account(account) => (show.person(account)?.name, format!("ourspace:{account}")),
+            Muted::Account(account) => (view.person(account)?.name, format!("ourspace:{account}")),
             Muted::Word(word) => (word.clone(), word),
             Muted::Thread(account, id) => (
-                show.words.x("thread-of", &show.person(account)?.name),
+                view.words.x("thread-of", &view.person(account)?.name),
                 format!("ourspace:{account}/{id}"),
             ),
             Muted::Item(account, id) => {
-                let name = show.words.x("post-of", &show.person(account)?.name);
-                let item = show.snapshot.item(account, id)?;
-                let said = item.map(|item| show.line(account, &item).excerpt);
+                let name = view.words.x("post-of", &view.person(account)?.name);
+                let item = view.snapshot.item(account, id)?;
+                let said = item.map(|item| view.line(account, &item).excerpt);
                 let said = said.filter(|said| !said.is_empty());
                 let said = said.map_or_else(String::new, |said| format!(": {said}"));
                 (name + &said, format!("{POST}{account}/{id}"))
@@ -168,70 +169,73 @@ fn named(what: &str) -> Option<Muted> {
     }
 }
 
-pub(super) async fn mute(call: Call, Fields(sent): Fields<Mute>) -> Response {
-    call.answer(move |call| {
-        let what = sent.what.trim();
-        let muted = named(what).unwrap_or_else(|| Muted::Word(what.to_owned()));
-        let until = until(call.node().now(), sent.days.parse().ok());
-        match sent.again {
-            Some(_) => call.node().unmute(&muted)?,
-            None if what.is_empty() => {}
-            None => call.node().mute(&muted, until)?,
-        }
-        Ok(go("/settings"))
-    })
-    .await
+pub(super) async fn mute(request: PageRequest, Fields(sent): Fields<Mute>) -> Response {
+    request
+        .answer(move |request| {
+            let what = sent.what.trim();
+            let muted = named(what).unwrap_or_else(|| Muted::Word(what.to_owned()));
+            let until = until(request.node().now(), sent.days.parse().ok());
+            match sent.again {
+                Some(_) => request.node().unmute(&muted)?,
+                None if what.is_empty() => {}
+                None => request.node().mute(&muted, until)?,
+            }
+            Ok(go("/settings"))
+        })
+        .await
 }
 
 /// Saves name, picture, words about oneself, and the language.
-pub(super) async fn save(call: Call, body: Multipart) -> Response {
-    let form = Form::read(body, call.home().path()).await;
-    call.answer(move |call| {
-        let form = form?;
-        let now = call.node().now();
-        let mut attacher = Attacher::new(call.home(), now)?;
-        let avatar = match form.files.first() {
-            Some((file, _)) => Some(Some(attacher.add_avatar(file)?)),
-            None => None,
-        };
-        // What was not touched stays as it is by now, also where this page is an old one.
-        let touched = |name: &str, before: &str| {
-            let [typed, was] = [name, before].map(|name| form.text(name).replace("\r\n", "\n"));
-            (typed != was).then_some(typed)
-        };
-        let edit = ProfileEdit {
-            display_name: touched("name", "name-before"),
-            bio: touched("bio", "bio-before"),
-            avatar,
-            ..ProfileEdit::default()
-        };
-        call.node().edit_profile(edit, Some(attacher.finish()))?;
-        // None: as the browser says.
-        let language = form.text("language");
-        if language.is_empty() || Words::of(language).is_some() {
-            LANGUAGE.set(call.home(), &language.to_owned())?;
-        }
-        let look = form.text("look");
-        if ["", "light", "dark"].contains(&look) {
-            THEME.set(call.home(), &look.to_owned())?;
-        }
-        Ok(go("/settings"))
-    })
-    .await
+pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
+    let form = Form::read(body, request.home().path()).await;
+    request
+        .answer(move |request| {
+            let form = form?;
+            let now = request.node().now();
+            let mut attacher = Attacher::new(request.home(), now)?;
+            let avatar = match form.files.first() {
+                Some((file, _)) => Some(Some(attacher.add_avatar(file)?)),
+                None => None,
+            };
+            // What was not touched stays as it is by now, also where this page is an old one.
+            let touched = |name: &str, before: &str| {
+                let [typed, was] = [name, before].map(|name| form.text(name).replace("\r\n", "\n"));
+                (typed != was).then_some(typed)
+            };
+            let edit = ProfileEdit {
+                display_name: touched("name", "name-before"),
+                bio: touched("bio", "bio-before"),
+                avatar,
+                ..ProfileEdit::default()
+            };
+            request.node().edit_profile(edit, Some(attacher.finish()))?;
+            // None: as the browser says.
+            let language = form.text("language");
+            if language.is_empty() || Locale::of(language).is_some() {
+                LANGUAGE.set(request.home(), &language.to_owned())?;
+            }
+            let look = form.text("look");
+            if ["", "light", "dark"].contains(&look) {
+                THEME.set(request.home(), &look.to_owned())?;
+            }
+            Ok(go("/settings"))
+        })
+        .await
 }
 
 /// Says of what one is told: the reasons that are ticked.
 pub(super) async fn alerts(
-    call: Call,
+    request: PageRequest,
     Fields(ticked): Fields<BTreeMap<String, String>>,
 ) -> Response {
-    call.answer(move |call| {
-        let mut hidden = NOTIFICATION_REASONS.map(str::to_owned).to_vec();
-        hidden.retain(|reason| !ticked.contains_key(reason));
-        HIDDEN_NOTIFICATIONS.set(call.home(), &hidden)?;
-        Ok(go("/settings"))
-    })
-    .await
+    request
+        .answer(move |request| {
+            let mut hidden = NOTIFICATION_REASONS.map(str::to_owned).to_vec();
+            hidden.retain(|reason| !ticked.contains_key(reason));
+            HIDDEN_NOTIFICATIONS.set(request.home(), &hidden)?;
+            Ok(go("/settings"))
+        })
+        .await
 }
 
 /// Gigabytes that the form offers at most.
@@ -246,24 +250,25 @@ pub(super) struct Storage {
     paused: Option<String>,
 }
 
-pub(super) async fn storage(call: Call, Fields(sent): Fields<Storage>) -> Response {
-    call.answer(move |call| {
-        let quota = sent.quota.clamp(1, MOST).saturating_mul(GIGABYTE);
-        let before = mirror::mirrors(call.home())?;
-        if before.quota.div_ceil(GIGABYTE) != sent.quota {
-            call.node().set_storage_limit(quota)?;
-        }
-        if before.paused != sent.paused.is_some() {
-            call.node().pause_media(sent.paused.is_some())?;
-        }
-        Ok(go("/settings"))
-    })
-    .await
+pub(super) async fn storage(request: PageRequest, Fields(sent): Fields<Storage>) -> Response {
+    request
+        .answer(move |request| {
+            let quota = sent.quota.clamp(1, MOST).saturating_mul(GIGABYTE);
+            let before = mirror::mirrors(request.home())?;
+            if before.quota.div_ceil(GIGABYTE) != sent.quota {
+                request.node().set_storage_limit(quota)?;
+            }
+            if before.paused != sent.paused.is_some() {
+                request.node().pause_media(sent.paused.is_some())?;
+            }
+            Ok(go("/settings"))
+        })
+        .await
 }
 
 /// A token that is to be made, or taken back.
 #[derive(Debug, Deserialize)]
-pub(super) struct TokenWish {
+pub(super) struct TokenForm {
     #[serde(default)]
     name: String,
     /// Sent where the program may write, too.
@@ -279,23 +284,24 @@ struct Made {
     token: String,
 }
 
-pub(super) async fn token(call: Call, Fields(sent): Fields<TokenWish>) -> Response {
-    call.answer(move |call| {
-        if let Some(made) = sent.revoke {
-            call.node().revoke_token(made)?;
-            return Ok(go("/settings"));
-        }
-        let scope = match sent.writes {
-            Some(_) => Scope::Write,
-            None => Scope::Read,
-        };
-        let token = api::make_token(&call.place, sent.name.trim(), scope)?;
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        html(&Made {
-            shell: call.shell(&show, "settings", call.words.t("token-made"))?,
-            token,
+pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>) -> Response {
+    request
+        .answer(move |request| {
+            if let Some(made) = sent.revoke {
+                request.node().revoke_token(made)?;
+                return Ok(go("/settings"));
+            }
+            let scope = match sent.writes {
+                Some(_) => Scope::Write,
+                None => Scope::Read,
+            };
+            let token = api::make_token(&request.app, sent.name.trim(), scope)?;
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            html(&Made {
+                shell: request.shell(&view, "settings", request.words.t("token-made"))?,
+                token,
+            })
         })
-    })
-    .await
+        .await
 }

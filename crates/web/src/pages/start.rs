@@ -20,16 +20,17 @@ use zeroize::Zeroizing;
 
 use super::{
     beginning::{Beginning, Draft, Newcomer, page, refused, told},
-    call::go,
-    files, guard, open, returning, wallet,
+    files, guard, open,
+    request::go,
+    restore, wallet,
 };
-use crate::{assets, door::Door, words::Words};
+use crate::{assets, auth::Auth, i18n::Locale};
 
 /// A page that says one thing.
 #[derive(Template)]
 #[template(path = "notice.html")]
 pub(super) struct Notice {
-    pub(super) words: Words,
+    pub(super) words: Locale,
     pub(super) assets: String,
     pub(super) title: String,
     pub(super) text: String,
@@ -40,10 +41,10 @@ pub(super) struct Notice {
 #[derive(Template)]
 #[template(path = "welcome.html")]
 struct Welcome {
-    words: Words,
+    words: Locale,
     assets: String,
     /// What was wrong with what was typed.
-    trouble: Option<String>,
+    error: Option<String>,
     name: String,
     /// Somebody has begun to make this a further device of an account.
     joining: bool,
@@ -52,7 +53,7 @@ struct Welcome {
 #[derive(Template)]
 #[template(path = "list.html")]
 struct Lists {
-    words: Words,
+    words: Locale,
     assets: String,
     own: Vec<&'static str>,
     successor: Vec<&'static str>,
@@ -63,9 +64,9 @@ struct Lists {
 impl Welcome {
     fn new(headers: &HeaderMap) -> Self {
         Self {
-            words: Words::wanted(headers),
+            words: Locale::wanted(headers),
             assets: assets::folder(),
-            trouble: None,
+            error: None,
             name: String::new(),
             joining: false,
         }
@@ -79,9 +80,9 @@ struct Seen {
 }
 
 /// The first pages.
-pub(crate) fn router(beginning: Arc<Beginning>, door: Door) -> Router {
-    let guarded = move |State(door): State<Door>, request: Request, next: Next| async move {
-        guard(&door, request, next).await
+pub(crate) fn router(beginning: Arc<Beginning>, auth: Auth) -> Router {
+    let guarded = move |State(auth): State<Auth>, request: Request, next: Next| async move {
+        guard(&auth, request, next).await
     };
     Router::new()
         .route("/", get(first))
@@ -90,10 +91,10 @@ pub(crate) fn router(beginning: Arc<Beginning>, door: Door) -> Router {
         .route("/made", post(make))
         .route("/wallet", get(wallet::connect).post(wallet::choose))
         .route("/signed", post(wallet::sign))
-        .merge(returning::router())
+        .merge(restore::router())
         .merge(open())
         .fallback(|| async { go("/") })
-        .layer(middleware::from_fn_with_state(door, guarded))
+        .layer(middleware::from_fn_with_state(auth, guarded))
         .with_state(beginning)
 }
 
@@ -124,23 +125,23 @@ async fn make_words(
     headers: HeaderMap,
     body: Multipart,
 ) -> Response {
-    let words = Words::wanted(&headers);
+    let words = Locale::wanted(&headers);
     let wrong = |name: &str, why| {
         refused(&Welcome {
-            trouble: Some(why),
+            error: Some(why),
             name: name.to_owned(),
             ..Welcome::new(&headers)
         })
     };
     let mut form = match beginning.read(body).await {
         Ok(form) => form,
-        Err(trouble) => return wrong("", told(trouble, words)),
+        Err(error) => return wrong("", told(error, words)),
     };
     let password = Zeroizing::new(form.text("password").to_owned());
     let name = form.text("name").to_owned();
     let person = match Newcomer::of(&mut form) {
         Ok(person) => person,
-        Err(trouble) => return wrong(&name, told(trouble, words)),
+        Err(error) => return wrong(&name, told(error, words)),
     };
     if password.is_empty() {
         return wrong(&person.name, words.t("start-no-password"));
@@ -168,7 +169,7 @@ async fn make_words(
 async fn show_words(State(beginning): State<Arc<Beginning>>, headers: HeaderMap) -> Response {
     match &*beginning.draft() {
         Some(draft) => page(&Lists {
-            words: Words::wanted(&headers),
+            words: Locale::wanted(&headers),
             assets: assets::folder(),
             own: draft.own.words(),
             successor: draft.successor.words(),
@@ -190,7 +191,7 @@ async fn make(
             beginning.opened().await;
             return go("/");
         }
-        let words = Words::wanted(&headers);
+        let words = Locale::wanted(&headers);
         return refused(&Notice {
             words,
             assets: assets::folder(),
@@ -209,7 +210,7 @@ async fn make(
         made.map_err(|error| error.to_string())
     };
     let again = |why| Welcome {
-        trouble: Some(why),
+        error: Some(why),
         ..Welcome::new(&headers)
     };
     beginning.end(step, again).await

@@ -15,10 +15,10 @@ use ourspace_node::{
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::Deserialize;
 
-use super::call::{Call, Shell, html, item};
+use super::request::{PageRequest, Shell, html, item};
 use crate::{
-    show::{Post, Show},
-    words::Words,
+    i18n::Locale,
+    view::{Post, View},
 };
 
 /// Answers that are shown at once, and at most.
@@ -48,7 +48,7 @@ struct Page {
 #[derive(Template)]
 #[template(path = "replies.html")]
 struct Answers {
-    words: Words,
+    words: Locale,
     list: Vec<Answer>,
     /// Where more of these are.
     more: Option<String>,
@@ -87,56 +87,57 @@ pub(super) struct Part {
 type Named = (Account, ItemId);
 
 /// Who advises to hide something, and why, in words.
-pub(super) fn advice(show: &Show<'_>, why: &Listing) -> Result<String, ReadError> {
-    let by = show.words.x("advised-by", &show.person(why.by)?.name);
+pub(super) fn advice(view: &View<'_>, why: &Listing) -> Result<String, ReadError> {
+    let by = view.words.x("advised-by", &view.person(why.by)?.name);
     Ok(format!("{by} {}", why.reason))
 }
 
 pub(super) async fn thread(
-    call: Call,
+    request: PageRequest,
     Path((account, id)): Path<(String, String)>,
     Query(part): Query<Part>,
 ) -> Response {
-    call.answer(move |call| {
-        let asked = item(&format!("{account}/{id}"))?;
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        let outline = snapshot.thread_outline(asked.0, asked.1)?;
-        // What passes on something that is not here stands by itself.
-        let root = match post(&show, outline.root)? {
-            None if outline.replies.is_empty() => post(&show, asked)?,
-            root => root,
-        };
-        let (whose, first) = outline.root;
-        let deleted = snapshot.is_deleted(whose, first)?;
-        if root.is_none() && outline.replies.is_empty() && !deleted {
-            return Err(ThreadError::Unknown(whose, first).into());
-        }
-        let asks_first = asked == outline.root;
-        let first = format!("/at/{whose}/{first}");
-        let mut ranked = Ranked::new(&show, asked, outline)?;
-        let from = part.from.as_deref().map(item).transpose()?;
-        let start = ranked.start(&show, from)?;
-        let count = part.shown.unwrap_or(0).clamp(PART, MOST);
-        let answers = ranked.part(&show, (start, count), from.is_none())?;
-        if call.swaps && from.is_some() {
-            return html(&answers);
-        }
-        let title = root.as_ref().map_or_else(
-            || call.words.t("thread"),
-            |root| call.words.x("thread-of", &root.author.name),
-        );
-        html(&Page {
-            shell: call.shell(&show, "", title)?,
-            root,
-            deleted,
-            asks_first,
-            answers,
-            whole: (start > 0).then_some(first),
-            relation: Some(("reply", format!("{}/{}", asked.0, asked.1))),
+    request
+        .answer(move |request| {
+            let asked = item(&format!("{account}/{id}"))?;
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let outline = snapshot.thread_outline(asked.0, asked.1)?;
+            // What passes on something that is not here stands by itself.
+            let root = match post(&view, outline.root)? {
+                None if outline.replies.is_empty() => post(&view, asked)?,
+                root => root,
+            };
+            let (whose, first) = outline.root;
+            let deleted = snapshot.is_deleted(whose, first)?;
+            if root.is_none() && outline.replies.is_empty() && !deleted {
+                return Err(ThreadError::Unknown(whose, first).into());
+            }
+            let asks_first = asked == outline.root;
+            let first = format!("/at/{whose}/{first}");
+            let mut ranked = Ranked::new(&view, asked, outline)?;
+            let from = part.from.as_deref().map(item).transpose()?;
+            let start = ranked.start(&view, from)?;
+            let count = part.shown.unwrap_or(0).clamp(PART, MOST);
+            let answers = ranked.part(&view, (start, count), from.is_none())?;
+            if request.swaps && from.is_some() {
+                return html(&answers);
+            }
+            let title = root.as_ref().map_or_else(
+                || request.words.t("thread"),
+                |root| request.words.x("thread-of", &root.author.name),
+            );
+            html(&Page {
+                shell: request.shell(&view, "", title)?,
+                root,
+                deleted,
+                asks_first,
+                answers,
+                whole: (start > 0).then_some(first),
+                relation: Some(("reply", format!("{}/{}", asked.0, asked.1))),
+            })
         })
-    })
-    .await
+        .await
 }
 
 /// The answers of a thread in the order in which somebody sees them: the own ones first, with what is below them,
@@ -169,9 +170,9 @@ fn parted(all: Vec<Branch>, by: impl Fn(Account) -> bool) -> (Vec<Branch>, Vec<B
 }
 
 impl Ranked {
-    fn new(show: &Show<'_>, asked: Named, outline: Outline) -> Result<Self, ReadError> {
-        let (own, others) = parted(outline.replies, |whose| whose == show.own);
-        let follows = show.snapshot.follows()?.into_iter();
+    fn new(view: &View<'_>, asked: Named, outline: Outline) -> Result<Self, ReadError> {
+        let (own, others) = parted(outline.replies, |whose| whose == view.own);
+        let follows = view.snapshot.follows()?.into_iter();
         let follows: HashSet<Account> = follows.map(|follow| follow.account).collect();
         let author = outline.root.0;
         let is_close = |whose| whose == author || follows.contains(&whose);
@@ -183,24 +184,24 @@ impl Ranked {
             near: Vec::new(),
             far: Vec::new(),
             follows,
-            circle: show.snapshot.network_of(&[show.own, outline.root.0])?,
+            circle: view.snapshot.network_of(&[view.own, outline.root.0])?,
             rest: own.into_iter(),
         };
-        while ranked.next(show)? {}
+        while ranked.next(view)? {}
         ranked.rest = others.into_iter();
         Ok(ranked)
     }
 
     /// Looks at one more; false when there is none.
-    fn next(&mut self, show: &Show<'_>) -> Result<bool, ReadError> {
+    fn next(&mut self, view: &View<'_>) -> Result<bool, ReadError> {
         let Some(branch) = self.rest.next() else {
             return Ok(false);
         };
         let whose = branch.key.0;
-        let known = whose == show.own
+        let known = whose == view.own
             || whose == self.root.0
             || self.follows.contains(&whose)
-            || show.snapshot.is_in(&self.circle, whose)?;
+            || view.snapshot.is_in(&self.circle, whose)?;
         match known {
             true => self.near.push(branch),
             false => self.far.push(branch),
@@ -209,14 +210,14 @@ impl Ranked {
     }
 
     /// Where a part begins: with an answer that was named, or so that the one that was asked for is in it.
-    fn start(&mut self, show: &Show<'_>, from: Option<Named>) -> Result<usize, ReadError> {
+    fn start(&mut self, view: &View<'_>, from: Option<Named>) -> Result<usize, ReadError> {
         let wanted = from.unwrap_or(self.asked);
         if wanted == self.root {
             return Ok(0);
         }
         let is = |branch: &Branch| branch.key == wanted;
         if !self.near.iter().any(is) {
-            while !self.near.last().is_some_and(is) && self.next(show)? {}
+            while !self.near.last().is_some_and(is) && self.next(view)? {}
         }
         let mut all = self.near.iter().chain(&self.far);
         let at = all.position(is).unwrap_or(0);
@@ -234,24 +235,24 @@ impl Ranked {
     /// So many answers from one on. Strangers are folded below the last of the others, or stand by themselves.
     fn part(
         &mut self,
-        show: &Show<'_>,
+        view: &View<'_>,
         (start, count): (usize, usize),
         folded: bool,
     ) -> Result<Answers, ReadError> {
-        let (words, end) = (show.words, start + count);
-        while self.near.len() <= end && self.next(show)? {}
+        let (words, end) = (view.words, start + count);
+        while self.near.len() <= end && self.next(view)? {}
         if let Some(next) = self.near.get(end) {
             return Ok(Answers {
                 words,
                 more: Some(self.more(next)),
-                list: self.shown(show, self.near.get(start..end))?,
+                list: self.shown(view, self.near.get(start..end))?,
                 far: None,
             });
         }
         // All were looked at.
         let whole = self.near.len();
         let end = (end - whole).min(self.far.len());
-        let strangers = self.shown(show, self.far.get(start.saturating_sub(whole)..end))?;
+        let strangers = self.shown(view, self.far.get(start.saturating_sub(whole)..end))?;
         let more = self.far.get(end).map(|next| self.more(next));
         if !folded && start >= whole {
             return Ok(Answers {
@@ -264,13 +265,13 @@ impl Ranked {
         let far = Far {
             count: strangers.len() + self.far.len() - end,
             open: strangers.iter().any(|answer| answer.asked)
-                || self.root.0 == show.own && strangers.len() <= FEW && more.is_none(),
+                || self.root.0 == view.own && strangers.len() <= FEW && more.is_none(),
             list: strangers,
             more,
         };
         Ok(Answers {
             words,
-            list: self.shown(show, self.near.get(start..))?,
+            list: self.shown(view, self.near.get(start..))?,
             more: None,
             far: Some(far).filter(|far| far.count > 0),
         })
@@ -282,31 +283,31 @@ impl Ranked {
         format!("/at/{account}/{id}?from={whose}/{which}")
     }
 
-    fn shown(&self, show: &Show<'_>, part: Option<&[Branch]>) -> Result<Vec<Answer>, ReadError> {
+    fn shown(&self, view: &View<'_>, part: Option<&[Branch]>) -> Result<Vec<Answer>, ReadError> {
         let mut list = Vec::new();
         for branch in part.unwrap_or_default() {
             let (whose, which) = branch.key;
             let asked = branch.key == self.asked;
             let item = match asked {
-                true => show.snapshot.item(whose, which)?,
-                false => show.snapshot.reply(whose, which)?,
+                true => view.snapshot.item(whose, which)?,
+                false => view.snapshot.reply(whose, which)?,
             };
             let Some(item) = item else {
                 continue;
             };
-            let advised = show.snapshot.listing(Subject::Item(whose, which));
+            let advised = view.snapshot.listing(Subject::Item(whose, which));
             list.push(Answer {
                 depth: branch.depth.min(DEEPEST),
-                post: show.post(whose, &item)?,
+                post: view.post(whose, &item)?,
                 asked,
-                advised: advised.map(|why| advice(show, &why)).transpose()?,
+                advised: advised.map(|why| advice(view, &why)).transpose()?,
             });
         }
         Ok(list)
     }
 }
 
-fn post(show: &Show<'_>, (account, id): Named) -> Result<Option<Post>, ReadError> {
-    let known = show.snapshot.item(account, id)?;
-    known.map(|item| show.post(account, &item)).transpose()
+fn post(view: &View<'_>, (account, id): Named) -> Result<Option<Post>, ReadError> {
+    let known = view.snapshot.item(account, id)?;
+    known.map(|item| view.post(account, &item)).transpose()
 }

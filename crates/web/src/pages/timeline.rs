@@ -16,13 +16,13 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
-    call::{Call, Posted, Shell, html, item},
+    error::PageError,
     lists,
-    trouble::Trouble,
+    request::{PageRequest, Posted, Shell, html, item},
 };
 use crate::{
-    show::{Post, Show},
-    words::Words,
+    i18n::Locale,
+    view::{Post, View},
 };
 
 /// Posts of a page, and of one that has grown while it was open.
@@ -52,7 +52,7 @@ pub(super) struct Tab {
 impl Tab {
     /// All of them; the one at `open` is.
     pub(super) fn all(
-        words: Words,
+        words: Locale,
         snapshot: &Snapshot<'_>,
         open: &str,
     ) -> Result<Vec<Self>, ReadError> {
@@ -98,7 +98,7 @@ struct Page {
 #[derive(Template)]
 #[template(path = "posts.html")]
 pub(super) struct Posts {
-    pub(super) words: Words,
+    pub(super) words: Locale,
     pub(super) posts: Vec<Post>,
     /// The first of them that was there at the last visit.
     pub(super) read: Option<usize>,
@@ -114,70 +114,73 @@ struct Fresh {
 }
 
 /// The timeline, or more of it for a page that has come to its end.
-pub(super) async fn timeline(call: Call, Query(place): Query<Where>) -> Response {
-    call.answer(move |call| {
-        let snapshot = call.node().snapshot()?;
-        let show = call.show(&snapshot)?;
-        if let (true, Some(posted)) = (call.swaps, call.posted(&show)?) {
-            let item = snapshot.item(call.own(), posted.id)?;
-            let item = item.ok_or_else(Trouble::absent)?;
-            let post = show.post(call.own(), &item)?;
-            return html(&Fresh { posted, post });
-        }
-        let mut posts = posts(call, &show, &place)?;
-        if call.swaps && place.before.is_some() {
-            return html(&posts);
-        }
-        let at = place.list.as_deref().map_or("/".to_owned(), lists::address);
-        let newest = place.before.is_none() && place.from.is_none() && place.list.is_none();
-        let read = snapshot.read_position()?.filter(|_| newest);
-        if let Some(read) = read {
-            posts.note_read(read.newest);
-        }
-        let left = match read.and_then(|read| read.at) {
-            Some((account, id)) if snapshot.cursor(account, id)?.is_some() => Some((account, id)),
-            _ => None,
-        };
-        let neighbours = !snapshot.setting(&DEMO_ACCOUNTS)?.is_empty();
-        let returned = snapshot.setting(&RESTORED)?;
-        html(&Page {
-            shell: call.shell(&show, "timeline", call.words.t("timeline"))?,
-            tabs: Tab::all(call.words, &snapshot, &at)?,
-            posts,
-            newest,
-            notes: place.before.is_none() && place.list.is_none(),
-            left: left.map(|(account, id)| format!("/?from={account}/{id}")),
-            alone: snapshot.follows()?.is_empty(),
-            neighbours,
-            empty: match (neighbours, returned) {
-                (true, _) => ("look-coming", "look-coming-text"),
-                (false, true) => ("timeline-returned", "timeline-returned-text"),
-                (false, false) => ("timeline-empty", "timeline-empty-text"),
-            },
-            relation: None,
+pub(super) async fn timeline(request: PageRequest, Query(place): Query<Where>) -> Response {
+    request
+        .answer(move |request| {
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            if let (true, Some(posted)) = (request.swaps, request.posted(&view)?) {
+                let item = snapshot.item(request.own(), posted.id)?;
+                let item = item.ok_or_else(PageError::absent)?;
+                let post = view.post(request.own(), &item)?;
+                return html(&Fresh { posted, post });
+            }
+            let mut posts = posts(request, &view, &place)?;
+            if request.swaps && place.before.is_some() {
+                return html(&posts);
+            }
+            let at = place.list.as_deref().map_or("/".to_owned(), lists::address);
+            let newest = place.before.is_none() && place.from.is_none() && place.list.is_none();
+            let read = snapshot.read_position()?.filter(|_| newest);
+            if let Some(read) = read {
+                posts.note_read(read.newest);
+            }
+            let left = match read.and_then(|read| read.at) {
+                Some((account, id)) if snapshot.cursor(account, id)?.is_some() => {
+                    Some((account, id))
+                }
+                _ => None,
+            };
+            let neighbours = !snapshot.setting(&DEMO_ACCOUNTS)?.is_empty();
+            let returned = snapshot.setting(&RESTORED)?;
+            html(&Page {
+                shell: request.shell(&view, "timeline", request.words.t("timeline"))?,
+                tabs: Tab::all(request.words, &snapshot, &at)?,
+                posts,
+                newest,
+                notes: place.before.is_none() && place.list.is_none(),
+                left: left.map(|(account, id)| format!("/?from={account}/{id}")),
+                alone: snapshot.follows()?.is_empty(),
+                neighbours,
+                empty: match (neighbours, returned) {
+                    (true, _) => ("look-coming", "look-coming-text"),
+                    (false, true) => ("timeline-returned", "timeline-returned-text"),
+                    (false, false) => ("timeline-empty", "timeline-empty-text"),
+                },
+                relation: None,
+            })
         })
-    })
-    .await
+        .await
 }
 
-fn posts(call: &Call, show: &Show<'_>, place: &Where) -> Result<Posts, Trouble> {
+fn posts(request: &PageRequest, view: &View<'_>, place: &Where) -> Result<Posts, PageError> {
     let from = match (&place.before, &place.from) {
-        (Some(place), _) => Some(cursor(show.snapshot, place)?),
-        (None, Some(place)) => Some(cursor(show.snapshot, place)?.with_itself()),
+        (Some(place), _) => Some(cursor(view.snapshot, place)?),
+        (None, Some(place)) => Some(cursor(view.snapshot, place)?.with_itself()),
         (None, None) => None,
     };
     let until = place.until.as_deref();
     let until = until
-        .map(|place| cursor(show.snapshot, place))
+        .map(|place| cursor(view.snapshot, place))
         .transpose()?;
     let most = if until.is_some() { GROWN } else { POSTS };
     let (mut found, more) = match &place.list {
         Some(name) => {
-            let found = show.snapshot.list_timeline(name, from, most)?;
-            let found = found.ok_or_else(Trouble::absent)?;
+            let found = view.snapshot.list_timeline(name, from, most)?;
+            let found = found.ok_or_else(PageError::absent)?;
             (found, format!("{}&", lists::address(name)))
         }
-        None => (show.snapshot.home_timeline(from, most)?, "/?".to_owned()),
+        None => (view.snapshot.home_timeline(from, most)?, "/?".to_owned()),
     };
     if let Some(until) = until {
         let all = found.hits.len();
@@ -190,14 +193,14 @@ fn posts(call: &Call, show: &Show<'_>, place: &Where) -> Result<Posts, Trouble> 
     for hit in &found.hits {
         // What one has passed on is for others, and what others have passed on of one's own one knows.
         let about = hit.item.about.as_ref().map(|about| &about.target);
-        let is_own = matches!(about, Some(Target::Item(whose, _)) if *whose == call.own());
-        let own = hit.item.kind == Kind::Repost && (hit.account == call.own() || is_own);
+        let is_own = matches!(about, Some(Target::Item(whose, _)) if *whose == request.own());
+        let own = hit.item.kind == Kind::Repost && (hit.account == request.own() || is_own);
         if !own {
-            posts.push(show.post(hit.account, &hit.item)?);
+            posts.push(view.post(hit.account, &hit.item)?);
         }
     }
     Ok(Posts {
-        words: call.words,
+        words: request.words,
         posts,
         read: None,
         older,
@@ -208,7 +211,7 @@ fn posts(call: &Call, show: &Show<'_>, place: &Where) -> Result<Posts, Trouble> 
 pub(super) const BEFORE: &str = "before=";
 
 /// The place that an address names: a [`Cursor`], or a post.
-pub(super) fn cursor(snapshot: &Snapshot<'_>, place: &str) -> Result<Cursor, Trouble> {
+pub(super) fn cursor(snapshot: &Snapshot<'_>, place: &str) -> Result<Cursor, PageError> {
     let known = match Cursor::parse(place) {
         Some(place) => Some(place),
         None => {
@@ -216,7 +219,7 @@ pub(super) fn cursor(snapshot: &Snapshot<'_>, place: &str) -> Result<Cursor, Tro
             snapshot.cursor(account, id)?
         }
     };
-    known.ok_or_else(Trouble::absent)
+    known.ok_or_else(PageError::absent)
 }
 
 impl Posts {
@@ -247,10 +250,11 @@ impl Posts {
 }
 
 /// The newest posts alone, for a page that is open.
-pub(super) async fn newest(call: Call, Query(place): Query<Where>) -> Response {
-    call.answer(move |call| {
-        let snapshot = call.node().snapshot()?;
-        html(&posts(call, &call.show(&snapshot)?, &place)?)
-    })
-    .await
+pub(super) async fn newest(request: PageRequest, Query(place): Query<Where>) -> Response {
+    request
+        .answer(move |request| {
+            let snapshot = request.node().snapshot()?;
+            html(&posts(request, &request.view(&snapshot)?, &place)?)
+        })
+        .await
 }

@@ -11,7 +11,7 @@ use std::{
 use axum::extract::{Multipart, multipart::Field};
 use ourspace_protocol::limits;
 
-use super::trouble::Trouble;
+use super::error::PageError;
 use crate::uploads::{self, Upload};
 
 /// Bytes of a field that is no file: a text and what a browser makes of its line ends.
@@ -32,11 +32,11 @@ pub(super) struct Form {
 
 impl Form {
     /// Reads a form. The field `alt` describes the file before it: a `file`, or the id of an `upload`.
-    pub(super) async fn read(mut body: Multipart, scratch: &Path) -> Result<Self, Trouble> {
+    pub(super) async fn read(mut body: Multipart, scratch: &Path) -> Result<Self, PageError> {
         let mut form = Self::default();
         let mut chosen = false;
         for _ in 0..FIELDS {
-            let Some(field) = body.next_field().await.map_err(Trouble::refused)? else {
+            let Some(field) = body.next_field().await.map_err(PageError::refused)? else {
                 return Ok(form);
             };
             match field.name() {
@@ -64,13 +64,13 @@ impl Form {
                 None => {}
             }
             if form.files.len() > limits::ATTACHMENTS {
-                return Err(Trouble::refused(format!(
+                return Err(PageError::refused(format!(
                     "a post can have at most {} files",
                     limits::ATTACHMENTS
                 )));
             }
         }
-        Err(Trouble::refused("this form has too many fields"))
+        Err(PageError::refused("this form has too many fields"))
     }
 
     /// Forgets the files that were sent before, for they are published.
@@ -89,21 +89,21 @@ impl Form {
     }
 }
 
-async fn text(mut field: Field<'_>) -> Result<String, Trouble> {
+async fn text(mut field: Field<'_>) -> Result<String, PageError> {
     let mut bytes = Vec::new();
-    while let Some(piece) = field.chunk().await.map_err(Trouble::refused)? {
+    while let Some(piece) = field.chunk().await.map_err(PageError::refused)? {
         if bytes.len() + piece.len() > TEXT {
-            return Err(Trouble::known("write-long"));
+            return Err(PageError::known("write-long"));
         }
         bytes.extend_from_slice(&piece);
     }
-    String::from_utf8(bytes).map_err(|_| Trouble::refused("this text is not valid UTF-8"))
+    String::from_utf8(bytes).map_err(|_| PageError::refused("this text is not valid UTF-8"))
 }
 
 /// Nothing where no file was chosen: browsers send an empty one then.
-async fn file(mut field: Field<'_>, scratch: &Path) -> Result<Option<File>, Trouble> {
+async fn file(mut field: Field<'_>, scratch: &Path) -> Result<Option<File>, PageError> {
     let mut file: Option<File> = None;
-    while let Some(piece) = field.chunk().await.map_err(Trouble::refused)? {
+    while let Some(piece) = field.chunk().await.map_err(PageError::refused)? {
         if piece.is_empty() {
             continue;
         }

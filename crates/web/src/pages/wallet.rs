@@ -22,23 +22,23 @@ use super::{
     beginning::{Asked, Beginning, Newcomer, page, refused, told},
     upload::Form,
 };
-use crate::{assets, words::Words};
+use crate::{assets, i18n::Locale};
 
 #[derive(Template)]
 #[template(path = "wallet.html")]
 struct Connect {
-    words: Words,
+    words: Locale,
     assets: String,
-    trouble: Option<String>,
+    error: Option<String>,
     name: String,
 }
 
 impl Connect {
-    fn new(headers: &HeaderMap, trouble: Option<String>, name: String) -> Self {
+    fn new(headers: &HeaderMap, error: Option<String>, name: String) -> Self {
         Self {
-            words: Words::wanted(headers),
+            words: Locale::wanted(headers),
             assets: assets::folder(),
-            trouble,
+            error,
             name,
         }
     }
@@ -47,7 +47,7 @@ impl Connect {
 #[derive(Template)]
 #[template(path = "sign.html")]
 struct Sign {
-    words: Words,
+    words: Locale,
     assets: String,
     account: Account,
     /// What the wallet shows and signs: typed data (EIP-712), as a list of one in JSON.
@@ -71,11 +71,11 @@ pub(super) async fn choose(
     headers: HeaderMap,
     body: Multipart,
 ) -> Response {
-    let words = Words::wanted(&headers);
+    let words = Locale::wanted(&headers);
     let wrong = |why, name| refused(&Connect::new(&headers, Some(why), name));
     let form = match beginning.read(body).await {
         Ok(form) => form,
-        Err(trouble) => return wrong(told(trouble, words), String::new()),
+        Err(error) => return wrong(told(error, words), String::new()),
     };
     let name = form.text("name").to_owned();
     let drafting = Arc::clone(&beginning);
@@ -100,14 +100,14 @@ pub(super) async fn choose(
 fn draft(
     beginning: &Beginning,
     mut form: Form,
-    words: Words,
+    words: Locale,
 ) -> Result<(Asked, Vec<&'static str>), String> {
     let named = form.text("account");
     let wallet: Account = named.parse().map_err(|_| named.to_owned())?;
     let list = Mnemonic::generate(Length::default()).map_err(|error| error.to_string())?;
     let key = list.account_key().map_err(|error| error.to_string())?;
     let successor = Successor::of(&key);
-    let person = Newcomer::of(&mut form).map_err(|trouble| told(trouble, words))?;
+    let person = Newcomer::of(&mut form).map_err(|error| told(error, words))?;
     let asked = || -> Result<Asked, InitError> {
         let home = beginning.begin()?;
         account::set_aside(&home)?;
@@ -130,7 +130,7 @@ pub(super) async fn sign(
     headers: HeaderMap,
     Fields(signed): Fields<Signed>,
 ) -> Response {
-    let words = Words::wanted(&headers);
+    let words = Locale::wanted(&headers);
     let making = Arc::clone(&beginning);
     let step = move || {
         let mut waiting = making.asked();

@@ -24,7 +24,7 @@ pub(crate) use ourspace_node::api::{Content, FindError, Found, Resource};
 use ourspace_node::{Home, HomeError, api::PublicFiles, mirror::Served};
 use ourspace_protocol::account::Account;
 
-use crate::door::Hosts;
+use crate::auth::Hosts;
 use reader::READER;
 pub(crate) use reply::found;
 

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use axum::body::Bytes;
 
-use crate::words;
+use crate::i18n;
 
 /// Where it lies beside the tree.
 pub(super) const READER: &str = ".well-known/ourspace/reader/";
@@ -27,7 +27,7 @@ static FILES: [(&str, &[u8]); 6] = [
 ];
 
 /// What it says, in all languages.
-static WORDS: LazyLock<Bytes> = LazyLock::new(|| words::of_reader().into());
+static WORDS: LazyLock<Bytes> = LazyLock::new(|| i18n::of_reader().into());
 
 /// One of its files; the page itself where none is named.
 pub(super) fn part(name: &str) -> Option<(&'static str, Bytes)> {

@@ -12,7 +12,7 @@ use libp2p::{
 use ourspace_protocol::time::Millis;
 
 use super::super::{Task, backoff::Backoff};
-use crate::{dialling, internet::IpfsState};
+use crate::{dial_filter, internet::IpfsState};
 
 /// How long named and remembered peers are tried alone, unless all of them fail sooner.
 const HEAD_START: Millis = 4_000;
@@ -144,7 +144,7 @@ impl Bootstrap {
         self.dials.remove(&dial);
         self.join();
         // Remembering the standard hosts would contact them even when the user has ruled them out.
-        let is_peer = |address: &Multiaddr| dialling::peer(address) == Some(peer);
+        let is_peer = |address: &Multiaddr| dial_filter::peer(address) == Some(peer);
         if let Some(address) = at.filter(|_| !self.fallback.iter().any(is_peer)) {
             self.remembered.retain(|known| !is_peer(known));
             self.remembered.push_front(address);

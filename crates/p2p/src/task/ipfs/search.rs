@@ -187,7 +187,7 @@ impl Task {
     fn serve(&mut self, target: Option<Account>, waiter: &Waiter, peers: &[PeerId]) {
         match (waiter, target) {
             (Waiter::Records(found), Some(account)) => {
-                let out = self.talk.ask(peers, account, found);
+                let out = self.gossip.ask(peers, account, found);
                 self.carry_out(out);
             }
             (Waiter::Session(session), _) => {
@@ -277,12 +277,12 @@ impl Task {
         let addresses = book.set(peer, &provider.addresses);
         // DHT servers keep a provider's old relays too: the next dial takes other addresses.
         let is_dialled = |address: &Multiaddr| {
-            let relay = crate::dialling::peer(address);
+            let relay = crate::dial_filter::peer(address);
             addresses.contains(address)
-                || crate::dialling::is_relayed(address)
+                || crate::dial_filter::is_relayed(address)
                     && addresses
                         .iter()
-                        .any(|one| crate::dialling::peer(one) == relay)
+                        .any(|one| crate::dial_filter::peer(one) == relay)
         };
         let untried = provider.addresses.iter().take(provider.untried);
         provider.untried = untried.filter(|address| !is_dialled(address)).count();

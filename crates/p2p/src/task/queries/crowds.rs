@@ -27,7 +27,7 @@ impl Queries {
         if self.density.take_probe(now) {
             let mut key = [0; 32];
             for part in key.chunks_mut(8) {
-                part.copy_from_slice(&self.dice.roll().to_le_bytes());
+                part.copy_from_slice(&self.rng.roll().to_le_bytes());
             }
             let query = rows.get_closest_peers(key.to_vec());
             self.finding.insert(query, Finding::Probe(key));
@@ -66,7 +66,7 @@ impl Queries {
             distance(node, &place) <= far || spacing.holds(self.replicas / 4, node, &place)
         };
         forget(rows, near);
-        let aims = spacing.aims(&place, self.replicas, &mut self.dice);
+        let aims = spacing.aims(&place, self.replicas, &mut self.rng);
         region.spacing = Some(spacing);
         let number = self.regions.begin(region, aims.len());
         if aims.is_empty() {

@@ -7,8 +7,8 @@ use crate::{
     account::Account,
     limits,
     machine::{
-        dice::Dice,
         rate::{Bucket, Rate},
+        rng::Rng,
     },
     message::{Short, Topic},
     record::SignedRecord,
@@ -197,7 +197,7 @@ impl<P: Copy + Ord> Topics<P> {
     }
 
     /// Makes links eager until there are `number`; gives the new ones.
-    pub(super) fn grow(&mut self, topic: Topic, number: usize, dice: &mut Dice) -> Vec<P> {
+    pub(super) fn grow(&mut self, topic: Topic, number: usize, rng: &mut Rng) -> Vec<P> {
         let Some(tree) = self.trees.get_mut(&topic) else {
             return Vec::new();
         };
@@ -206,7 +206,7 @@ impl<P: Copy + Ord> Topics<P> {
         if others.is_empty() && eager == 0 {
             others = tree.of(Link::Pruned, None);
         }
-        let taken = dice.take(others, number.saturating_sub(eager));
+        let taken = rng.take(others, number.saturating_sub(eager));
         for peer in &taken {
             tree.links.insert(*peer, Link::Eager);
         }

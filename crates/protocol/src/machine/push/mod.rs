@@ -33,7 +33,7 @@ use self::{
     out::Out,
     recent::{Recent, Wait},
 };
-use super::dice::Dice;
+use super::rng::Rng;
 use crate::{
     account::Account,
     announcement::Announcement,
@@ -53,7 +53,7 @@ const FAN: usize = 32;
 /// So long is word of news gathered before it is sent.
 const GATHER: Millis = 200;
 /// So long is waited for news that somebody has told of before it is asked for.
-const PATIENCE: Millis = 300;
+const GRAFT_TIMEOUT: Millis = 300;
 /// How often a piece of news is asked for.
 const TRIES: usize = 4;
 /// How often a topic is asked about, at least.
@@ -70,7 +70,7 @@ const WAITS: usize = 1024;
 pub struct Push<P> {
     topics: Topics<P>,
     recent: Recent,
-    dice: Dice,
+    rng: Rng,
     /// Word of news that is still to be sent, and when.
     gathered: BTreeMap<P, Vec<(Topic, Short)>>,
     gathered_until: Option<Millis>,
@@ -92,7 +92,7 @@ impl<P: Copy + Ord> Push<P> {
         Self {
             topics: Topics::default(),
             recent: Recent::default(),
-            dice: Dice::new(seed),
+            rng: Rng::new(seed),
             gathered: BTreeMap::new(),
             gathered_until: None,
             waits: BTreeMap::new(),
@@ -159,7 +159,7 @@ impl<P: Copy + Ord> Push<P> {
                 self.topics.join(account, &known);
                 let topic = Topic::of(account);
                 self.ask_at.get_or_insert(now + ASK_AGAIN);
-                let first = self.dice.below(SUM_AGAIN);
+                let first = self.rng.below(SUM_AGAIN);
                 self.sum_at.get_or_insert(now + first);
                 self.grow(topic, EAGER, &mut out);
                 self.ask_of(topic, now, &mut out);
@@ -179,7 +179,7 @@ impl<P: Copy + Ord> Push<P> {
                 self.topics.left(peer, &left);
                 let shared = self.topics.joined(peer, &joined);
                 if !shared.is_empty() {
-                    let at = now + FIRST_SUM + self.dice.below(FIRST_SUM);
+                    let at = now + FIRST_SUM + self.rng.below(FIRST_SUM);
                     self.first_sums.entry(peer).or_insert(at);
                 }
                 for topic in shared {
@@ -205,7 +205,7 @@ impl<P: Copy + Ord> Push<P> {
 
     /// Makes links eager until there are so many.
     fn grow(&mut self, topic: Topic, number: usize, out: &mut Out<P>) {
-        for peer in self.topics.grow(topic, number, &mut self.dice) {
+        for peer in self.topics.grow(topic, number, &mut self.rng) {
             out.graft(peer, topic, None);
         }
     }
@@ -307,7 +307,7 @@ impl<P: Copy + Ord> Push<P> {
     ) {
         let short = Short::of(&news.record().digest());
         let lazy = self.topics.lazy(topic, from);
-        let some = self.dice.take(lazy, told);
+        let some = self.rng.take(lazy, told);
         self.words(some, (topic, short), now);
     }
 
@@ -350,7 +350,7 @@ impl<P: Copy + Ord> Push<P> {
             let wait = self.waits.entry(*short).or_insert_with(|| Wait {
                 topic: *topic,
                 peers: Vec::new(),
-                at: now + PATIENCE,
+                at: now + GRAFT_TIMEOUT,
                 tries: 0,
             });
             if wait.topic == *topic && !wait.peers.contains(&peer) && wait.peers.len() < TRIES {
@@ -386,8 +386,8 @@ impl<P: Copy + Ord> Push<P> {
         }
         self.ask_for_missing(now, out);
         if self.sum_at.is_some_and(|at| at <= now) {
-            self.sum_at = Some(now + SUM_AGAIN / 2 + self.dice.below(SUM_AGAIN));
-            for peer in self.dice.take(self.topics.linked(), 1) {
+            self.sum_at = Some(now + SUM_AGAIN / 2 + self.rng.below(SUM_AGAIN));
+            for peer in self.rng.take(self.topics.linked(), 1) {
                 self.tell_sum(peer, out);
             }
         }
@@ -437,7 +437,7 @@ impl<P: Copy + Ord> Push<P> {
             }
             let at = wait.tries % wait.peers.len();
             wait.tries += 1;
-            wait.at = now + PATIENCE * 3;
+            wait.at = now + GRAFT_TIMEOUT * 3;
             let (peer, topic) = (wait.peers[at], wait.topic);
             if self.topics.make_eager(peer, topic) {
                 out.graft(peer, topic, Some(short));
@@ -448,7 +448,7 @@ impl<P: Copy + Ord> Push<P> {
     /// Asks some link about a topic.
     fn ask_of(&mut self, topic: Topic, now: Millis, out: &mut Out<P>) {
         let members = self.topics.members(topic);
-        for peer in self.dice.take(members, 1) {
+        for peer in self.rng.take(members, 1) {
             self.ask_peer(topic, peer, now, out);
         }
     }

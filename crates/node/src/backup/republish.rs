@@ -1,0 +1,63 @@
+//! A restored home publishes again, and nothing is lost by that.
+//!
+//! Of each device readers keep the newest record only. A home that goes on with the device key of its backup would sign
+//! over all that this key has signed since, and nobody new would ever see that. So it gets a device key of its own
+//! where it has the account's key to allow it: then both feeds are shown, and united when they meet. Elsewhere it keeps
+//! the old one, and is [behind] until it was looked for what that has signed.
+
+use std::fs;
+
+use ourspace_protocol::{limits, time::Millis};
+use ourspace_wallet::{KeystoreError, device, keystore};
+
+use super::BackupError;
+use crate::{
+    account,
+    account::{draft_grant, sign_grant},
+    home::Home,
+    restore_guard,
+    restore_guard::Behind,
+};
+
+/// Lets a home that was just restored publish again.
+pub(super) fn begin(home: &Home, password: &str, now: Millis) -> Result<(), BackupError> {
+    let behind = match allow_anew(home, password, now)? {
+        true => Behind::Others,
+        false => Behind::Own,
+    };
+    Ok(home
+        .store()
+        .write(|writer| restore_guard::note(writer, behind))?)
+}
+
+/// Makes a device key of its own for a home, where the account's key is here to allow it and there is room among the
+/// account's devices. Says whether it did.
+fn allow_anew(home: &Home, password: &str, now: Millis) -> Result<bool, BackupError> {
+    let wrong = |what: &dyn std::fmt::Display| BackupError::Archive(what.to_string());
+    let path = home.keystore_path();
+    let wallet = match path.exists().then(|| keystore::open(&path, password)) {
+        Some(Ok(wallet)) => wallet,
+        None | Some(Err(KeystoreError::WrongPassword)) => return Ok(false),
+        Some(Err(error)) => return Err(wrong(&error)),
+    };
+    let reader = home.store().read()?;
+    let account = home.account()?;
+    let epoch = account::epoch(&reader, account)?;
+    let grants = reader.grants(account)?;
+    drop(reader);
+    let valid = grants.iter().map(|grant| &grant.get().grant);
+    let valid = valid.filter(|grant| grant.epoch == epoch && grant.expires_at >= now);
+    if valid.count() >= limits::SIGNERS {
+        return Ok(false);
+    }
+    // All grants of an account repeat the same commitment to a successor.
+    let successor = grants.first().map(|grant| grant.get().grant.successor_hash);
+    let device = home.device_path();
+    fs::remove_file(&device).map_err(BackupError::file("remove", &device))?;
+    let device = device::create(&device).map_err(|error| wrong(&error))?;
+    let successor = successor.unwrap_or_default();
+    let draft = draft_grant(account, device.address(), successor, epoch, now);
+    let grant = sign_grant(draft, &wallet).map_err(|error| wrong(&error))?;
+    home.store().write(|writer| writer.put_grant(&grant))?;
+    Ok(true)
+}

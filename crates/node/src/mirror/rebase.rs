@@ -1,0 +1,102 @@
+//! The own feed after a revocation: what that keeps, and what this device can add.
+//!
+//! Whoever revoked may not have heard of the newest posts of a device that stays. These are added where the permission
+//! came with the revocation. A device that was allowed anew later may be the lost one, found again: what
+//! was written on it, and all else that is not kept, is put [aside](crate::orphaned_posts).
+
+use std::collections::BTreeMap;
+
+use ourspace_protocol::{
+    feed::{
+        model::{Item, ItemId},
+        pages::List,
+        set::Changes,
+        state::{FeedState as _, Span},
+    },
+    record::SignedRecord,
+    time::Millis,
+    verify::Verified,
+};
+use ourspace_store::{StoreError, Writer};
+
+use super::{
+    batch::{Batch, take_in},
+    error::MirrorError,
+};
+use crate::{
+    home::Home,
+    identity::Identity,
+    orphaned_posts::{AsideError, put_aside},
+    publish::{Published, When, publish_as},
+};
+
+/// Puts the feed that a revocation keeps in the place of the one that is here.
+pub(super) fn start_over(
+    home: &Home,
+    writer: &Writer<'_>,
+    (identity, now): (&Identity, Millis),
+    (head, whole): (&Verified<SignedRecord>, Batch),
+) -> Result<Published, MirrorError> {
+    let own = identity.account;
+    let before = posts(writer, identity)?;
+    let authored = match may_add(writer, identity)? {
+        true => writer.authored()?,
+        false => {
+            // Nor is it added when another device is taken back later.
+            writer.forget_authored()?;
+            Changes::default()
+        }
+    };
+    writer.renew_feed(own)?;
+    take_in(writer, whole)?;
+    let when = When {
+        merging: Some(head.digest()),
+        ..When::at(now)
+    };
+    let published = publish_as(writer, identity, when, None, |_| Ok(authored))?;
+    let feed = writer.feed(own)?;
+    let mut left = Vec::new();
+    for (id, versions) in before {
+        let kept = feed.versions(id)?;
+        if feed.tombstone(id)?.is_none() && versions.iter().any(|one| !kept.contains(one)) {
+            left.extend(versions);
+        }
+    }
+    put_aside(home, (own, head.record().epoch), left).map_err(|error| match error {
+        AsideError::Store(error) => MirrorError::Store(error),
+        AsideError::Tree(error) => MirrorError::Feed(error),
+    })?;
+    writer.feed_is_renewed(own)?;
+    Ok(published)
+}
+
+/// All versions of the posts that are here.
+fn posts(
+    writer: &Writer<'_>,
+    identity: &Identity,
+) -> Result<BTreeMap<ItemId, Vec<Item>>, MirrorError> {
+    let all = Span {
+        after: None,
+        until: None,
+    };
+    let feed = writer.feed(identity.account)?;
+    let mut posts = BTreeMap::new();
+    for item in feed.items(List::Posts, all)? {
+        let versions = match item.edits {
+            0 => vec![item.clone()],
+            _ => feed.versions(item.id)?,
+        };
+        posts.insert(item.id, versions);
+    }
+    Ok(posts)
+}
+
+/// Whether what was written here is added: whoever revoked has allowed this device with the same consent. Where it is not
+/// allowed yet, nothing can be signed, and it is tried again when it is.
+fn may_add(writer: &Writer<'_>, identity: &Identity) -> Result<bool, StoreError> {
+    let heads = writer.heads(identity.account)?;
+    let grant = &identity.grant.get().grant;
+    let mut by_wallet = heads.iter().filter(|head| head.get().grant.is_none());
+    Ok(grant.epoch < heads.epoch()
+        || by_wallet.any(|head| head.record().timestamp == grant.issued_at))
+}

@@ -1,0 +1,77 @@
+//! Promises: room for what may be kept in all is promised before it is fetched. Several feeds are fetched at
+//! once, and none of them may count on what another one fills.
+
+use ourspace_store::StoreError;
+
+use super::{quotas::Quotas, space::for_all};
+use crate::home::Home;
+
+/// Room for some files that are fetched. It ends with the value: by then they are kept, or do
+/// not come.
+#[derive(Debug)]
+pub(crate) struct Reservation<'h> {
+    home: &'h Home,
+    bytes: u64,
+}
+
+impl<'h> Reservation<'h> {
+    /// Of nothing yet.
+    pub(crate) fn new(home: &'h Home) -> Self {
+        Self { home, bytes: 0 }
+    }
+
+    /// Promises room for one more file, as long as no more than `total` bytes are kept in all,
+    /// or what the home's person has chosen if that is less. Gives whether there is room.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    pub(crate) fn add(&mut self, size: u64, total: u64) -> Result<bool, StoreError> {
+        let total = total.min(Quotas::of(self.home)?.total);
+        let mut promised = self.home.room().promised();
+        // What is kept after this is still promised: that errs on the side of less.
+        let kept = self.home.store().read()?.kept()?.bytes;
+        let all = kept.saturating_add(*promised).saturating_add(size);
+        if all > for_all(total) {
+            return Ok(false);
+        }
+        *promised += size;
+        self.bytes += size;
+        Ok(true)
+    }
+
+    /// Promises room for a file for which older ones will give way when it has come.
+    pub(crate) fn add_at_cost(&mut self, size: u64) {
+        *self.home.room().promised() += size;
+        self.bytes += size;
+    }
+
+    /// The same, where no more than `room` is promised then to all together. Gives whether it is.
+    pub(crate) fn add_within(&mut self, size: u64, room: u64) -> bool {
+        let mut promised = self.home.room().promised();
+        let fits = promised.saturating_add(size) <= room;
+        if fits {
+            *promised += size;
+            self.bytes += size;
+        }
+        fits
+    }
+
+    /// How much is promised by this.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    /// A file does not come, or is kept.
+    pub(crate) fn take_back(&mut self, size: u64) {
+        let size = size.min(self.bytes);
+        self.bytes -= size;
+        let mut promised = self.home.room().promised();
+        *promised = promised.saturating_sub(size);
+    }
+}
+
+impl Drop for Reservation<'_> {
+    fn drop(&mut self) {
+        self.take_back(self.bytes);
+    }
+}

@@ -1,0 +1,249 @@
+//! Rounds: what is asked for now and then, because nobody will tell.
+//!
+//! Who is followed in secret is never asked about all at once, and nobody is told of it: each
+//! is looked for by itself, at a time of its own. Feeds of the ordinary web are asked when
+//! they are due.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use ourspace_store::{Named, StoreError, Writer};
+
+use ourspace_protocol::{
+    account::Account, announcement::Announcement, dag::Cid, heads::Heads, machine::rng::Rng,
+    time::Millis,
+};
+use tokio::sync::mpsc;
+
+use super::{
+    adapters::{Adapters, EventBus, Input},
+    feeds::Feeds,
+    resolver::{ResolverKind, resolve},
+};
+use crate::{
+    home::Home,
+    mirror::{self, Quotas},
+};
+
+/// Between two looks at somebody who is followed in secret, half of it at least.
+const QUIET_AGAIN: Millis = 15 * 60 * 1000;
+/// Between two looks at the web hosts that a person has named for a feed, half of it at least.
+const NAMED_AGAIN: Millis = 15 * 60 * 1000;
+/// The longest that a lookup may take.
+const LONGEST: Duration = Duration::from_secs(30);
+/// Posts whose pages are put into the index at once.
+const PAGES: usize = 256;
+/// Between two looks at how much is kept.
+const EVICT_AGAIN: Millis = 10 * 60 * 1000;
+/// What the way by web hosts is called.
+const WEB: &str = "http";
+/// Locations of one account that a person has named.
+const HINTS: usize = 8;
+
+/// What is asked for, and when.
+#[derive(Debug)]
+pub(super) struct Rounds {
+    quiet: BTreeMap<Account, Millis>,
+    /// Where people have said that feeds are, and when it is looked there again.
+    named: BTreeMap<Account, (Vec<String>, Millis)>,
+    rng: Rng,
+    inputs: mpsc::WeakSender<Input>,
+    web_feeds: Feeds,
+    /// A round of chores is under way.
+    busy: Arc<AtomicBool>,
+    evict_at: Millis,
+    /// Packs are rewritten from then on: after a failure not at once.
+    free_at: Arc<AtomicU64>,
+    /// Bytes that were kept when it was last looked.
+    kept: Arc<AtomicU64>,
+    /// The root of the own feed when its follows were taken over.
+    pub(super) seen: Option<Cid>,
+}
+
+impl Rounds {
+    pub(super) fn new(inputs: &mpsc::Sender<Input>, happened: EventBus) -> Self {
+        let mut seed = [0; 8];
+        // Without randomness the times are the same after each start, and no worse.
+        getrandom::fill(&mut seed).unwrap_or_default();
+        Self {
+            quiet: BTreeMap::new(),
+            named: BTreeMap::new(),
+            rng: Rng::new(u64::from_le_bytes(seed)),
+            inputs: inputs.downgrade(),
+            web_feeds: Feeds::new(happened),
+            busy: Arc::default(),
+            evict_at: 0,
+            free_at: Arc::default(),
+            kept: Arc::default(),
+            seen: None,
+        }
+    }
+
+    /// Says who is followed in secret.
+    pub(super) fn set_quiet(&mut self, quiet: BTreeSet<Account>, now: Millis) {
+        self.quiet.retain(|account, _| quiet.contains(account));
+        for account in quiet {
+            self.quiet.entry(account).or_insert(now);
+        }
+    }
+
+    /// Who is followed in secret.
+    pub(super) fn quiet(&self) -> impl Iterator<Item = &Account> {
+        self.quiet.keys()
+    }
+
+    /// Says where people have said that feeds are.
+    pub(super) fn set_named(&mut self, mut all: BTreeMap<Account, Named>, now: Millis) {
+        self.named.retain(|account, _| all.contains_key(account));
+        for (account, (urls, at)) in &mut self.named {
+            if let Some(named) = all.remove(account)
+                && named.urls != *urls
+            {
+                (*urls, *at) = (named.urls, now);
+            }
+        }
+        let new = all.into_iter().map(|(who, named)| (who, (named.urls, now)));
+        self.named.extend(new);
+    }
+
+    /// Where a person has said that a feed is.
+    pub(super) fn hints(&self, account: Account) -> Vec<String> {
+        self.named
+            .get(&account)
+            .map_or_else(Vec::new, |(urls, _)| urls.clone())
+    }
+
+    /// Looks for the newest records of an account; what is found comes as news.
+    pub(super) fn find(
+        &mut self,
+        parts: &Adapters,
+        (account, locations): (Account, Vec<String>),
+        now: Millis,
+    ) {
+        let known = parts.home.store().read();
+        let known = known.and_then(|reader| reader.heads(account));
+        let known = known.unwrap_or_else(|error| {
+            tracing::warn!(%account, %error, "could not read stored records");
+            Heads::new()
+        });
+        let mut all = self.hints(account);
+        all.extend(locations.into_iter().take(HINTS));
+        let named = !all.is_empty();
+        let newest = known.newest().map(|head| head.record().locations.clone());
+        all.extend(newest.unwrap_or_default());
+        let Some(inputs) = self.inputs.upgrade() else {
+            return;
+        };
+        let (ways, home) = (parts.ways.clone(), Arc::clone(&parts.home));
+        tokio::spawn(async move {
+            let mut told = resolve(&ways, account, (known, all), now);
+            let listen = async {
+                let mut trouble = None;
+                while let Some(way) = told.recv().await {
+                    let found = match way {
+                        ResolverKind::Found(found) => found,
+                        ResolverKind::Refused {
+                            source, from, why, ..
+                        } => {
+                            if source == WEB {
+                                trouble = Some(format!("{from}: {why}"));
+                            }
+                            continue;
+                        }
+                        ResolverKind::Ended { source, why, .. } => {
+                            if named && source == WEB {
+                                note_trouble(Arc::clone(&home), account, why.or(trouble.take()));
+                            }
+                            continue;
+                        }
+                    };
+                    let Ok(news) = Announcement::of(found.record, None) else {
+                        continue;
+                    };
+                    if inputs.send(Input::News(Arc::new(news))).await.is_err() {
+                        return;
+                    }
+                }
+            };
+            if tokio::time::timeout(LONGEST, listen).await.is_err() {
+                tracing::debug!(%account, "lookup timed out");
+            }
+        });
+    }
+
+    /// Asks for what is due. Gives who was looked for of those who are followed in secret.
+    pub(super) fn go(&mut self, parts: &Adapters, now: Millis) -> Option<Account> {
+        let due = self.quiet.iter_mut().find(|(_, at)| **at <= now);
+        let quiet = due.map(|(account, at)| {
+            *at = now + QUIET_AGAIN / 2 + self.rng.below(QUIET_AGAIN);
+            *account
+        });
+        if let Some(account) = quiet {
+            self.find(parts, (account, Vec::new()), now);
+        }
+        let due = self.named.iter_mut().find(|(_, (_, at))| *at <= now);
+        if let Some((account, (_, at))) = due {
+            *at = now + NAMED_AGAIN / 2 + self.rng.below(NAMED_AGAIN);
+            let account = *account;
+            self.find(parts, (account, Vec::new()), now);
+        }
+        self.web_feeds.go(parts, now);
+        self.chores(parts, now);
+        quiet
+    }
+
+    /// Pages that are not found by their CIDs yet, files that are too many: one round of these at a time.
+    fn chores(&mut self, parts: &Adapters, now: Millis) {
+        if self.busy.swap(true, Ordering::AcqRel) {
+            return;
+        }
+        let evicts = self.evict_at <= now;
+        if evicts {
+            self.evict_at = now + EVICT_AGAIN;
+        }
+        let (home, busy) = (Arc::clone(&parts.home), Arc::clone(&self.busy));
+        let (kept, inputs) = (Arc::clone(&self.kept), self.inputs.upgrade());
+        let (free_at, mirrors) = (Arc::clone(&self.free_at), Arc::clone(&parts.mirrors));
+        tokio::task::spawn_blocking(move || {
+            if free_at.load(Ordering::Relaxed) <= now
+                && let Err(error) = home.store().free_space()
+            {
+                tracing::warn!(%error, "could not reclaim disk space");
+                free_at.store(now + EVICT_AGAIN, Ordering::Relaxed);
+            }
+            if let Err(error) = mirror::index_pages(&home, PAGES) {
+                tracing::warn!(%error, "could not index pages");
+            }
+            let most = Quotas::of(&home).unwrap_or_default().total;
+            if evicts && let Err(error) = mirror::evict(&home, most, &*mirrors) {
+                tracing::warn!(%error, "could not evict mirrored data to free disk space");
+            }
+            match mirror::has_room_again(&home, kept.load(Ordering::Relaxed)) {
+                Ok((now, free)) => {
+                    kept.store(now, Ordering::Relaxed);
+                    if let Some(inputs) = inputs.filter(|_| free) {
+                        drop(inputs.blocking_send(Input::Again));
+                    }
+                }
+                Err(error) => tracing::warn!(%error, "could not measure storage use"),
+            }
+            busy.store(false, Ordering::Release);
+        });
+    }
+}
+
+/// Notes what was wrong with the web hosts of a feed, for whoever asks why nothing comes.
+fn note_trouble(home: Arc<Home>, account: Account, trouble: Option<String>) {
+    tokio::task::spawn_blocking(move || {
+        let note = |writer: &Writer<'_>| writer.locations_said(account, trouble.as_deref());
+        if let Err::<(), StoreError>(error) = home.store().write(note) {
+            tracing::warn!(%account, %error, "could not save a feed's sync status");
+        }
+    });
+}

@@ -1,0 +1,99 @@
+//! A node on a home that was restored [and is behind](crate::restore_guard) looks for what was published after the backup.
+
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use ourspace_protocol::account::Account;
+use tokio::task::spawn_blocking;
+
+use super::adapters::Adapters;
+use crate::{
+    HomeError, home::Home, identity::device_key_of, mirror, publish::PublishError, restore_guard,
+    restore_guard::Behind,
+};
+
+/// Between two looks.
+const AGAIN: Duration = Duration::from_secs(10);
+/// Those who keep the own feed tell of their newest record when they are met: after so long it is here.
+const HEARD: Duration = Duration::from_secs(15);
+/// For so long others are asked for somebody who keeps it.
+const NOBODY: Duration = Duration::from_mins(2);
+/// For so long it is waited for what is known of, and nobody gives.
+const LONGEST: Duration = Duration::from_mins(10);
+
+/// When it was looked last, and since when there is somebody to ask, and somebody who keeps the own feed. Who reaches
+/// nobody learns nothing, however long that is.
+#[derive(Debug, Default)]
+pub(super) struct Returning {
+    last: Option<Instant>,
+    connected: Option<Instant>,
+    met: Option<Instant>,
+}
+
+impl Returning {
+    /// Begins, where there is a reason to.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub(super) fn begin(parts: &Adapters) -> Result<Option<Self>, HomeError> {
+        Ok(restore_guard::behind(&parts.home)?.map(|_| Self::default()))
+    }
+
+    /// Whether it is time to look again.
+    pub(super) fn is_due(&mut self) -> bool {
+        let due = self.last.is_none_or(|last| last.elapsed() >= AGAIN);
+        if due {
+            self.last = Some(Instant::now());
+        }
+        due
+    }
+
+    /// Whether all is here that anybody has; then the home is no longer behind.
+    pub(super) async fn is_over(&mut self, parts: &Adapters) -> bool {
+        let (home, mirrors, peers) = (
+            Arc::clone(&parts.home),
+            Arc::clone(&parts.mirrors),
+            Arc::clone(&parts.peers),
+        );
+        let since = |at: Option<Instant>, least| at.is_some_and(|at| at.elapsed() >= least);
+        let waited = since(self.met, HEARD) || since(self.connected, NOBODY);
+        let enough = since(self.connected, LONGEST);
+        let look = move || -> Result<_, mirror::MirrorError> {
+            let own = home.account()?;
+            // A command may have said that what is here counts.
+            let over =
+                restore_guard::behind(&home)?.is_none() || enough || waited && !lacks(&home, own)?;
+            if over {
+                restore_guard::is_up_to_date(&home).map_err(PublishError::from)?;
+            }
+            Ok((over, peers() > 0, mirrors(own) > 0))
+        };
+        match spawn_blocking(look).await {
+            Ok(Ok((over, connected, met))) => {
+                let since = |before: Option<Instant>, there: bool| {
+                    there.then(|| before.unwrap_or_else(Instant::now))
+                };
+                self.connected = since(self.connected, connected);
+                self.met = since(self.met, met);
+                over
+            }
+            Ok(Err(error)) => {
+                tracing::warn!(%error, "could not check whether the restored data directory is up to date");
+                false
+            }
+            Err(_) => false,
+        }
+    }
+}
+
+/// Whether newer posts are known of, by whoever may have signed them.
+fn lacks(home: &Home, own: Account) -> Result<bool, mirror::MirrorError> {
+    let mut wanted = mirror::wanted(home, own)?.into_iter();
+    if restore_guard::behind(home)? == Some(Behind::Others) {
+        return Ok(wanted.next().is_some());
+    }
+    let device = device_key_of(home).map_err(PublishError::from)?.address();
+    Ok(wanted.any(|head| head.signer() == device))
+}

@@ -1,0 +1,43 @@
+//! Room: bytes of files that are on their way into a home, and for which room was promised there; and what has
+//! come in vain.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+};
+
+use ourspace_protocol::{account::Account, feed::model::ItemId};
+
+/// Files that came in vain, which are remembered.
+const VAIN: usize = 4_096;
+
+/// Bytes of files that are on their way into a home.
+#[derive(Debug, Default)]
+pub(crate) struct Reservations {
+    promised: Mutex<u64>,
+    /// For each, how many bytes there was room for.
+    vain: Mutex<BTreeMap<(Account, ItemId), u64>>,
+}
+
+impl Reservations {
+    /// How many they are; nobody else promises any meanwhile.
+    pub(crate) fn promised(&self) -> MutexGuard<'_, u64> {
+        self.promised.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The file of a post came, and cannot be kept where there is room for so many bytes.
+    pub(crate) fn came_in_vain(&self, post: (Account, ItemId), most: u64) {
+        let mut vain = self.vain.lock().unwrap_or_else(PoisonError::into_inner);
+        if vain.len() >= VAIN {
+            vain.clear();
+        }
+        vain.insert(post, most);
+    }
+
+    /// Whether it did, since the program runs, and there is not much more room now.
+    pub(crate) fn is_vain(&self, post: (Account, ItemId), most: u64) -> bool {
+        let vain = self.vain.lock().unwrap_or_else(PoisonError::into_inner);
+        vain.get(&post)
+            .is_some_and(|then| most <= then.saturating_add(then / 2))
+    }
+}

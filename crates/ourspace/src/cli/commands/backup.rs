@@ -1,0 +1,156 @@
+//! `ourspace backup` and `ourspace restore`.
+
+use std::{fs, path::PathBuf, process::ExitCode};
+
+use clap::Args;
+use ourspace_node::{account, backup, backup::Options, restore_guard, restore_guard::Behind};
+use ourspace_protocol::account::Account;
+use serde::Serialize;
+
+use super::Outcome;
+use crate::cli::{context::Context, password::PasswordArgs};
+
+/// What `backup` takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace backup ourspace.backup
+  ourspace backup --no-media --password-file password.txt small.backup
+
+The backup contains your keys, posts and media, encrypted with your account password. If
+your account key is in an external wallet, you choose a password for the backup instead.
+Keep your recovery phrase too: it gives access to your account without any file.")]
+pub(crate) struct Arguments {
+    /// Backup file to create (must not exist)
+    file: PathBuf,
+    #[command(flatten)]
+    password: PasswordArgs,
+    /// Leave out images, audio and video
+    #[arg(long)]
+    no_media: bool,
+}
+
+/// What `restore` takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace restore ourspace.backup
+  ourspace restore --home /srv/ourspace ourspace.backup
+
+The data directory must not exist yet. If your account key is in an external wallet, this
+computer reuses the backup's device key: don't keep using the computer that made the backup.
+To use two computers, link the second one with `ourspace device join`.")]
+pub(crate) struct RestoreArguments {
+    /// Backup file to restore
+    file: PathBuf,
+    #[command(flatten)]
+    password: PasswordArgs,
+}
+
+/// `spec/schemas/backup.json`.
+#[derive(Serialize)]
+struct BackupAnswer {
+    account: Account,
+    file: PathBuf,
+    size_in_bytes: u64,
+    media: bool,
+}
+
+/// `spec/schemas/restore.json`.
+#[derive(Serialize)]
+struct RestoreAnswer {
+    account: Account,
+    home: PathBuf,
+    created: String,
+    media: bool,
+}
+
+/// Makes a backup.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let home = context.open()?;
+    let password = match home.keystore_path().exists() {
+        // Its password is checked, so it need not be asked for twice.
+        true => {
+            let question = "Account password (used to encrypt the backup): ";
+            arguments.password.existing(context, question)?
+        }
+        false => {
+            let question = "Choose a password for the backup: ";
+            arguments.password.new_password(context, question)?
+        }
+    };
+    let options = Options {
+        password: &password,
+        media: !arguments.no_media,
+        now: context.now()?,
+    };
+    let bar = context.output.progress(0, "encrypting");
+    let made = backup::backup(&home, &arguments.file, options, &mut |done, total| {
+        bar.set_length(total);
+        bar.set_position(done);
+    })?;
+    bar.finish_and_clear();
+    let size = fs::metadata(&arguments.file)?.len();
+    let value = BackupAnswer {
+        account: made.account,
+        file: arguments.file.clone(),
+        size_in_bytes: size,
+        media: made.media,
+    };
+    let text = format!(
+        "saved {}, a backup of {} ({size} bytes)",
+        arguments.file.display(),
+        made.account
+    );
+    context.output.done(&value, &text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Restores one.
+pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcome {
+    let question = "Backup password: ";
+    let password = arguments.password.existing(context, question)?;
+    let size = fs::metadata(&arguments.file).map_or(0, |file| file.len());
+    let bar = context.output.progress(size, "restoring");
+    let opening = (password.as_str(), context.now()?);
+    let restored = backup::restore(&context.home, &arguments.file, opening, &mut |read| {
+        bar.inc(read);
+    })?;
+    bar.finish_and_clear();
+    let home = context.open_reader()?;
+    let grant = account::whoami(&home, context.now()?)?.grant;
+    let text = format!(
+        "restored to {}: account {}, as of {}\ndevice authorized until {}",
+        context.home.display(),
+        restored.account,
+        restored.created,
+        grant.expires
+    );
+    let value = RestoreAnswer {
+        account: restored.account,
+        home: context.home.clone(),
+        created: restored.created,
+        media: restored.media,
+    };
+    let media = value.media;
+    context.output.answer(&value, text)?;
+    if !media {
+        context.output.say(
+            "warning: this backup was made with --no-media, so your posts are missing their \
+             images, audio and video. The files are still in any full backup or exported site.",
+        );
+    }
+    let advice = match restore_guard::behind(&home)? == Some(Behind::Own) {
+        true => {
+            "If the computer that made this backup is still in use, use only one of the two: \
+             they share a device key. Start the node (`ourspace`) to sync posts published after \
+             the backup. Publishing is paused until then, so that none of them are lost."
+        }
+        false => {
+            "This computer is now a new device on your account. Start the node (`ourspace`) to \
+             sync posts published after the backup. If you lost the computer that made the \
+             backup, revoke it after syncing: `ourspace device list`, then `ourspace device \
+             revoke ADDRESS`."
+        }
+    };
+    context.output.say(advice);
+    Ok(ExitCode::SUCCESS)
+}

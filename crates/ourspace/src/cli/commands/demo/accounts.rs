@@ -1,0 +1,82 @@
+//! A neighbour: a node on loopback, and the page of its home.
+
+use std::sync::Arc;
+
+use ourspace_node::{Home, running::Running as Claim};
+use tokio_util::sync::CancellationToken;
+
+use super::samples::Person;
+use crate::{
+    daemon::{
+        bootstrap::MainlineOptions, internet::NetworkOptions, port::Port, web_server::WebServer,
+        wiring,
+    },
+    failure::Failure,
+};
+
+/// A neighbour who is there.
+pub(super) struct DemoAccount {
+    pub(super) person: Person,
+    /// Their app.
+    pub(super) app: String,
+    /// Their feed.
+    pub(super) url: String,
+    pub(super) listen: Vec<String>,
+    node: wiring::Running,
+    stop: CancellationToken,
+    pages: WebServer,
+    _claim: Claim,
+}
+
+/// Any port that is free.
+const ANY: Port = Port {
+    requested: Some(0),
+    usual: 0,
+};
+
+impl DemoAccount {
+    /// Starts the node of a person, who knows these nodes.
+    pub(super) async fn start(person: Person, peers: Vec<String>) -> Result<Self, Failure> {
+        let claim = Claim::claim(&Home::open_reader(&person.home)?)?;
+        let home = Arc::new(Home::open_resident(&person.home)?);
+        let node = wiring::start(&home, &options(peers))?;
+        let stop = CancellationToken::new();
+        let mut pages = WebServer::listen(ANY, Some(&home), stop.clone()).await?;
+        let url = pages.open(home, Some(&node), (ANY, true)).await?;
+        let app = pages.link();
+        claim.announce(&app)?;
+        Ok(Self {
+            listen: node.listening().await,
+            person,
+            app,
+            url,
+            node,
+            stop,
+            pages,
+            _claim: claim,
+        })
+    }
+
+    pub(super) async fn stop(self) {
+        self.stop.cancel();
+        self.node.stop().await;
+        self.pages.ended().await;
+    }
+}
+
+/// On this machine only, and announced nowhere.
+fn options(peers: Vec<String>) -> NetworkOptions {
+    NetworkOptions {
+        local: true,
+        port: Some(0),
+        peers,
+        switches: wiring::loopback(),
+        internet: ourspace_p2p::Internet::default(),
+        meeting: MainlineOptions {
+            on: false,
+            dht_nodes: Vec::new(),
+            well_known: false,
+            private: true,
+        },
+    }
+}

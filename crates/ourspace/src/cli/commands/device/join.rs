@@ -1,0 +1,160 @@
+//! `ourspace device join`: this machine becomes a device of an account.
+
+use std::{
+    io::{self, IsTerminal as _},
+    path::PathBuf,
+    process::ExitCode,
+};
+
+use clap::Args;
+use ourspace_media::Qr;
+use ourspace_node::{
+    Home,
+    account::{self, InitError, Place},
+    devices,
+};
+use ourspace_protocol::{account::Account, time::rfc3339};
+use ourspace_wallet::{fingerprint::fingerprint, join::Request};
+use serde::Serialize;
+
+use super::{super::Outcome, address};
+use crate::{
+    cli::{context::Context, prompt, qr},
+    failure::Failure,
+};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace --home new-device device join
+  ourspace device join --account 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266 --qr code.png
+  ourspace device join --answer ourspace-grant:AbCd…
+
+Run this without --answer to get a link code. Pass that to `ourspace device add` on your
+existing device, then enter its confirmation code here with --answer. Confirmation codes
+from `ourspace device renew` are entered the same way.")]
+pub(super) struct Arguments {
+    /// Confirmation code from your existing device (`-` for standard input)
+    #[arg(long, value_name = "CODE")]
+    answer: Option<String>,
+    /// Only accept a confirmation code from this account
+    #[arg(long, value_name = "ADDRESS")]
+    account: Option<String>,
+    /// Save the link code as a QR code (.svg or .png)
+    #[arg(long, value_name = "FILE", conflicts_with = "answer")]
+    qr: Option<PathBuf>,
+}
+
+/// `spec/schemas/device-join.json`.
+#[derive(Serialize)]
+struct Answer {
+    device: Account,
+    fingerprint: String,
+    /// What the first device answers; null once it has.
+    code: Option<String>,
+    /// Whether this machine is a device of the account now.
+    complete: bool,
+    account: Option<Account>,
+    expires: Option<String>,
+}
+
+/// Shows the code, or takes the answer.
+pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let expected = arguments.account.as_deref().map(address).transpose()?;
+    if let Some(text) = &arguments.answer {
+        let answer = match text.as_str() {
+            "-" => prompt::piped("a confirmation code")?.to_string(),
+            text => text.to_owned(),
+        };
+        return take(&waiting(context)?, &answer, expected, context);
+    }
+    if let Some(path) = &arguments.qr {
+        qr::check(path)?;
+    }
+    let home = account::begin(&context.home)?;
+    let request = devices::ask_to_join(&home)?;
+    let code = request.encode();
+    // In upper case it fits the denser mode of QR codes, and means the same.
+    let qr = Qr::of(&code.to_ascii_uppercase())?;
+    if let Some(path) = &arguments.qr {
+        qr::write(&qr, path)?;
+    }
+    show(&request, &qr, context)?;
+    if !context.can_ask() {
+        return Ok(ExitCode::SUCCESS);
+    }
+    let typed =
+        prompt::line("Paste the confirmation code (Enter to finish later with --answer): ")?;
+    match typed.is_empty() {
+        true => Ok(ExitCode::SUCCESS),
+        false => take(&home, &typed, expected, context),
+    }
+}
+
+/// A home that waits for an answer, or one that has its account already: then the answer
+/// renews its permission.
+fn waiting(context: &Context) -> Result<Home, Failure> {
+    match account::place(&context.home) {
+        Ok(Place::Free) => Err(Failure::refused(format!(
+            "{} is not waiting for a confirmation code: run `ourspace device join` first to get \
+             a link code",
+            context.home.display()
+        ))),
+        Ok(Place::Begun) => Ok(account::begin(&context.home)?),
+        Err(InitError::Exists { .. }) => context.open(),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn show(request: &Request, qr: &Qr, context: &Context) -> Result<(), Failure> {
+    let (device, code) = (request.device(), request.encode());
+    let mut text = String::new();
+    if io::stdout().is_terminal() {
+        text.push_str(&qr.terminal());
+    }
+    text.push_str(&code);
+    let value = Answer {
+        device,
+        fingerprint: fingerprint(&device),
+        code: Some(code),
+        complete: false,
+        account: None,
+        expires: None,
+    };
+    context.output.answer(&value, text)?;
+    context.output.say(format!(
+        "On your existing device, run: ourspace device add LINK_CODE\n\
+         Check that it shows these verification words: {}\n\
+         Then run here: ourspace device join --answer CONFIRMATION_CODE",
+        fingerprint(&device)
+    ));
+    Ok(())
+}
+
+fn take(home: &Home, answer: &str, expected: Option<Account>, context: &Context) -> Outcome {
+    let joined = devices::join(home, answer, expected, context.signing_time()?)?;
+    let grant = &joined.grant.get().grant;
+    let value = Answer {
+        device: grant.device,
+        fingerprint: fingerprint(&grant.device),
+        code: None,
+        complete: true,
+        account: Some(grant.account),
+        expires: Some(rfc3339(grant.expires_at)),
+    };
+    let text = format!(
+        "account      {}\nfingerprint  {}\ndevice       {}\nauthorized   until {}",
+        grant.account,
+        fingerprint(&grant.account),
+        grant.device,
+        rfc3339(grant.expires_at)
+    );
+    context.output.done(&value, &text)?;
+    if joined.new {
+        context.output.say(
+            "Start the node (`ourspace`) to sync your existing posts. Anything you post here is \
+             added to them; nothing is replaced.",
+        );
+    }
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,93 @@
+//! `ourspace device`: which devices may publish for the account.
+
+mod add;
+mod join;
+mod revoke;
+
+use std::{fmt::Write as _, process::ExitCode};
+
+use clap::{Args, Subcommand};
+use ourspace_node::devices::{self, DeviceState, DeviceView};
+use ourspace_protocol::account::Account;
+
+use super::Outcome;
+use crate::{cli::context::Context, failure::Failure};
+
+const ABOUT: &str = "\
+Examples:
+  ourspace device list
+  ourspace device join                 on the new device: shows a link code
+  ourspace device add ourspace-join:…  on your existing device: authorizes it
+  ourspace device renew
+  ourspace device revoke 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
+
+An authorized device can publish, edit and delete posts for one year. It cannot move funds,
+authorize other devices or change the account. Its posts stay valid after it expires.
+Revoke a lost or stolen device: even after it expires, a thief could sign backdated posts.";
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = ABOUT)]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// List your devices
+    #[command(after_help = "Examples:
+  ourspace device list
+  ourspace device list --json
+
+The current device is marked. Devices that this node has not seen yet are not listed.")]
+    List,
+    /// Authorize a new device using its link code
+    Add(add::AddArguments),
+    /// Renew a device authorization for another year
+    Renew(add::RenewArguments),
+    /// Revoke a device authorization
+    Revoke(revoke::Arguments),
+    /// Link this computer to an existing account
+    Join(join::Arguments),
+}
+
+/// Runs the command.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    match &arguments.command {
+        Command::List => list(context),
+        Command::Add(arguments) => add::add(arguments, context),
+        Command::Renew(arguments) => add::renew(arguments, context),
+        Command::Revoke(arguments) => revoke::run(arguments, context),
+        Command::Join(arguments) => join::run(arguments, context),
+    }
+}
+
+fn list(context: &Context) -> Outcome {
+    let home = context.open_reader()?;
+    let devices = devices::list(&home, context.now()?)?;
+    let lines: Vec<String> = devices.iter().map(describe).collect();
+    context.output.answer(&devices, lines.join("\n\n"))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn describe(view: &DeviceView) -> String {
+    let state = match view.state {
+        DeviceState::Valid => format!("authorized until {}", view.expires),
+        DeviceState::Expired => format!("expired {}", view.expires),
+        DeviceState::Revoked => "revoked".to_owned(),
+    };
+    let mut text = format!("{}", view.device);
+    // Writing to a `String` cannot fail.
+    if view.this {
+        write!(text, "  (this device)").unwrap_or(());
+    }
+    write!(text, "\n  {}\n  {state}", view.fingerprint).unwrap_or(());
+    text
+}
+
+/// Reads an address that a person typed.
+fn address(text: &str) -> Result<Account, Failure> {
+    text.parse()
+        .map_err(|error| Failure::usage(format!("{text:?}: {error}")))
+}

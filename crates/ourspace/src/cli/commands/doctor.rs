@@ -1,0 +1,239 @@
+//! `ourspace doctor`: what is wrong, and what to do.
+
+use std::{
+    io::{self, Write as _},
+    path::Path,
+    process::ExitCode,
+};
+
+use clap::Args;
+use ourspace_node::{account, connectivity::DhtState, status, verify};
+use ourspace_web::{Explain, Finding};
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format},
+    daemon::{
+        control::{Client, Request},
+        invite_link::relayed,
+        status::NetworkView,
+    },
+    failure::Failure,
+};
+
+/// Clocks may differ by so much, in milliseconds.
+const CLOCK: i64 = 2 * 60 * 1000;
+
+/// Bytes for which there must be room.
+const SPACE: usize = 1 << 20;
+
+/// What it takes: nothing.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  ourspace doctor\n  ourspace doctor --json")]
+pub(crate) struct Arguments {}
+
+/// Looks.
+pub(crate) fn run(context: &Context) -> Outcome {
+    let mut findings = match Client::connect(&context.home)? {
+        None => {
+            // Where there is no home, that is what is said.
+            context.open_reader()?;
+            vec![Finding {
+                what: "node",
+                ok: false,
+                text: "the node is not running, so nothing is synced or served: start it with \
+                       `ourspace`"
+                    .to_owned(),
+            }]
+        }
+        Some(mut node) => {
+            let network = serde_json::from_value(node.one(&Request::Network)?)?;
+            look(&network, context.now()?)
+        }
+    };
+    findings.push(posts(context));
+    findings.extend(files(context));
+    findings.extend(device(context));
+    findings.push(disk(&context.home));
+    let lines: Vec<String> = findings
+        .iter()
+        .map(|one| {
+            format!(
+                "{:8} {:4} {}",
+                one.what,
+                if one.ok { "ok" } else { "!" },
+                one.text
+            )
+        })
+        .collect();
+    context.output.answer(&findings, lines.join("\n"))?;
+    let well = findings.iter().all(|finding| finding.ok);
+    Ok(if well {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
+}
+
+/// Whether what the home holds can be read.
+fn posts(context: &Context) -> Finding {
+    let read = || -> Result<(), Failure> {
+        let home = context.open_reader()?;
+        Ok(status::status(&home, context.now()?).map(drop)?)
+    };
+    let read = read().map_err(|failure| failure.text());
+    Finding {
+        what: "home",
+        ok: read.is_ok(),
+        text: read.map_or_else(|why| why, |()| "the data directory is readable".to_owned()),
+    }
+}
+
+/// Whether the kept files are as they were, where the home can be read.
+fn files(context: &Context) -> Option<Finding> {
+    let kept = verify::kept(&context.open_reader().ok()?).ok()?;
+    let damaged = kept.damaged.len() as u64;
+    let text = match damaged {
+        0 if kept.read == kept.files => "all stored files are intact".to_owned(),
+        0 => format!(
+            "checked {} of {}, all intact; run `ourspace verify` to check the rest",
+            kept.read,
+            format::counted(kept.files, "stored file")
+        ),
+        damaged => format!(
+            "{} corrupted: run `ourspace verify` to list them. Restore your own files from a \
+             backup. To download other people's files again, run `ourspace purge CID`, then \
+             repeat it with --undo",
+            match damaged {
+                1 => "1 stored file is".to_owned(),
+                more => format!("{more} stored files are"),
+            }
+        ),
+    };
+    Some(Finding {
+        what: "files",
+        ok: damaged == 0,
+        text,
+    })
+}
+
+/// Whether this device may publish, where the home can be read.
+fn device(context: &Context) -> Option<Finding> {
+    let home = context.open_reader().ok()?;
+    let warnings = account::warnings(&home, context.now().ok()?).ok()?;
+    Some(Finding {
+        what: "device",
+        ok: warnings.is_empty(),
+        text: match warnings.is_empty() {
+            true => "this device is authorized".to_owned(),
+            false => warnings.join("; "),
+        },
+    })
+}
+
+fn look(network: &NetworkView, now: u64) -> Vec<Finding> {
+    let shared = Explain::english().findings(&network.connectivity, now);
+    let mut findings = vec![ports(network), peers(network)];
+    findings.extend(shared);
+    findings.push(clock(network));
+    findings
+}
+
+fn ports(network: &NetworkView) -> Finding {
+    let own = network.listen.iter().filter(|address| !relayed(address));
+    let own: Vec<&str> = own.map(String::as_str).collect();
+    let ok = !own.is_empty();
+    Finding {
+        what: "ports",
+        ok,
+        text: match ok {
+            true => format!("listening on {}", own.join(", ")),
+            false => "not listening on any port: another program may be using it; choose \
+                      another with --node-port"
+                .to_owned(),
+        },
+    }
+}
+
+fn peers(network: &NetworkView) -> Finding {
+    let ours = network.peers.iter().filter(|peer| peer.ourspace).count();
+    let away = network.counts.get("named_away").copied().unwrap_or(0);
+    let findable = network.connectivity.ipfs.state == DhtState::Joined;
+    Finding {
+        what: "peers",
+        ok: ours > 0 || findable,
+        text: match ours {
+            0 if findable => "no OurSpace peers connected yet: follow someone, or send a friend \
+                              your invite link (`ourspace invite`)"
+                .to_owned(),
+            0 if network.connectivity.ipfs.state == DhtState::Failed => {
+                "no OurSpace peers connected".to_owned()
+            }
+            0 if away > 0 => format!(
+                "could not reach {} that you added or connected to before: check that they are \
+                 online and on the same network; the node will keep retrying",
+                format::counted(away, "peer")
+            ),
+            0 if keeps_to_itself(network) => {
+                "no known peers, and the node only listens on this computer (--local, or no \
+                 network): connect to a local peer with `ourspace peers --dial MULTIADDR`"
+                    .to_owned()
+            }
+            0 => "no known peers: start another node on your local network, or connect to one \
+                  with `ourspace peers --dial MULTIADDR`"
+                .to_owned(),
+            1 => "1 OurSpace peer connected".to_owned(),
+            ours => format!("{ours} OurSpace peers connected"),
+        },
+    }
+}
+
+/// Whether it listens on this machine alone.
+fn keeps_to_itself(network: &NetworkView) -> bool {
+    let here = |address: &String| address.starts_with("/ip4/127.");
+    !network.listen.is_empty() && network.listen.iter().all(here)
+}
+
+/// Whether something can be written.
+fn disk(home: &Path) -> Finding {
+    let written = tempfile::tempfile_in(home).and_then(|mut file| {
+        file.write_all(&[0; SPACE])?;
+        file.sync_data()
+    });
+    let little = format::little_room(home);
+    let text = match (&written, &little) {
+        (Ok(()), None) => "enough disk space".to_owned(),
+        (Ok(()), Some(little)) => little.clone(),
+        (Err(error), _) if error.kind() == io::ErrorKind::StorageFull => format!(
+            "the disk containing {} is full: free up space to store new posts and media",
+            home.display()
+        ),
+        (Err(error), _) => format!("cannot write to {}: {error}", home.display()),
+    };
+    Finding {
+        what: "disk",
+        ok: written.is_ok() && little.is_none(),
+        text,
+    }
+}
+
+fn clock(network: &NetworkView) -> Finding {
+    let (ok, text) = match network.clock {
+        None => (true, "not enough peers to compare clocks".to_owned()),
+        Some(ahead) if ahead.abs() <= CLOCK => (true, "in sync with peers".to_owned()),
+        Some(ahead) => {
+            let seconds = ahead.abs() / 1000;
+            let which = if ahead > 0 { "behind" } else { "ahead of" };
+            let text = format!(
+                "this computer's clock is {seconds} s {which} most peers: correct it, because \
+                 everything you sign is timestamped"
+            );
+            (false, text)
+        }
+    };
+    Finding {
+        what: "clock",
+        ok,
+        text,
+    }
+}

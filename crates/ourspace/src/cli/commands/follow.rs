@@ -1,0 +1,203 @@
+//! `ourspace follow`: keeping somebody's feed.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::{
+    api::{FollowOptions, FollowTarget, Followed, FollowsError, TargetError},
+    connectivity::{Dht, DhtState},
+};
+use ourspace_protocol::account::Account;
+use ourspace_store::NetworkStore;
+use serde::Serialize;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, parse},
+    daemon::{
+        control::{Client, Request},
+        status::NetworkView,
+    },
+    failure::Failure,
+};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Follows are public by default: they appear in your feed, and your node announces that it
+mirrors the account. A quiet follow is not published or announced, so new posts can take up
+to 25 minutes to arrive. The peers and DHT servers that your node queries can still see
+which account it is looking up.
+
+If you already follow the account, only the options you specify are changed.
+
+Examples:
+  ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7
+  ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --quiet
+  ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --at https://example.org/feed/
+  ourspace follow example.org
+  ourspace follow https://example.org/podcast.xml
+  ourspace follow 'ourspace:0x52908400098527886E0F7030069857D2E4169EE7?peer=/ip4/…'
+  ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --peer /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
+pub(crate) struct Arguments {
+    /// Account address, invite link, or URL of a web feed or website (if the site hosts an OurSpace
+    /// feed, its account is followed)
+    #[arg(value_name = "ADDRESS|LINK|URL")]
+    whom: String,
+    #[command(flatten)]
+    manner: Manner,
+    /// Website that hosts their feed (repeatable)
+    #[arg(long = "at", value_name = "URL", value_parser = parse::web_url)]
+    #[arg(help_heading = "Source options")]
+    locations: Vec<String>,
+    /// Peer that has their feed (repeatable)
+    #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer)]
+    #[arg(help_heading = "Source options")]
+    peers: Vec<String>,
+}
+
+/// How.
+#[derive(Debug, Args)]
+#[group(skip)]
+struct Manner {
+    /// Follow without publishing or announcing it
+    #[arg(long, conflicts_with = "public", help_heading = "Visibility options")]
+    quiet: bool,
+    /// Make a quiet follow public
+    #[arg(long, help_heading = "Visibility options")]
+    public: bool,
+    /// Allow a web feed on this computer or a private network (follows quietly)
+    #[arg(long, help_heading = "Source options")]
+    private: bool,
+    /// Don't download images, audio or video
+    #[arg(long, conflicts_with = "with_media", help_heading = "Storage options")]
+    text_only: bool,
+    /// Download media again after --text-only
+    #[arg(long, help_heading = "Storage options")]
+    with_media: bool,
+    /// Never evict their media to free up space
+    #[arg(long, help_heading = "Storage options")]
+    pin: bool,
+    /// Storage limit for their media, e.g. 500MB or 2GiB [default: 1GiB]
+    #[arg(long, value_name = "SIZE", value_parser = parse::size, help_heading = "Storage options")]
+    quota: Option<u64>,
+    /// Nickname to show in your public following list
+    #[arg(long, value_name = "NAME", help_heading = "Visibility options")]
+    title: Option<String>,
+}
+
+impl Arguments {
+    /// The options that were given, if they fit the target.
+    fn options(&self, target: &FollowTarget) -> Result<FollowOptions, Failure> {
+        let manner = &self.manner;
+        let is_web = matches!(target, FollowTarget::WebFeed(_));
+        let has_source = !self.locations.is_empty() || !self.peers.is_empty();
+        let misfit = match is_web {
+            true if has_source => Some("--at and --peer only apply to accounts, not to web feeds"),
+            true if manner.pin => Some(
+                "--pin only applies to accounts; for web feeds, the newest episodes are stored",
+            ),
+            false if manner.private => {
+                Some("--private only applies to web feeds, which you follow by URL")
+            }
+            _ => None,
+        };
+        if let Some(why) = misfit {
+            return Err(Failure::usage(why));
+        }
+        Ok(FollowOptions {
+            quiet: parse::switch(manner.quiet, manner.public),
+            text_only: parse::switch(manner.text_only, manner.with_media),
+            pinned: manner.pin.then_some(true),
+            quota: manner.quota.map(Some),
+            title: manner.title.clone(),
+            private: manner.private,
+            locations: self.locations.clone(),
+        })
+    }
+}
+
+/// The output with `--json`.
+#[derive(Debug, Serialize)]
+struct Answer {
+    account: Account,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    url: Option<String>,
+    quiet: bool,
+    /// Whether a node runs that fetches the feed now.
+    node: bool,
+}
+
+/// Follows.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let target = arguments.whom.parse();
+    let target = target.map_err(|error: TargetError| Failure::usage(error.to_string()))?;
+    let options = arguments.options(&target)?;
+    let followed = context.signing_node()?.follow(&target, &options);
+    let Followed {
+        account,
+        url,
+        quiet,
+    } = followed.map_err(|error| match error {
+        FollowsError::QuietTitle => {
+            Failure::usage(format!("{error}: remove --title or add --public"))
+        }
+        error => error.into(),
+    })?;
+    let mut daemon = Client::connect(&context.home)?;
+    // Saved even if the daemon runs: a peer that is offline now is dialed at the next start.
+    if !arguments.peers.is_empty() {
+        NetworkStore::open(&context.home)?.put_nodes(&arguments.peers, context.now()?)?;
+    }
+    if let Some(daemon) = &mut daemon {
+        for address in arguments.peers.iter().cloned() {
+            daemon.one(&Request::Dial { address })?;
+        }
+    }
+    context.notify_daemon()?;
+    let web = url.is_some();
+    let name = url.clone().unwrap_or_else(|| account.to_string());
+    let has_source = !matches!(target, FollowTarget::Account(_))
+        || !arguments.locations.is_empty()
+        || !arguments.peers.is_empty();
+    let mut text = match account == context.read_only_node()?.account() {
+        true => "that is your own account's link: connecting to that device".to_owned(),
+        false => said(&name, daemon.as_mut(), has_source)?,
+    };
+    let answer = Answer {
+        account,
+        url,
+        quiet,
+        node: daemon.is_some(),
+    };
+    if quiet && !web {
+        text.push_str("\nthis is a quiet follow, so new posts can take up to 25 minutes to arrive");
+    }
+    context.output.done(&answer, &text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// What a person is told: also where nothing can come yet.
+fn said(whom: &str, node: Option<&mut Client>, somewhere: bool) -> Result<String, Failure> {
+    let Some(node) = node else {
+        return Ok(format!(
+            "following {whom}; start the node (`ourspace`) to download their posts"
+        ));
+    };
+    let network: NetworkView = serde_json::from_value(node.one(&Request::Network)?)?;
+    let alone = !network.peers.iter().any(|peer| peer.ourspace);
+    let dhts = [&network.connectivity.ipfs, &network.connectivity.mainline];
+    let searchable = |dht: &&Dht| matches!(dht.state, DhtState::Joining | DhtState::Joined);
+    Ok(match alone && !somewhere {
+        true if dhts.iter().any(searchable) => format!(
+            "following {whom}; searching for their node: run `ourspace follows` to see progress"
+        ),
+        true => format!(
+            "following {whom}; not connected to any peers, so their posts cannot be downloaded \
+             yet: use their invite link or --peer, or run `ourspace doctor`"
+        ),
+        false => format!(
+            "following {whom}; searching for their posts: run `ourspace follows` to see progress"
+        ),
+    })
+}

@@ -1,0 +1,132 @@
+//! `ourspace follows`: whom this home follows.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::{
+    connectivity::FollowStatus,
+    follows,
+    webfeeds::{self, WebFeedView},
+};
+use ourspace_protocol::account::Account;
+use ourspace_web::Explain;
+use serde::Serialize;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format, format::push, parse},
+    daemon::{control, control::Request},
+    failure::Failure,
+};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace follows
+  ourspace follows --json
+  ourspace follows --retry 0x52908400098527886E0F7030069857D2E4169EE7")]
+pub(crate) struct Arguments {
+    /// Search for this account again now
+    #[arg(long, value_name = "ADDRESS", value_parser = parse::account)]
+    retry: Option<Account>,
+}
+
+/// What it answers.
+#[derive(Debug, Serialize)]
+struct Answer {
+    accounts: Vec<FollowStatus>,
+    feeds: Vec<WebFeedView>,
+}
+
+/// Shows them.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let home = context.open_reader()?;
+    if let Some(account) = arguments.retry {
+        if follows::options_of(&home, account)?.is_none() {
+            return Err(Failure::refused(format!(
+                "you don't follow {account}; run `ourspace follow {account}` first"
+            )));
+        }
+        super::peers::node(context)?.one(&Request::Retry { account })?;
+        context.output.say(format!("searching for {account} again"));
+    }
+    let (connectivity, now) = (
+        control::network(&context.home)?.connectivity,
+        context.now()?,
+    );
+    let answer = Answer {
+        accounts: connectivity.annotate(follows::list_all(&home)?),
+        feeds: webfeeds::list_all(&home)?,
+    };
+    let accounts = answer.accounts.iter().map(|one| describe(one, now));
+    let lines: Vec<String> = accounts
+        .chain(answer.feeds.iter().map(describe_feed))
+        .collect();
+    let text = match lines.is_empty() {
+        true => "you don't follow anyone yet; use `ourspace follow ADDRESS`".to_owned(),
+        false => lines.join("\n"),
+    };
+    context.output.answer(&answer, text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn describe_feed(feed: &WebFeedView) -> String {
+    let mut text = format::harmless(&feed.url);
+    if !feed.title.is_empty() {
+        push(
+            &mut text,
+            format_args!("  {}", format::harmless(&feed.title)),
+        );
+    }
+    push(
+        &mut text,
+        format_args!("  media {}", format::size(feed.media_bytes)),
+    );
+    if let Some(error) = &feed.error {
+        push(
+            &mut text,
+            format_args!("\n  could not sync: {}", format::harmless(error)),
+        );
+    }
+    text
+}
+
+fn describe(status: &FollowStatus, now: u64) -> String {
+    let followed = &status.follow;
+    let mut text = followed.account.to_string();
+    if !followed.display_name.is_empty() {
+        push(
+            &mut text,
+            format_args!("  {}", format::harmless(&followed.display_name)),
+        );
+    }
+    if let Some(title) = &followed.title {
+        push(
+            &mut text,
+            format_args!("  (nickname: {})", format::harmless(title)),
+        );
+    }
+    push(
+        &mut text,
+        format_args!("  media {}", format::size(followed.media_bytes)),
+    );
+    let switches = [
+        (followed.quiet, "quiet"),
+        (followed.text_only, "text only"),
+        (followed.pinned, "pinned"),
+    ];
+    for (_, name) in switches.iter().filter(|(on, _)| *on) {
+        push(&mut text, format_args!("  {name}"));
+    }
+    let explain = Explain::english();
+    if let Some(search) = status.search.as_ref().filter(|search| search.pending) {
+        push(&mut text, format_args!("  pending"));
+        for line in explain.search(search, now) {
+            push(&mut text, format_args!("\n  {line}"));
+        }
+    }
+    if status.media_waiting {
+        push(&mut text, format_args!("\n  {}", explain.media_waiting()));
+    }
+    text
+}

@@ -1,0 +1,228 @@
+//! `ourspace init`: makes an account, or uses one that a wallet holds.
+
+mod answer;
+mod elsewhere;
+pub(super) mod phrase;
+pub(super) mod source;
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::{
+    Home,
+    account::{self, InitError, Leftover, Place},
+};
+use ourspace_protocol::account::Account;
+use ourspace_wallet::{KeystoreError, SecretKey, successor::Successor};
+use zeroize::Zeroizing;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, password::PasswordArgs, prompt},
+    failure::Failure,
+};
+
+use answer::{Answer, Shown};
+use phrase::New;
+use source::Lists;
+
+const EXAMPLES: &str = "\
+Examples:
+  ourspace init
+  ourspace init --yes --password-file password.txt --json
+  ourspace init --yes --mnemonic - < phrase.txt
+  ourspace init --import-keystore UTC--2026-01-01--f39fd6e5
+  ourspace init --wallet 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
+
+Phrases are never accepted as arguments, because other programs can read the command line.
+--mnemonic - reads them from standard input: the recovery phrase on the first line and, if
+you already have one, the successor phrase on the second.";
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    password: PasswordArgs,
+    #[command(flatten)]
+    source: source::Source,
+    #[command(flatten)]
+    elsewhere: elsewhere::Elsewhere,
+    /// Don't prompt; print new phrases once to standard output
+    #[arg(long)]
+    yes: bool,
+    /// Don't create a successor phrase (you can't recover the account if its key is lost)
+    #[arg(long, help_heading = "New phrase options")]
+    no_successor: bool,
+}
+
+/// Makes the account.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    arguments.source.check()?;
+    if let Some(wallet) = arguments.elsewhere.wallet()? {
+        return elsewhere::run(arguments, wallet, context);
+    }
+    let place = account::place(&context.home)?;
+    let asks = asks(arguments.yes, context)?;
+    // Everything is asked, read and checked before the home is made.
+    let mut password = match asks {
+        true => None,
+        false => Some(arguments.password.new_password(context, "")?),
+    };
+    let lists = arguments.source.lists(context, asks, &arguments.password)?;
+    if asks && place == Place::Free {
+        context.output.say(WELCOME);
+        password = Some(arguments.password.new_password(context, QUESTION)?);
+    }
+    let made = Making {
+        arguments,
+        context,
+        home: &account::begin(&context.home)?,
+        asks,
+    };
+    made.run(lists, password)
+}
+
+/// Whether the person is asked; where that is impossible, `--yes` must say that it is meant.
+pub(super) fn asks(yes: bool, context: &Context) -> Result<bool, Failure> {
+    if yes {
+        return Ok(false);
+    }
+    if !context.can_ask() {
+        return Err(Failure::usage(
+            "cannot prompt in non-interactive mode: add --yes, and use --password-file FILE or \
+             OURSPACE_PASSWORD (new phrases are then printed to standard output)",
+        ));
+    }
+    Ok(true)
+}
+
+struct Making<'m> {
+    arguments: &'m Arguments,
+    context: &'m Context,
+    home: &'m Home,
+    asks: bool,
+}
+
+impl Making<'_> {
+    fn run(&self, lists: Lists, given: Option<Zeroizing<String>>) -> Outcome {
+        let source = &self.arguments.source;
+        if let Leftover::Key(account) = account::leftover(self.home)?
+            && self.goes_on(account, lists.wallet.as_ref())?
+        {
+            return self.resume(account, given);
+        }
+        if let Some(aside) = account::set_aside(self.home)? {
+            self.context.output.say(format!(
+                "moved the keys from an earlier attempt to {}",
+                aside.display()
+            ));
+        }
+        let password = match given {
+            Some(password) => password,
+            None => {
+                self.context.output.say(WELCOME);
+                let password = &self.arguments.password;
+                password.new_password(self.context, QUESTION)?
+            }
+        };
+        let wallet = match lists.wallet {
+            Some(key) => New::given(key),
+            None => New::wallet(source.length())?,
+        };
+        let successor = match lists.successor {
+            _ if self.arguments.no_successor => None,
+            Some(key) => Some(New::given(key)),
+            None => Some(New::successor(source.length())?),
+        };
+        self.make(&wallet, successor.as_ref(), &password)
+    }
+
+    fn make(&self, wallet: &New, successor: Option<&New>, password: &str) -> Outcome {
+        let now = self.context.signing_time()?;
+        let named = successor.map(|list| Successor::of(&list.key));
+        let prepared = account::prepare(self.home, &wallet.key, named, now)?;
+        let grant = &prepared.identity.grant.get().grant;
+        let answer = Answer::of(grant).here().with_words(wallet, successor);
+        if self.asks {
+            phrase::show(wallet)?;
+            if let Some(successor) = successor {
+                phrase::show(successor)?;
+            }
+            account::finish(self.home, &prepared, &wallet.key, password, now)?;
+            answer.give(self.context, Shown::Already)
+        } else {
+            // The words come first: no account without words that were shown.
+            answer.give(self.context, Shown::Now)?;
+            let made = account::finish(self.home, &prepared, &wallet.key, password, now);
+            made.map(|_| ExitCode::SUCCESS)
+                .map_err(|error| unfinished(error.into()))
+        }
+    }
+
+    /// Whether an interrupted `init` is to be finished.
+    fn goes_on(&self, account: Account, wanted: Option<&SecretKey>) -> Result<bool, Failure> {
+        match wanted {
+            Some(key) if key.address() == account => return Ok(true),
+            None if !self.asks => return Ok(true),
+            Some(_) if !self.asks => {
+                return Err(Failure::refused(format!(
+                    "{} contains the key of {account} from an interrupted setup: run `ourspace \
+                     init` to finish it, or move that directory away",
+                    self.home.path().join("keys").display()
+                )));
+            }
+            _ => {}
+        }
+        self.context.output.say(format!(
+            "Setup of account {account} was interrupted after its recovery phrase was shown."
+        ));
+        prompt::yes("Finish setting it up?")
+    }
+
+    fn resume(&self, account: Account, given: Option<Zeroizing<String>>) -> Outcome {
+        let password = match given {
+            Some(password) => password,
+            None => self
+                .arguments
+                .password
+                .existing(self.context, "Account password: ")?,
+        };
+        let now = self.context.signing_time()?;
+        match account::resume(self.home, &password, now) {
+            Ok(_) => {}
+            Err(InitError::Keystore(KeystoreError::WrongPassword)) => {
+                return Err(Failure::refused(format!(
+                    "wrong password: {} contains the key of {account} from an interrupted \
+                     setup; enter its password, or move that directory away to start over",
+                    self.home.path().join("keys").display()
+                )));
+            }
+            Err(error) => return Err(error.into()),
+        }
+        let grant = ourspace_node::identity::Identity::load(self.home)?.grant;
+        let answer = Answer::of(&grant.get().grant).here();
+        answer.give(self.context, Shown::Already)
+    }
+}
+
+/// The words are out already: what is to be thought of them.
+fn unfinished(failure: Failure) -> Failure {
+    match failure {
+        Failure::Refused(error) => Failure::Refused(error.context(
+            "the account was not created; the phrases printed above are only useful if you \
+             finish setup with `ourspace init`",
+        )),
+        other => other,
+    }
+}
+
+const QUESTION: &str = "Choose a password to encrypt your account key: ";
+
+const WELCOME: &str = "\
+This creates your account, an Ethereum address that only you control. You will see two
+phrases. Write both down on paper.
+  1. Recovery phrase: anyone who has it controls your account. It cannot be reset.
+  2. Successor phrase: store it somewhere else. If your recovery phrase is lost or stolen,
+     it lets you prove that a new account continues this one.
+";

@@ -1,0 +1,186 @@
+//! Where the account's key comes from when it is not made anew.
+
+use std::{
+    convert::Infallible,
+    fmt,
+    io::{self, Write as _},
+    path::{Path, PathBuf},
+    str::FromStr,
+};
+
+use clap::Args;
+use ourspace_node::account::InitError;
+use ourspace_wallet::{KeystoreError, SecretKey, keystore, mnemonic::Length};
+use zeroize::Zeroizing;
+
+use super::phrase::read_list;
+use crate::{
+    cli::{context::Context, password::PasswordArgs, prompt},
+    failure::Failure,
+};
+
+/// A word of the command line that may be a secret by mistake: never printed.
+#[derive(Clone)]
+pub(crate) struct Unread(Zeroizing<String>);
+
+impl FromStr for Unread {
+    type Err = Infallible;
+
+    fn from_str(text: &str) -> Result<Self, Infallible> {
+        Ok(Self(Zeroizing::new(text.to_owned())))
+    }
+}
+
+impl fmt::Debug for Unread {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("…")
+    }
+}
+
+impl Unread {
+    /// Only `-`, standard input, is taken, and no words beside it.
+    pub(crate) fn check(given: Option<&Self>, rest: &[Self]) -> Result<(), Failure> {
+        match given {
+            _ if !rest.is_empty() => {}
+            Some(word) if word.0.as_str() != "-" => {}
+            _ => return Ok(()),
+        }
+        Err(Failure::usage(
+            "phrases are not accepted as arguments, because other programs can read the command \
+             line: use `--mnemonic -` and standard input (if that was a real phrase, treat it \
+             as compromised)",
+        ))
+    }
+}
+
+/// The options.
+#[derive(Debug, Args)]
+pub(super) struct Source {
+    /// Read an existing recovery phrase from standard input (only `-` is accepted)
+    #[arg(long, value_name = "-", conflicts_with_all = ["import_keystore", "wallet"])]
+    #[arg(help_heading = "Existing key options")]
+    mnemonic: Option<Unread>,
+    /// Catches a phrase passed as arguments, so that it is never printed
+    #[arg(hide = true)]
+    rest: Vec<Unread>,
+    /// Import the account key from a keystore file (Web3 Secret Storage v3)
+    #[arg(long, value_name = "FILE", conflicts_with = "wallet")]
+    #[arg(help_heading = "Existing key options")]
+    import_keystore: Option<PathBuf>,
+    /// Read the keystore password from this file's first line [default: the new password]
+    #[arg(long, value_name = "FILE", requires = "import_keystore")]
+    #[arg(help_heading = "Existing key options")]
+    keystore_password_file: Option<PathBuf>,
+    /// Number of words in each new phrase
+    #[arg(long, value_name = "NUMBER", default_value = "12", value_parser = ["12", "24"])]
+    #[arg(help_heading = "New phrase options")]
+    words: String,
+}
+
+/// Keys that were given.
+#[derive(Debug, Default)]
+pub(super) struct Lists {
+    /// The account's.
+    pub(super) wallet: Option<SecretKey>,
+    /// The successor's.
+    pub(super) successor: Option<SecretKey>,
+}
+
+impl Source {
+    /// Refuses what cannot be meant, before anything is touched.
+    pub(super) fn check(&self) -> Result<(), Failure> {
+        Unread::check(self.mnemonic.as_ref(), &self.rest)
+    }
+
+    /// How long new lists are.
+    pub(super) fn length(&self) -> Length {
+        match self.words.as_str() {
+            "24" => Length::TwentyFour,
+            _ => Length::Twelve,
+        }
+    }
+
+    /// The keys that were given.
+    pub(super) fn lists(
+        &self,
+        context: &Context,
+        asks: bool,
+        password: &PasswordArgs,
+    ) -> Result<Lists, Failure> {
+        if let Some(path) = &self.import_keystore {
+            let password = match &self.keystore_password_file {
+                Some(file) => PasswordArgs::file(file),
+                None => password.clone(),
+            };
+            let password = password.existing(context, "Keystore password: ")?;
+            let wallet = Some(open(path, &password)?);
+            return Ok(Lists {
+                wallet,
+                successor: None,
+            });
+        }
+        match &self.mnemonic {
+            None => Ok(Lists::default()),
+            Some(_) if asks => asked(),
+            Some(_) => piped(),
+        }
+    }
+}
+
+/// Opens the file with the account's key; its password may be another than the new one.
+fn open(path: &Path, password: &str) -> Result<SecretKey, Failure> {
+    match keystore::open(path, password) {
+        Ok(key) => Ok(key),
+        Err(KeystoreError::WrongPassword) => Err(Failure::refused(format!(
+            "wrong password for {} (or the file was modified): provide its password with \
+             --keystore-password-file FILE",
+            path.display()
+        ))),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Both lists from the person at the terminal.
+fn asked() -> Result<Lists, Failure> {
+    let wallet = read_list("Recovery phrase (input hidden): ", false)?;
+    let successor = loop {
+        let successor = read_list(
+            "Successor phrase (input hidden; Enter to create a new one): ",
+            true,
+        )?;
+        match differ(wallet.as_ref(), successor.as_ref()) {
+            Ok(()) => break successor,
+            Err(error) => writeln!(io::stderr().lock(), "{error}")?,
+        }
+    };
+    Ok(Lists { wallet, successor })
+}
+
+/// Who has the account's words must not have its successor's.
+fn differ(wallet: Option<&SecretKey>, successor: Option<&SecretKey>) -> Result<(), InitError> {
+    match (wallet, successor) {
+        (Some(wallet), Some(successor)) if wallet.address() == successor.address() => {
+            Err(InitError::OwnSuccessor)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Both lists from standard input, one a line.
+fn piped() -> Result<Lists, Failure> {
+    let text = prompt::piped("a recovery phrase")?;
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let mut next = |name| -> Result<Option<SecretKey>, Failure> {
+        lines
+            .next()
+            .map(|line| super::phrase::key_of(line, name))
+            .transpose()
+    };
+    let wallet = next("invalid recovery phrase")?;
+    let successor = next("invalid successor phrase")?;
+    if wallet.is_none() {
+        return Err(Failure::usage("no recovery phrase on standard input"));
+    }
+    differ(wallet.as_ref(), successor.as_ref())?;
+    Ok(Lists { wallet, successor })
+}

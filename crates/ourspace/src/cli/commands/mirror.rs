@@ -1,0 +1,332 @@
+//! `ourspace mirror`: what is kept of others, and how much.
+
+use std::{
+    collections::BTreeMap,
+    process::ExitCode,
+    thread,
+    time::{Duration, Instant},
+};
+
+use clap::{ArgGroup, Args};
+use ourspace_node::{
+    Home,
+    api::{FollowOptions, FollowTarget},
+    follows,
+    mirror::{self, MirrorView, MirrorsView},
+};
+use ourspace_protocol::account::Account;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format, format::push, parse},
+    daemon::control::{Client, Request},
+    failure::Failure,
+};
+
+/// How often it is looked how far the node has come.
+const LOOK: Duration = Duration::from_millis(200);
+/// Nothing more comes after so long, where the node has tried everything.
+const SETTLED: Duration = Duration::from_secs(3);
+/// Whoever waits is told after so long that nothing comes.
+const STALL_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(
+    group = ArgGroup::new("pin_or_not").args(["pin", "unpin"]),
+    group = ArgGroup::new("media_or_not").args(["text_only", "with_media"]),
+    group = ArgGroup::new("now_or_later").args(["pause", "resume"]),
+    after_help = "Examples:
+  ourspace mirror
+  ourspace mirror --wait
+  ourspace mirror 0x52908400098527886E0F7030069857D2E4169EE7 --pin
+  ourspace mirror 0x52908400098527886E0F7030069857D2E4169EE7 --quota 200MB --json
+  ourspace mirror --total 50GB
+  ourspace mirror --pause"
+)]
+pub(crate) struct Arguments {
+    /// Show or change only this followed account
+    #[arg(value_name = "ADDRESS", value_parser = parse::account)]
+    whom: Option<Account>,
+    /// Never evict their media to free up space
+    #[arg(long, requires = "whom", help_heading = "Options for one account")]
+    pin: bool,
+    /// Allow their media to be evicted again
+    #[arg(long, requires = "whom", help_heading = "Options for one account")]
+    unpin: bool,
+    /// Don't download their images, audio or video
+    #[arg(long, requires = "whom", help_heading = "Options for one account")]
+    text_only: bool,
+    /// Download their images, audio and video
+    #[arg(long, requires = "whom", help_heading = "Options for one account")]
+    with_media: bool,
+    /// Storage limit for their media, e.g. 500MB or 2GiB
+    #[arg(long, value_name = "SIZE", requires = "whom", value_parser = parse::size)]
+    #[arg(help_heading = "Options for one account")]
+    quota: Option<u64>,
+    /// Pause media downloads (text keeps syncing)
+    #[arg(
+        long,
+        conflicts_with = "whom",
+        help_heading = "Options for all accounts"
+    )]
+    pause: bool,
+    /// Resume media downloads
+    #[arg(
+        long,
+        conflicts_with = "whom",
+        help_heading = "Options for all accounts"
+    )]
+    resume: bool,
+    /// Total storage limit, including your own media; disk usage can be up to twice this
+    /// (initially 20GiB)
+    #[arg(long, value_name = "SIZE", conflicts_with = "whom", value_parser = parse::size)]
+    #[arg(help_heading = "Options for all accounts")]
+    total: Option<u64>,
+    /// Wait for downloads to finish, and show progress
+    #[arg(long)]
+    wait: bool,
+}
+
+impl Arguments {
+    fn changes(&self) -> bool {
+        self.pin || self.unpin || self.text_only || self.with_media || self.quota.is_some()
+    }
+}
+
+/// Shows it, or changes it.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    if let Some(whom) = arguments.whom.filter(|_| arguments.changes()) {
+        change(arguments, whom, context)?;
+    }
+    if let Some(total) = arguments.total {
+        context.node()?.set_storage_limit(total)?;
+    }
+    if arguments.pause || arguments.resume {
+        context.node()?.pause_media(arguments.pause)?;
+    }
+    context.notify_daemon()?;
+    let home = context.open_reader()?;
+    if arguments.wait {
+        wait(arguments, &home, context)?;
+    }
+    let shown = look(arguments, &home)?;
+    let mut said = text(&shown);
+    if let Some(little) = format::little_room(&context.home) {
+        push(&mut said, format_args!("\n{little}"));
+    }
+    context.output.answer(&shown, said)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn look(arguments: &Arguments, home: &Home) -> Result<MirrorsView, Failure> {
+    let mut shown = mirror::mirrors(home)?;
+    if let Some(whom) = arguments.whom
+        && home.account()? == whom
+    {
+        return Err(own(whom));
+    }
+    if let Some(whom) = arguments.whom {
+        shown.accounts.retain(|one| one.account == whom);
+        if shown.accounts.is_empty() {
+            return Err(not_followed(whom));
+        }
+    }
+    Ok(shown)
+}
+
+fn not_followed(whom: Account) -> Failure {
+    Failure::refused(format!(
+        "you don't follow {whom}, so their feed is not mirrored; run `ourspace follow {whom}` \
+         first"
+    ))
+}
+
+/// The own feed is no mirror.
+fn own(whom: Account) -> Failure {
+    Failure::refused(format!(
+        "{whom} is your own account, which is always stored in full; run `ourspace status` to \
+         see its size"
+    ))
+}
+
+fn change(arguments: &Arguments, whom: Account, context: &Context) -> Result<(), Failure> {
+    let node = context.signing_node()?;
+    if node.account() == whom {
+        return Err(own(whom));
+    }
+    follows::options_of(node.home(), whom)?.ok_or_else(|| not_followed(whom))?;
+    let options = FollowOptions {
+        pinned: parse::switch(arguments.pin, arguments.unpin),
+        text_only: parse::switch(arguments.text_only, arguments.with_media),
+        quota: arguments.quota.map(Some),
+        ..FollowOptions::default()
+    };
+    node.follow(&FollowTarget::Account(whom), &options)?;
+    if arguments.unpin {
+        // Its files may now be evicted.
+        node.set_storage_limit(mirror::mirrors(node.home())?.quota)?;
+    }
+    Ok(())
+}
+
+/// Waits while the node fetches.
+fn wait(arguments: &Arguments, home: &Home, context: &Context) -> Result<(), Failure> {
+    let bar = context.output.progress(0, "bytes of media");
+    let shown = look(arguments, home)?;
+    let begun = came(&shown, context)?.ok_or_else(|| {
+        Failure::refused("the node is not running: start it with `ourspace`, then try again")
+    })?;
+    let first = media_here(&shown);
+    let mut last = ((shown, first), Instant::now());
+    loop {
+        let shown = look(arguments, home)?;
+        let Some(came) = came(&shown, context)? else {
+            bar.finish_and_clear();
+            return Err(Failure::refused(
+                "the node stopped: start it with `ourspace`, then try again",
+            ));
+        };
+        let all = shown.accounts.iter().map(|one| one.media.media_bytes).sum();
+        // A file is here when all of it is; what has come of it shows before.
+        let coming = first.saturating_add(came.saturating_sub(begun));
+        let now = (shown, coming.min(all));
+        if now != last.0 {
+            last = (now, Instant::now());
+        }
+        let (shown, coming) = &last.0;
+        bar.set_length(all);
+        bar.set_position(media_here(shown).max(*coming));
+        if shown
+            .accounts
+            .iter()
+            .all(|one| one.is_whole() && !one.state.behind)
+        {
+            bar.finish_and_clear();
+            return Ok(());
+        }
+        let quiet = last.1.elapsed();
+        if quiet >= SETTLED && shown.accounts.iter().all(settled) {
+            bar.finish_and_clear();
+            return Ok(());
+        }
+        if quiet >= SETTLED && shown.paused {
+            bar.finish_and_clear();
+            return Err(Failure::refused(
+                "media downloads are paused; run `ourspace mirror --resume` to continue",
+            ));
+        }
+        if quiet >= STALL_TIMEOUT {
+            bar.finish_and_clear();
+            return Err(nothing_comes(shown));
+        }
+        thread::sleep(LOOK);
+    }
+}
+
+/// What the quota or the deny-list leave out never comes.
+fn settled(one: &MirrorView) -> bool {
+    !one.state.behind && (one.state.settled || one.is_whole())
+}
+
+/// Bytes of media that are here.
+fn media_here(shown: &MirrorsView) -> u64 {
+    let accounts = shown.accounts.iter();
+    accounts.map(|one| one.media.media_bytes_here).sum()
+}
+
+/// Bytes that have come of these since the node runs; none when it does not.
+fn came(shown: &MirrorsView, context: &Context) -> Result<Option<u64>, Failure> {
+    let Some(mut node) = Client::connect(&context.home)? else {
+        return Ok(None);
+    };
+    let all: BTreeMap<Account, u64> = serde_json::from_value(node.one(&Request::Came)?)?;
+    let accounts = shown.accounts.iter();
+    Ok(Some(accounts.filter_map(|one| all.get(&one.account)).sum()))
+}
+
+/// Says of whom something is missing, and why, where that is known.
+fn nothing_comes(shown: &MirrorsView) -> Failure {
+    let mut said = format!(
+        "no progress for {} seconds (the node will keep trying); still missing:",
+        STALL_TIMEOUT.as_secs()
+    );
+    let missing = shown.accounts.iter();
+    for one in missing.filter(|one| !settled(one)) {
+        let files = one.media.media_files - one.media.media_files_here.min(one.media.media_files);
+        let what = match one.mirrored {
+            true if one.state.behind => "the newest posts".to_owned(),
+            true => format::counted(files, "file"),
+            false => "everything".to_owned(),
+        };
+        push(&mut said, format_args!("\n  {what} from {}", one.account));
+        if let Some(trouble) = &one.state.trouble {
+            push(&mut said, format_args!(": {}", format::harmless(trouble)));
+        }
+    }
+    Failure::refused(said)
+}
+
+fn text(shown: &MirrorsView) -> String {
+    let mut out = String::new();
+    if shown.accounts.is_empty() {
+        out.push_str("you don't follow any accounts yet; use `ourspace follow ADDRESS`\n");
+    }
+    for one in &shown.accounts {
+        let media = &one.media;
+        push(&mut out, format_args!("{}", one.account));
+        if !one.display_name.is_empty() {
+            let name = format::harmless(&one.display_name);
+            push(&mut out, format_args!("  {name}"));
+        }
+        let posts = format::counted(one.posts, "post");
+        push(
+            &mut out,
+            format_args!(
+                "\n  {posts}, media {} of {} files, {} of {}",
+                media.media_files_here,
+                media.media_files,
+                format::size(media.media_bytes_here),
+                format::size(media.media_bytes)
+            ),
+        );
+        let away = media.media_files - media.media_files_here.min(media.media_files);
+        let size = (media.media_bytes - media.media_bytes_here.min(media.media_bytes))
+            .checked_div(away)
+            .unwrap_or(0);
+        // What is free is less than one of them takes, or hardly anything.
+        let full = |kept: u64, most: u64| most.saturating_sub(kept) < size.max(most / 10);
+        let left_out = one.state.settled && away > 0;
+        let no_room =
+            full(shown.media_bytes, shown.quota) || full(media.media_bytes_here, one.quota);
+        let notes = [
+            (left_out && no_room, "storage limit reached"),
+            (!one.mirrored, "syncing"),
+            (!one.served, "quiet (not served to peers)"),
+            (one.pinned, "pinned"),
+            (one.text_only, "text only"),
+        ];
+        for (_, note) in notes.iter().filter(|(on, _)| *on) {
+            push(&mut out, format_args!(", {note}"));
+        }
+        if let Some(trouble) = &one.state.trouble {
+            push(
+                &mut out,
+                format_args!("\n  could not download from {}", format::harmless(trouble)),
+            );
+        }
+        out.push('\n');
+    }
+    push(
+        &mut out,
+        format_args!(
+            "storage used: {} of {}",
+            format::size(shown.media_bytes),
+            format::size(shown.quota)
+        ),
+    );
+    if shown.paused {
+        out.push_str("\nmedia downloads are paused; run `ourspace mirror --resume` to continue");
+    }
+    out
+}

@@ -1,0 +1,267 @@
+//! The commands, one file each, and what clap knows of them.
+
+use std::process::ExitCode;
+
+use clap::{Parser, Subcommand};
+
+use crate::{
+    cli::context::{Context, Global},
+    daemon::control,
+    failure::Failure,
+};
+
+mod backup;
+mod completions;
+mod delete;
+mod demo;
+mod device;
+mod doctor;
+mod edit;
+mod export;
+mod follow;
+mod follows;
+mod import;
+mod init;
+mod invite;
+mod mirror;
+mod notifications;
+mod peers;
+mod post;
+mod posted;
+mod profile;
+mod publish;
+mod purge;
+mod recover;
+mod resolve;
+mod run;
+mod search;
+mod show;
+mod status;
+mod thread;
+mod timeline;
+mod unfollow;
+mod verify;
+mod whoami;
+
+/// What a command gives: an exit code, or why it did not do what it was asked.
+pub(crate) type Outcome = Result<ExitCode, Failure>;
+
+const NOTES: &str = "\
+Exit codes:
+  0  Success
+  1  The command failed or was refused, e.g. a bad file, post, code or signature
+  2  Usage error: unknown option, malformed value, conflicting options or missing input
+
+Set OURSPACE_LOG=debug for detailed logs on standard error.";
+
+/// A peer-to-peer social network with no servers.
+///
+/// With no command, starts your node and prints a link to the web app.
+#[derive(Debug, Parser)]
+#[command(
+    name = "ourspace",
+    version,
+    about,
+    long_about,
+    propagate_version = true,
+    after_help = NOTES
+)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    pub(crate) global: Global,
+    #[command(flatten)]
+    pub(crate) run: run::Arguments,
+    #[command(subcommand)]
+    pub(crate) command: Option<Command>,
+}
+
+/// The commands.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Create an account, or use an existing one
+    Init(init::Arguments),
+    /// Show your account address and device
+    Whoami(whoami::Arguments),
+    /// Show your invite link and QR code
+    Invite(invite::Arguments),
+    /// Publish a post, reply, quote, repost or like
+    Post(Box<post::Arguments>),
+    /// Edit a post
+    Edit(edit::Arguments),
+    /// Delete posts
+    Delete(delete::Arguments),
+    /// Show or edit your profile
+    Profile(Box<profile::Arguments>),
+    /// Show your timeline, newest first
+    Timeline(timeline::Arguments),
+    /// Show your notifications
+    Notifications(notifications::Arguments),
+    /// Show a post and its replies
+    Thread(thread::Arguments),
+    /// Show posts by ID or link
+    Show(show::Arguments),
+    /// Search posts
+    Search(search::Arguments),
+    /// Start the node and the web app (default command)
+    Run(run::Arguments),
+    /// Follow an account or a web feed
+    Follow(follow::Arguments),
+    /// Unfollow an account or a web feed
+    Unfollow(unfollow::Arguments),
+    /// List the accounts and web feeds you follow
+    Follows(follows::Arguments),
+    /// Look up an account's latest signed record
+    Resolve(resolve::Arguments),
+    /// Announce your feed to the network again
+    Publish(publish::Arguments),
+    /// List connected peers, or connect to one
+    Peers(peers::Arguments),
+    /// Show or change storage for mirrored feeds
+    Mirror(mirror::Arguments),
+    /// Block an account or file and delete its data
+    Purge(purge::Arguments),
+    /// Try OurSpace with five local demo accounts
+    Demo(demo::Arguments),
+    /// Check for problems and suggest fixes
+    Doctor(doctor::Arguments),
+    /// Show account, storage and network status
+    Status(status::Arguments),
+    /// Import posts from a feed or an archive
+    Import(import::Arguments),
+    /// Export your feed as a static website
+    Export(export::Arguments),
+    /// Verify your data or an exported feed, offline
+    Verify(verify::Arguments),
+    /// List, link, renew and revoke devices
+    Device(device::Arguments),
+    /// Create an encrypted backup
+    Backup(backup::Arguments),
+    /// Restore from a backup
+    Restore(backup::RestoreArguments),
+    /// Recover a lost account with its successor phrase
+    Recover(recover::Arguments),
+    /// Generate shell completions
+    Completions(completions::Arguments),
+}
+
+/// What is to be done. Without a command, that is `run`; its options may stand before it, too, and
+/// before no other.
+fn chosen(arguments: Arguments) -> Result<Command, Failure> {
+    let nothing = run::Arguments::default();
+    match arguments.command {
+        None => Ok(Command::Run(arguments.run)),
+        Some(Command::Run(after)) if after == nothing => Ok(Command::Run(arguments.run)),
+        Some(command) if arguments.run == nothing => Ok(command),
+        Some(_) => Err(Failure::usage(
+            "options for `run` were given before the command: move them after `run`, or remove \
+             them",
+        )),
+    }
+}
+
+/// Runs a command.
+pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
+    let command = chosen(arguments)?;
+    let told = match &command {
+        // It may run for weeks: what is to be said comes first.
+        Command::Run(_) => {
+            warn(context);
+            true
+        }
+        // Its own answer holds them.
+        Command::Status(_) => true,
+        // Beside a verdict of another feed they would be taken for a part of it.
+        Command::Verify(arguments) => arguments.is_of_a_folder(),
+        _ => false,
+    };
+    let done = dispatch(command, context)?;
+    // The change is made, and the daemon also polls the store, so this is not a failure.
+    if let Err(failure) = context.notify_daemon() {
+        tracing::debug!(error = failure.text(), "could not notify the node");
+    }
+    // For jobs on the whole data directory, such as an import.
+    control::changed(&context.home);
+    if !told {
+        warn(context);
+    }
+    Ok(done)
+}
+
+/// Says what the person should know soon. Where that cannot be found out, the command has
+/// nothing to do with it.
+fn warn(context: &Context) {
+    let warnings = context.open_reader().ok().and_then(|home| {
+        let now = context.now().ok()?;
+        ourspace_node::account::warnings(&home, now).ok()
+    });
+    for warning in warnings.unwrap_or_default() {
+        context.output.say(format!("warning: {warning}"));
+    }
+}
+
+fn dispatch(command: Command, context: &Context) -> Outcome {
+    match command {
+        Command::Init(arguments) => init::run(&arguments, context),
+        Command::Whoami(arguments) => whoami::run(&arguments, context),
+        Command::Invite(arguments) => invite::run(&arguments, context),
+        Command::Post(arguments) => post::run(*arguments, context),
+        Command::Edit(arguments) => edit::run(arguments, context),
+        Command::Delete(arguments) => delete::run(&arguments, context),
+        Command::Profile(arguments) => profile::run(&arguments, context),
+        Command::Timeline(arguments) => timeline::run(&arguments, context),
+        Command::Notifications(arguments) => notifications::run(&arguments, context),
+        Command::Thread(arguments) => thread::run(&arguments, context),
+        Command::Show(arguments) => show::run(&arguments, context),
+        Command::Search(arguments) => search::run(&arguments, context),
+        Command::Run(arguments) => run::run(&arguments, context),
+        Command::Follow(arguments) => follow::run(&arguments, context),
+        Command::Unfollow(arguments) => unfollow::run(&arguments, context),
+        Command::Follows(arguments) => follows::run(&arguments, context),
+        Command::Resolve(arguments) => resolve::run(&arguments, context),
+        Command::Publish(arguments) => publish::run(&arguments, context),
+        Command::Peers(arguments) => peers::run(&arguments, context),
+        Command::Mirror(arguments) => mirror::run(&arguments, context),
+        Command::Purge(arguments) => purge::run(&arguments, context),
+        Command::Demo(arguments) => demo::run(&arguments, context),
+        Command::Doctor(doctor::Arguments {}) => doctor::run(context),
+        Command::Status(status::Arguments {}) => status::run(context),
+        Command::Import(arguments) => import::run(&arguments, context),
+        Command::Export(arguments) => export::run(&arguments, context),
+        Command::Verify(arguments) => verify::run(&arguments, context),
+        Command::Device(arguments) => device::run(&arguments, context),
+        Command::Backup(arguments) => backup::run(&arguments, context),
+        Command::Restore(arguments) => backup::restore(&arguments, context),
+        Command::Recover(arguments) => recover::run(&arguments, context),
+        Command::Completions(arguments) => completions::run(&arguments, context),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn options_of_run_stand_before_or_after_it_and_before_no_other_command() {
+        let chosen = |words: &str| {
+            let words = words.split(' ');
+            chosen(Arguments::try_parse_from(words).unwrap())
+        };
+        for words in [
+            "ourspace --local --port 5",
+            "ourspace --local --port 5 run",
+            "ourspace run --local --port 5",
+        ] {
+            let Ok(Command::Run(run)) = chosen(words) else {
+                panic!("{words}");
+            };
+            assert_ne!(run, run::Arguments::default(), "{words}");
+        }
+        assert!(matches!(
+            chosen("ourspace --json whoami"),
+            Ok(Command::Whoami(_))
+        ));
+        for words in ["ourspace --local whoami", "ourspace --local run --port 5"] {
+            assert!(matches!(chosen(words), Err(Failure::Usage(_))), "{words}");
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! `ourspace notifications`: what others have done that concerns this account.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::notices::NotificationView;
+
+use super::Outcome;
+use crate::cli::{
+    context::Context,
+    format,
+    format::{harmless, local_date, push},
+    parse,
+};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace notifications
+  ourspace notifications --unread --mark-read
+  ourspace notifications --limit 5 --json")]
+pub(crate) struct Arguments {
+    /// Maximum number of notifications to show
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
+    limit: usize,
+    /// Show only unread notifications, in the order they arrived
+    #[arg(long)]
+    unread: bool,
+    /// Mark all notifications as read (with --unread, only those shown)
+    #[arg(long)]
+    mark_read: bool,
+}
+
+/// Shows them.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let node = match arguments.mark_read {
+        true => context.node()?,
+        false => context.read_only_node()?,
+    };
+    let (all, until) = match arguments.unread {
+        true => {
+            let (all, until) = node.snapshot()?.unread_notifications(arguments.limit)?;
+            (all, Some(until))
+        }
+        false => (node.snapshot()?.notifications(None, arguments.limit)?, None),
+    };
+    if arguments.mark_read {
+        node.mark_notifications_read(until)?;
+    }
+    let text = match all.as_slice() {
+        [] if arguments.unread => "no unread notifications".to_owned(),
+        [] => "no notifications yet; replies, likes, mentions and new followers appear here"
+            .to_owned(),
+        all => all.iter().map(text).collect::<Vec<_>>().join("\n\n"),
+    };
+    context.output.answer(&all, text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn text(one: &NotificationView) -> String {
+    let did = match one.reason {
+        "reply" => "replied to you",
+        "quote" => "quoted your post",
+        "repost" => "reposted your post",
+        "like" => "liked your post",
+        "vote" => "voted in your poll",
+        "thread" => "replied in your thread",
+        "follow" => "followed you",
+        _ => "mentioned you",
+    };
+    let new = if one.unread { "* " } else { "" };
+    let mut out = format!("{new}{}", one.account);
+    if !one.display_name.is_empty() {
+        push(&mut out, format_args!(" ({})", harmless(&one.display_name)));
+    }
+    push(&mut out, format_args!(" {did}, {}", local_date(&one.date)));
+    if let Some(about) = &one.about {
+        push(&mut out, format_args!("\nabout {about}"));
+    }
+    if let Some(item) = &one.item {
+        push(&mut out, format_args!("\n{}", format::item(item)));
+    }
+    out
+}

@@ -1,0 +1,49 @@
+//! `ourspace publish`: announcing the newest feed again.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::restore_guard;
+use serde::{Deserialize, Serialize};
+
+use super::{Outcome, peers::node};
+use crate::{cli::context::Context, daemon::control::Request};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace publish
+  ourspace publish --as-here   (after a restore, if the backup is up to date)")]
+pub(crate) struct Arguments {
+    /// After a restore, continue from the backup and stop waiting for newer posts
+    #[arg(long)]
+    as_here: bool,
+}
+
+/// What it answers.
+#[derive(Debug, Serialize, Deserialize)]
+struct Answer {
+    /// Nodes that keep the record now.
+    holders: usize,
+    /// Nodes that were asked to.
+    asked: usize,
+}
+
+/// Announces.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    if arguments.as_here {
+        restore_guard::is_up_to_date(&context.open()?)?;
+    }
+    let mut node = node(context)?;
+    node.one(&Request::Changed)?;
+    let answer: Answer = serde_json::from_value(node.one(&Request::Publish)?)?;
+    let text = match answer.asked {
+        0 => "no peers available to store your signed record yet".to_owned(),
+        asked => format!(
+            "{} of {asked} peers stored your latest signed record",
+            answer.holders
+        ),
+    };
+    context.output.done(&answer, &text)?;
+    Ok(ExitCode::SUCCESS)
+}

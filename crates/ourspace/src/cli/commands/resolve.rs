@@ -1,0 +1,160 @@
+//! `ourspace resolve`: somebody's newest record.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_protocol::account::Account;
+use serde::Serialize;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format, format::push, parse},
+    daemon::{
+        control::{Client, Request},
+        resolve::{Resolution, Visitor},
+        status::{RecordView, WayView},
+    },
+    failure::Failure,
+};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace resolve 0x52908400098527886E0F7030069857D2E4169EE7
+  ourspace resolve 0x52908400098527886E0F7030069857D2E4169EE7 --trace
+
+Uses your running node, or starts a temporary one for the lookup.")]
+pub(crate) struct Arguments {
+    /// Account to look up
+    #[arg(value_name = "ADDRESS", value_parser = parse::account)]
+    account: Account,
+    /// Website that may host their feed (repeatable)
+    #[arg(long = "at", value_name = "URL", value_parser = parse::web_url)]
+    locations: Vec<String>,
+    /// Connect to this peer if your node isn't running (repeatable)
+    #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer)]
+    peers: Vec<String>,
+    /// Only search this computer if your node isn't running
+    #[arg(long)]
+    local: bool,
+    /// Show each step of the lookup
+    #[arg(long)]
+    trace: bool,
+}
+
+/// What it answers.
+#[derive(Debug, Serialize)]
+struct Answer {
+    #[serde(flatten)]
+    record: RecordView,
+    source: String,
+    elapsed_ms: f64,
+    trace: Vec<WayView>,
+}
+
+/// Looks.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let account = arguments.account;
+    let mut steps: Vec<WayView> = Vec::new();
+    let mut take = |step: WayView| {
+        if arguments.trace && !context.json {
+            context.output.say(line(&step));
+        }
+        steps.push(step);
+    };
+    match Client::connect(&context.home)? {
+        Some(mut node) => {
+            let request = Request::Resolve {
+                account,
+                locations: arguments.locations.clone(),
+            };
+            node.ask(&request, |part| {
+                take(serde_json::from_value(part)?);
+                Ok(())
+            })?;
+        }
+        None => visit(arguments, context, &mut take)?,
+    }
+    // Each one that was found is newer than, or beside, what was found before.
+    let newest = steps
+        .iter()
+        .filter_map(|step| Some((step.record.as_ref()?, step)));
+    let newest = newest.max_by_key(|(record, _)| record.timestamp);
+    let Some((record, step)) = newest else {
+        return Err(Failure::refused(format!(
+            "could not find {account}; the account may be new, or its node and its followers \
+             may be offline: try again later"
+        )));
+    };
+    let answer = Answer {
+        record: record.clone(),
+        source: step.source.clone(),
+        elapsed_ms: step.elapsed_ms,
+        trace: steps.clone(),
+    };
+    context.output.answer(&answer, describe(&answer))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Where no node runs, one is there for this question.
+fn visit(
+    arguments: &Arguments,
+    context: &Context,
+    take: &mut dyn FnMut(WayView),
+) -> Result<(), Failure> {
+    let home = context.open_reader()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(2)
+        .enable_all()
+        .build()?;
+    runtime.block_on(async {
+        let visitor = Visitor::enter(&context.home, &arguments.peers, arguments.local).await?;
+        let wanted = (arguments.account, arguments.locations.clone());
+        let mut looking = Resolution::begin(&home, &visitor.ways, wanted)?;
+        while let Some(step) = looking.next().await {
+            take(step);
+        }
+        visitor.leave().await;
+        Ok(())
+    })
+}
+
+fn line(step: &WayView) -> String {
+    let mut text = format!(
+        "{:9.1} ms  {:6} {}",
+        step.elapsed_ms, step.source, step.step
+    );
+    if let Some(record) = &step.record {
+        push(
+            &mut text,
+            format_args!("  {} {}", record.timestamp, record.root),
+        );
+    }
+    if let Some(from) = &step.from {
+        push(&mut text, format_args!("  from {}", format::harmless(from)));
+    }
+    if let Some(why) = &step.why {
+        push(&mut text, format_args!("  {}", format::harmless(why)));
+    }
+    text
+}
+
+fn describe(answer: &Answer) -> String {
+    let record = &answer.record;
+    let mut text = format!(
+        "account    {}\nroot       {}\nsigned     {}\nsigner     {}\nfound by   {} in {:.1} ms",
+        record.account,
+        record.root,
+        format::local_date(&ourspace_protocol::time::rfc3339(record.timestamp)),
+        record.signer,
+        answer.source,
+        answer.elapsed_ms
+    );
+    for location in &record.locations {
+        push(
+            &mut text,
+            format_args!("\nlocation   {}", format::harmless(location)),
+        );
+    }
+    text
+}

@@ -1,0 +1,385 @@
+//! `ourspace` without a command, or `ourspace run`: runs the node of this home, and serves
+//! the app and the own feed to this machine.
+
+use std::{path::Path, process::ExitCode, sync::Arc};
+
+use clap::Args;
+use ourspace_node::{
+    Home, HomeError,
+    account::{self, Place, Unfinished},
+    running::Running as Claim,
+};
+use ourspace_p2p::{IPFS_BOOTSTRAP, Internet, Ipfs, NodeError, Switches, external_addresses};
+use ourspace_protocol::account::Account;
+use ourspace_store::StoreError;
+use serde::Serialize;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio_util::sync::CancellationToken;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format::push, parse},
+    daemon::{
+        bootstrap::MainlineOptions,
+        internet::NetworkOptions,
+        port::Port,
+        web_server::{WebServer, new_key},
+        wiring,
+    },
+    failure::Failure,
+};
+
+/// The ports that are tried first, of the app and of the feed: bookmarks go on working.
+const APP: u16 = 7878;
+const FEED: u16 = 7879;
+
+/// What it takes, beside all commands.
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[group(skip)]
+pub(crate) struct Arguments {
+    /// Port for the web app [default: 7878, or any free port]
+    #[arg(long, value_name = "PORT", value_parser = parse::port, help_heading = "Web app options")]
+    port: Option<u16>,
+    /// Port for your feed as others see it [default: 7879, or any free port]
+    #[arg(long, value_name = "PORT", value_parser = parse::port, help_heading = "Web app options")]
+    feed_port: Option<u16>,
+    /// Create a new sign-in link and sign out all browsers
+    #[arg(long, help_heading = "Web app options")]
+    new_link: bool,
+    #[command(flatten)]
+    network: Network,
+}
+
+impl Arguments {
+    fn app_port(&self) -> Port {
+        Port {
+            requested: self.port,
+            usual: APP,
+        }
+    }
+
+    fn feed_port(&self) -> Port {
+        Port {
+            requested: self.feed_port,
+            usual: FEED,
+        }
+    }
+}
+
+/// What a person says of the network.
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[group(skip)]
+pub(crate) struct Network {
+    /// Port for peer connections [default: 4011, or any free port]
+    #[arg(long, value_name = "PORT", value_parser = parse::port, help_heading = "Network options")]
+    node_port: Option<u16>,
+    /// Connect to this peer at startup (repeatable)
+    #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer)]
+    #[arg(help_heading = "Network options")]
+    peers: Vec<String>,
+    /// Only listen on this computer (loopback), and don't search for peers
+    #[arg(long, help_heading = "Network options")]
+    local: bool,
+    /// Don't search for peers on the local network
+    #[arg(long, help_heading = "Peer discovery options")]
+    no_mdns: bool,
+    /// Don't ask the router to forward a port
+    #[arg(long, help_heading = "Network options")]
+    no_upnp: bool,
+    /// Don't act as a relay for other peers
+    #[arg(long, help_heading = "Network options")]
+    no_relay: bool,
+    /// Public address for port forwarding: IP or HOST (add :PORT if it differs from --node-port),
+    /// or a multiaddr (repeatable)
+    #[arg(
+        long = "external-address",
+        value_name = "ADDRESS",
+        help_heading = "Network options"
+    )]
+    external_addresses: Vec<String>,
+    #[command(flatten)]
+    ipfs: IpfsOptions,
+    #[command(flatten)]
+    meeting: Meet,
+}
+
+/// Options for the public IPFS network.
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[group(skip)]
+struct IpfsOptions {
+    /// Join IPFS through this peer instead of the standard bootstrap list (repeatable)
+    #[arg(long = "ipfs-peer", value_name = "MULTIADDR", value_parser = parse::peer)]
+    #[arg(help_heading = "Peer discovery options")]
+    ipfs_peers: Vec<String>,
+    /// Don't use the IPFS DHT. Behind NAT, others can then only find you through a reachable
+    /// OurSpace peer that you both know
+    #[arg(
+        long,
+        conflicts_with = "ipfs_peers",
+        help_heading = "Peer discovery options"
+    )]
+    no_ipfs: bool,
+}
+
+/// What a person says of meeting a first node.
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[group(skip)]
+struct Meet {
+    /// Don't use BitTorrent's Mainline DHT to find peers or announce your feed (announcing reveals
+    /// your IP address to anyone who looks it up)
+    #[arg(long, help_heading = "Peer discovery options")]
+    no_rendezvous: bool,
+    /// Join the Mainline DHT through this node (repeatable)
+    #[arg(long = "dht-node", value_name = "HOST:PORT", value_parser = parse::host_and_port)]
+    #[arg(help_heading = "Peer discovery options")]
+    dht_nodes: Vec<String>,
+    /// Never contact the built-in bootstrap hosts of IPFS and Mainline
+    #[arg(long, help_heading = "Peer discovery options")]
+    no_well_known_hosts: bool,
+}
+
+impl Meet {
+    fn options(&self, local: bool) -> MainlineOptions {
+        MainlineOptions {
+            on: !self.no_rendezvous,
+            dht_nodes: self.dht_nodes.clone(),
+            well_known: !local && !self.no_well_known_hosts,
+            private: local,
+        }
+    }
+}
+
+impl Network {
+    fn internet(&self) -> Result<Internet, Failure> {
+        let IpfsOptions {
+            ipfs_peers,
+            no_ipfs,
+        } = &self.ipfs;
+        let ruled_out = self.local || *no_ipfs || self.meeting.no_well_known_hosts;
+        let standard = IPFS_BOOTSTRAP
+            .iter()
+            .filter(|_| !ruled_out && ipfs_peers.is_empty());
+        let mut external = Vec::new();
+        for text in &self.external_addresses {
+            let expanded = external_addresses(text, self.node_port.unwrap_or(wiring::PORT));
+            external.extend(expanded.map_err(|error| {
+                Failure::usage(match error {
+                    NodeError::Address(_, why) => format!("--external-address {text:?}: {why}"),
+                    error => error.to_string(),
+                })
+            })?);
+        }
+        Ok(Internet {
+            ipfs_peers: ipfs_peers.clone(),
+            fallback_ipfs_peers: standard.map(|peer| (*peer).to_owned()).collect(),
+            external_addresses: external,
+            ..Internet::default()
+        })
+    }
+
+    fn options(&self) -> Result<NetworkOptions, Failure> {
+        let mut switches = match self.local {
+            true => wiring::loopback(),
+            false => Switches {
+                mdns: !self.no_mdns,
+                upnp: !self.no_upnp,
+                relay: !self.no_relay,
+                ..Switches::default()
+            },
+        };
+        if self.ipfs.no_ipfs {
+            switches.ipfs = Ipfs::Off;
+        }
+        // A forwarded port leads to this one, so any other free port would be of no use.
+        let forwarded = (!self.external_addresses.is_empty()).then_some(wiring::PORT);
+        Ok(NetworkOptions {
+            local: self.local,
+            port: self.node_port.or(forwarded),
+            internet: self.internet()?,
+            peers: self.peers.clone(),
+            switches,
+            meeting: self.meeting.options(self.local),
+        })
+    }
+}
+
+/// What it answers, on one line.
+#[derive(Debug, Serialize)]
+struct Answer<'a> {
+    /// The own feed; absent before there is an account.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    url: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    account: Option<Account>,
+    listen: Vec<String>,
+    /// The app; the address lets a browser in.
+    app: &'a str,
+}
+
+/// Runs until it is told to stop.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let options = arguments.network.options()?;
+    let opened = open(context)?;
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(2)
+        .enable_all()
+        .build()?;
+    runtime.block_on(serve(arguments, &options, context, opened))
+}
+
+/// A home, and the right to be its node; none where it can only be read.
+type Opened = (Arc<Home>, Option<Claim>);
+
+/// The home; none where there is no account and nothing was begun: a browser leads through that.
+fn open(context: &Context) -> Result<Option<Opened>, Failure> {
+    let reader = match Home::open_reader(&context.home) {
+        Ok(home) => home,
+        Err(HomeError::NoAccount(_) | HomeError::Store(StoreError::Absent(_)))
+            if begins_in_browser(&context.home)? =>
+        {
+            return Ok(None);
+        }
+        Err(_) => context.open_reader()?,
+    };
+    match Claim::claim(&reader) {
+        Ok(running) => {
+            let home = Home::open_resident(&context.home)?;
+            crate::daemon::shutdown::truncate_log(&home);
+            Ok(Some((Arc::new(home), Some(running))))
+        }
+        // Nothing can be taken in, so nobody is asked for anything.
+        Err(error) if error.is_read_only() => Ok(Some((Arc::new(reader), None))),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Whether nothing was begun there that a command has to finish. A wallet that was asked in a browser and
+/// never answered is asked again.
+fn begins_in_browser(home: &Path) -> Result<bool, Failure> {
+    Ok(match account::place(home)? {
+        Place::Free => true,
+        Place::Begun => !matches!(account::unfinished(home)?, Some(Unfinished::Wallet(_))),
+    })
+}
+
+async fn serve(
+    arguments: &Arguments,
+    options: &NetworkOptions,
+    context: &Context,
+    opened: Option<Opened>,
+) -> Outcome {
+    // Listened for before anything is told, so that no signal is missed.
+    let stop = stopping()?;
+    let home = opened.as_ref().map(|(home, _)| &**home);
+    if let Some(home) = home.filter(|_| arguments.new_link) {
+        new_key()?.replace(home)?;
+    }
+    let mut pages = WebServer::listen(arguments.app_port(), home, stop.clone()).await?;
+    let opened = match opened {
+        Some(opened) => Some(opened),
+        None => begin(&pages, context, &stop).await?,
+    };
+    let Some((home, running)) = opened else {
+        pages.ended().await;
+        return Ok(ExitCode::SUCCESS);
+    };
+    let node = match running {
+        Some(_) => Some(wiring::start(&home, options)?),
+        None => None,
+    };
+    let url = pages
+        .open(
+            Arc::clone(&home),
+            node.as_ref(),
+            (arguments.feed_port(), arguments.network.local),
+        )
+        .await?;
+    let link = pages.link();
+    if let Some(running) = &running {
+        running.announce(&link)?;
+    }
+    let listen = match &node {
+        Some(node) => node.listening().await,
+        None => Vec::new(),
+    };
+    let answer = Answer {
+        app: &link,
+        url: Some(&url),
+        account: Some(home.account()?),
+        listen,
+    };
+    tell(context, &answer)?;
+    pages.ended().await;
+    if let Some(node) = node {
+        let served = Arc::clone(&node.served);
+        node.stop().await;
+        // Old versions that are given to others are read from snapshots, which hold on to the log.
+        served.forget_past();
+        crate::daemon::shutdown::truncate_log(&home);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Ends with the first signal that asks for it.
+fn stopping() -> Result<CancellationToken, Failure> {
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
+    let stop = CancellationToken::new();
+    let told = stop.clone();
+    tokio::spawn(async move {
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+        }
+        told.cancel();
+    });
+    Ok(stop)
+}
+
+/// Waits until a person has made an account in their browser; none where they stop before.
+async fn begin(
+    pages: &WebServer,
+    context: &Context,
+    stop: &CancellationToken,
+) -> Result<Option<Opened>, Failure> {
+    let mut made = pages.begin(context.home.clone());
+    let link = pages.link();
+    let answer = Answer {
+        app: &link,
+        url: None,
+        account: None,
+        listen: Vec::new(),
+    };
+    tell(context, &answer)?;
+    tokio::select! {
+        () = stop.cancelled() => Ok(None),
+        _ = made.recv() => open(context),
+    }
+}
+
+fn tell(context: &Context, answer: &Answer<'_>) -> Result<(), Failure> {
+    if context.json {
+        let line = serde_json::to_string(answer)?;
+        return context.output.raw(&format!("{line}\n"));
+    }
+    let Some(url) = answer.url else {
+        return context.output.raw(&format!(
+            "Open this link in your browser to get started:\n{}\nPress Ctrl-C to stop.\n",
+            answer.app
+        ));
+    };
+    let mut text = format!(
+        "Open OurSpace in a browser on this computer (keep this link private):\n{}\n",
+        answer.app
+    );
+    push(
+        &mut text,
+        format_args!("Your feed, as others see it:\n{url}\n"),
+    );
+    if !answer.listen.is_empty() {
+        let all = answer.listen.join("\n");
+        push(&mut text, format_args!("Listening for peers on:\n{all}\n"));
+    }
+    push(&mut text, format_args!("Press Ctrl-C to stop.\n"));
+    context.output.raw(&text)
+}

@@ -1,0 +1,47 @@
+//! `ourspace search`: posts by their words.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::api::item_views;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format, parse},
+    failure::Failure,
+};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace search green tea
+  ourspace search '\"green tea\"' --limit 5
+  ourspace search '#garden'
+
+Shows posts that contain all the words, newest first. The last word also matches as a prefix.")]
+pub(crate) struct Arguments {
+    /// Words, "quoted phrases" or #tags
+    #[arg(required = true, value_name = "QUERY")]
+    words: Vec<String>,
+    /// Maximum number of posts to show
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
+    limit: usize,
+}
+
+/// Shows what is found.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    if arguments.words.iter().all(|words| words.trim().is_empty()) {
+        return Err(Failure::usage(
+            "the search query is empty: enter a word or a #tag",
+        ));
+    }
+    let (node, query) = (context.read_only_node()?, arguments.words.join(" "));
+    let (hits, _) = node.snapshot()?.search(&query, None, arguments.limit)?;
+    let items = item_views(&hits);
+    let text = match items.as_slice() {
+        [] => "no results".to_owned(),
+        items => format::items(items),
+    };
+    context.output.answer(&items, text)?;
+    Ok(ExitCode::SUCCESS)
+}

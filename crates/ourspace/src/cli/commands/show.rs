@@ -1,0 +1,32 @@
+//! `ourspace show`: items with everything that is known of them.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::{item_ref, notices};
+
+use super::Outcome;
+use crate::cli::{context::Context, format};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace show k3qx
+  ourspace show ourspace:0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266/k3qxw2plmna4tz7c --json")]
+pub(crate) struct Arguments {
+    /// Post IDs (at least the first 4 characters), ourspace:ADDRESS/ID links or page URLs
+    #[arg(required = true, value_name = "POST")]
+    items: Vec<String>,
+}
+
+/// Shows them.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let home = context.open_reader()?;
+    let mut items = Vec::with_capacity(arguments.items.len());
+    for name in &arguments.items {
+        let (account, id) = item_ref::item(&home, name)?;
+        items.extend(notices::item(&home, account, id)?);
+    }
+    context.output.answer(&items, format::items(&items))?;
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,153 @@
+//! `ourspace status`: how this place is doing.
+
+use std::{collections::BTreeMap, process::ExitCode};
+
+use clap::Args;
+use ourspace_node::{
+    follows,
+    status::{self, GrantState, Status},
+    webfeeds,
+};
+use serde::Serialize;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format, format::push},
+    daemon::{control, status::RelayedView},
+};
+
+/// What it takes: nothing.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  ourspace status\n  ourspace status --json")]
+pub(crate) struct Arguments {}
+
+/// What it answers.
+#[derive(Debug, Serialize)]
+struct Answer<'s> {
+    #[serde(flatten)]
+    status: &'s Status,
+    /// Where other nodes reach this one; empty when no node runs.
+    listen: Vec<String>,
+    /// Connected nodes.
+    peers: usize,
+    /// What its own connections through relays have carried since it started.
+    relayed: RelayedView,
+    /// Accounts that are followed.
+    follows: usize,
+    /// Those of them whose feed is here.
+    mirroring: usize,
+    /// Feeds of the ordinary web that are followed.
+    web_feeds: usize,
+    /// What a node that runs has done and refused since it started, by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    counts: BTreeMap<String, u64>,
+}
+
+/// Shows it.
+pub(crate) fn run(context: &Context) -> Outcome {
+    let home = context.open_reader()?;
+    let status = status::status(&home, context.now()?)?;
+    let network = control::network(&context.home)?;
+    let all = follows::list_all(&home)?;
+    let answer = Answer {
+        status: &status,
+        peers: network.peers.len(),
+        relayed: network.relayed,
+        listen: network.listen,
+        counts: network.counts,
+        follows: all.len(),
+        mirroring: all.iter().filter(|followed| followed.mirrored).count(),
+        web_feeds: webfeeds::list_all(&home)?.len(),
+    };
+    let mut text = describe(&status);
+    push(
+        &mut text,
+        format_args!(
+            "\nfollows   {}, {} fully mirrored",
+            format::counted(answer.follows as u64, "account"),
+            answer.mirroring
+        ),
+    );
+    if answer.web_feeds > 0 {
+        let feeds = format::counted(answer.web_feeds as u64, "web feed");
+        push(&mut text, format_args!("; {feeds}"));
+    }
+    match answer.listen.first() {
+        Some(address) => push(
+            &mut text,
+            format_args!(
+                "\nnode      {}, listening on {address}",
+                format::counted(answer.peers as u64, "peer")
+            ),
+        ),
+        None => push(&mut text, format_args!("\nnode      not running")),
+    }
+    let RelayedView {
+        bytes_in,
+        bytes_out,
+    } = answer.relayed;
+    if bytes_in + bytes_out > 0 {
+        push(
+            &mut text,
+            format_args!(
+                "\nrelayed   {} in, {} out",
+                format::size(bytes_in),
+                format::size(bytes_out)
+            ),
+        );
+    }
+    context.output.answer(&answer, text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn describe(status: &Status) -> String {
+    let holdings = &status.holdings;
+    let mut text = format!("account   {}\n", status.account);
+    if let Some(root) = &status.root {
+        push(&mut text, format_args!("root      {root}\n"));
+    }
+    push(
+        &mut text,
+        format_args!(
+            "feed      {}, {}, {} deleted\n",
+            format::counted(holdings.posts, "post"),
+            format::counted(holdings.reactions, "reaction"),
+            holdings.tombstones
+        ),
+    );
+    push(
+        &mut text,
+        format_args!(
+            "media     {}, {}\ndatabase  {}\noutbox    {} to announce\n",
+            format::counted(holdings.media_files, "file"),
+            format::size(holdings.media_bytes),
+            format::size(holdings.database_bytes),
+            status.outbox
+        ),
+    );
+    let state = match status.grant.state {
+        GrantState::Valid | GrantState::Ending => "authorized",
+        GrantState::Ended => "authorization expired",
+        GrantState::NotYet | GrantState::Missing => "not authorized yet",
+        GrantState::Revoked => "revoked",
+    };
+    push(&mut text, format_args!("device    {state}"));
+    if let Some(expires) = &status.grant.expires {
+        push(
+            &mut text,
+            format_args!(", expiry date {}", format::local_date(expires)),
+        );
+    }
+    push(
+        &mut text,
+        format_args!(
+            "\ndata dir  {}\nversion   {}",
+            status.home.display(),
+            status.version
+        ),
+    );
+    for warning in &status.warnings {
+        push(&mut text, format_args!("\nwarning   {warning}"));
+    }
+    text
+}

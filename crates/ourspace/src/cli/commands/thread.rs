@@ -1,0 +1,68 @@
+//! `ourspace thread`: an item with the answers to it that are known here.
+
+use std::{collections::BTreeMap, process::ExitCode};
+
+use clap::Args;
+use ourspace_node::{item_ref, notices::ThreadView, read, view::ItemView};
+use ourspace_protocol::{account::Account, feed::model::Target};
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format, format::push},
+    failure::Failure,
+};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace thread k3qx
+  ourspace thread ourspace:0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266/k3qxw2plmna4tz7c --json")]
+pub(crate) struct Arguments {
+    /// Any post in the thread: its ID (at least the first 4 characters) or ourspace:ADDRESS/ID link
+    #[arg(value_name = "POST")]
+    item: String,
+}
+
+/// Shows it.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let node = context.read_only_node()?;
+    let home = node.home();
+    let Target::Item(account, id) = item_ref::target(home, &arguments.item)? else {
+        return Err(Failure::usage(
+            "web pages don't have threads: specify a post ID or link",
+        ));
+    };
+    let thread = node.snapshot()?.thread(account, id)?;
+    let replies = thread.replies.iter().map(|reply| &reply.item);
+    let items: Vec<ItemView> = thread.item.iter().chain(replies).cloned().collect();
+    let text = text(&thread, home.account()?, &read::names(home, &items)?);
+    context.output.answer(&thread, text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn text(thread: &ThreadView, own: Account, names: &BTreeMap<Account, String>) -> String {
+    let who = |account: Account| match names.get(&account) {
+        _ if account == own => "you".to_owned(),
+        Some(name) => format::harmless(name),
+        None => account.to_string(),
+    };
+    let mut out = match &thread.item {
+        Some(item) => format!("{}\n{}", who(item.account), format::item(item)),
+        None => format!("{} is not available on this node", thread.root),
+    };
+    for reply in &thread.replies {
+        let indent = "  ".repeat(reply.depth.min(8));
+        let name = who(reply.item.account);
+        push(&mut out, format_args!("\n\n{indent}{name}"));
+        if !reply.near && reply.item.account != own {
+            push(&mut out, format_args!(" (outside the author's network)"));
+        }
+        for line in format::item(&reply.item).lines() {
+            push(&mut out, format_args!("\n{indent}{line}"));
+        }
+    }
+    if thread.replies.is_empty() {
+        push(&mut out, format_args!("\n\nno replies found"));
+    }
+    out
+}

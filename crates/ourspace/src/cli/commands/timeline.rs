@@ -1,0 +1,125 @@
+//! `ourspace timeline`: what you and those whom you follow have published, newest first.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::{
+    Home,
+    api::{AccountQuery, Cursor, item_views},
+    item_ref,
+    item_ref::WhichError,
+    read,
+};
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{ItemId, ItemKey},
+};
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format, parse},
+    failure::Failure,
+};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ourspace timeline
+  ourspace timeline --limit 5 --json
+  ourspace timeline --before k3qxw2pl
+  ourspace timeline --before 2026-01-01")]
+pub(crate) struct Arguments {
+    /// Maximum number of posts to show
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
+    limit: usize,
+    /// Show only posts older than this post or date
+    #[arg(long, value_name = "POST|DATE")]
+    before: Option<String>,
+    /// Show only this account's posts [default: you and everyone you follow]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse::account)]
+    account: Option<Account>,
+}
+
+/// Shows it.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let node = context.read_only_node()?;
+    let (home, own, limit) = (node.home(), node.account(), arguments.limit);
+    let before = match &arguments.before {
+        Some(before) => Some(place(home, before)?),
+        None => None,
+    };
+    let snapshot = node.snapshot()?;
+    let page = match arguments.account {
+        Some(account) => {
+            let before = before.as_ref().map(|place| place.key);
+            let query = AccountQuery {
+                account,
+                before,
+                until: None,
+                limit,
+            };
+            snapshot.account_timeline(query, |_| true)?
+        }
+        None => snapshot.home_timeline(before.as_ref().map(|place| place.cursor), limit)?,
+    };
+    let items = item_views(&page.hits);
+    let text = match items.as_slice() {
+        [] if before.is_some() => "no older posts".to_owned(),
+        [] if arguments.account.is_some_and(|account| account != own) => {
+            let follow = arguments.account.map(|account| snapshot.follow(account));
+            match follow.transpose()?.flatten() {
+                Some(_) => {
+                    "no posts from that account yet; they will sync when a peer that has them is \
+                 online"
+                }
+                None => "no posts from that account; use `ourspace follow` to download them",
+            }
+            .to_owned()
+        }
+        [] => "no posts yet; write one with `ourspace post`. Posts from people you follow appear \
+             here after they sync"
+            .to_owned(),
+        items => format::timeline(items, own, &read::names(home, items)?),
+    };
+    context.output.answer(&items, text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// A place in a timeline.
+struct Before {
+    /// In one account's.
+    key: ItemKey,
+    /// In that of the home.
+    cursor: Cursor,
+}
+
+/// The place in the feed that a date or an item names.
+fn place(home: &Home, before: &str) -> Result<Before, Failure> {
+    if let Ok(date) = parse::date(before) {
+        let id = ItemId([0; 10]);
+        return Ok(Before {
+            key: ItemKey { date, id },
+            cursor: Cursor::before(date)?,
+        });
+    }
+    let named = item_ref::item(home, before);
+    // Words are no name of an item, even where they have the letters of one.
+    if matches!(named, Err(WhichError::Unknown(_))) && before.parse::<ItemId>().is_err() {
+        return Err(Failure::usage(format!(
+            "--before {:?} is not a date or a known post",
+            before.escape_debug().to_string()
+        )));
+    }
+    let (account, id) = named?;
+    let key = read::key(home, account, id)?;
+    let cursor = read::before(home, account, id)?;
+    match (key, cursor) {
+        (Some(key), Some(cursor)) => Ok(Before { key, cursor }),
+        // A like or vote stands in no timeline; its date does.
+        (Some(key), None) => Ok(Before {
+            key,
+            cursor: Cursor::before(key.date)?,
+        }),
+        (None, _) => Err(Failure::refused(format!("post {id} not found"))),
+    }
+}

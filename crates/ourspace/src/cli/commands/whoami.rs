@@ -1,0 +1,121 @@
+//! `ourspace whoami`.
+
+use std::{
+    fmt::Write as _,
+    io::{self, IsTerminal as _},
+    path::PathBuf,
+    process::ExitCode,
+};
+
+use clap::Args;
+use ourspace_media::Qr;
+use ourspace_node::{
+    account::{self, WalletPlace, Whoami},
+    recover,
+};
+use serde::Serialize;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format::push, output_file, qr},
+    daemon::{control, invite_link},
+    failure::Failure,
+};
+
+/// What it takes.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+While your node is running, the invite link includes up to four of its network addresses, so
+others can connect to it directly with `ourspace follow LINK`.
+
+Examples:
+  ourspace whoami
+  ourspace whoami --link-qr link.svg
+  ourspace whoami --qr card.svg
+  ourspace whoami --statement succession.cbor
+  ourspace whoami --json")]
+pub(crate) struct Arguments {
+    /// Save your address as a QR code (.svg or .png)
+    #[arg(long, value_name = "FILE")]
+    qr: Option<PathBuf>,
+    /// Save your invite link as a QR code (.svg or .png)
+    #[arg(long, value_name = "FILE")]
+    link_qr: Option<PathBuf>,
+    /// Save the succession statement created by `ourspace recover`
+    #[arg(long, value_name = "FILE")]
+    statement: Option<PathBuf>,
+}
+
+/// What it answers.
+#[derive(Debug, Serialize)]
+struct Answer {
+    #[serde(flatten)]
+    whoami: Whoami,
+    /// Whom to follow, and nodes to begin with.
+    link: String,
+}
+
+/// Shows whose home it is.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let home = context.open_reader()?;
+    let whoami = account::whoami(&home, context.now()?)?;
+    if let Some(path) = &arguments.statement {
+        let statement = recover::kept(&home)?.ok_or_else(|| {
+            Failure::refused(
+                "this account has no succession statement, because it was not created with \
+                 `ourspace recover`",
+            )
+        })?;
+        output_file::write_new(path, &statement.to_bytes())?;
+    }
+    // What every wallet's camera reads (EIP-681); the 1 says nothing about a chain here.
+    let qr = Qr::of(&format!("ethereum:{}@1", whoami.account))?;
+    if let Some(path) = &arguments.qr {
+        qr::write(&qr, path)?;
+    }
+    let network = control::network(&context.home)?;
+    let link = invite_link::of(whoami.account, &network).to_string();
+    if let Some(path) = &arguments.link_qr {
+        qr::write(&Qr::of(&link)?, path)?;
+    }
+    let mut text = String::new();
+    if io::stdout().is_terminal() {
+        text.push_str(&qr.terminal());
+    }
+    text.push_str(&describe(&whoami));
+    push(&mut text, format_args!("\ninvite link  {link}"));
+    context.output.answer(&Answer { whoami, link }, text)?;
+    if let Some(path) = &arguments.link_qr {
+        let said = format!("saved the invite link QR code to {}", path.display());
+        context.output.say(said);
+    }
+    if let Some(path) = &arguments.qr {
+        let said = format!("saved the address QR code to {}", path.display());
+        context.output.say(said);
+    }
+    if let Some(path) = &arguments.statement {
+        let said = format!("saved the succession statement to {}", path.display());
+        context.output.say(said);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The lines for people.
+fn describe(whoami: &Whoami) -> String {
+    let mut text = format!(
+        "account      {}\nfingerprint  {}\ndevice       {}\n",
+        whoami.account, whoami.fingerprint, whoami.device
+    );
+    let wallet = match whoami.wallet {
+        WalletPlace::Here => "on this computer, encrypted with your password",
+        WalletPlace::Elsewhere => "external",
+    };
+    // Writing to a `String` cannot fail.
+    write!(
+        text,
+        "wallet       {wallet}\nauthorized   until {}",
+        whoami.grant.expires
+    )
+    .unwrap_or(());
+    text
+}

@@ -1,0 +1,190 @@
+//! What every command is given: where the home is, how to answer, what time it is.
+
+use std::{
+    env,
+    io::{self, IsTerminal as _},
+    path::PathBuf,
+    sync::Arc,
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use clap::Args;
+use ourspace_node::{Home, HomeError, account, api::Node};
+use ourspace_protocol::time::{Millis, rfc3339};
+
+use crate::{cli::output::Output, daemon::control::Remote, failure::Failure};
+
+/// The environment variable that may say where the home is.
+const VARIABLE: &str = "OURSPACE_HOME";
+
+/// No machine has this program before 2024: a clock that says so was reset, by an empty
+/// battery for example. How far a clock is *ahead* nothing here can tell.
+const EARLIEST: Millis = 1_704_067_200_000;
+
+/// What every command takes.
+#[derive(Debug, Args)]
+pub(crate) struct Global {
+    /// Data directory [default: OURSPACE_HOME, or the platform's data directory]
+    // Not clap's `env`: it would show the option in every usage line as if it were required.
+    #[arg(
+        long,
+        global = true,
+        value_name = "DIR",
+        help_heading = "Global options"
+    )]
+    pub(crate) home: Option<PathBuf>,
+    /// Print output as JSON
+    #[arg(long, global = true, help_heading = "Global options")]
+    pub(crate) json: bool,
+}
+
+/// What every command is given.
+#[derive(Debug)]
+pub(crate) struct Context {
+    /// The home's folder, which may not be there yet.
+    pub(crate) home: PathBuf,
+    /// Whether answers are JSON.
+    pub(crate) json: bool,
+    /// Where answers go.
+    pub(crate) output: Output,
+    daemon: Arc<Remote>,
+}
+
+impl Context {
+    /// Reads what holds for every command.
+    pub(crate) fn new(global: &Global) -> Result<Self, Failure> {
+        let named = env::var_os(VARIABLE).filter(|name| !name.is_empty());
+        let home = match (&global.home, named) {
+            (Some(home), _) => home.clone(),
+            (None, Some(home)) => PathBuf::from(home),
+            (None, None) => default_home()?,
+        };
+        Ok(Self {
+            home,
+            json: global.json,
+            output: Output::new(global.json),
+            daemon: Arc::default(),
+        })
+    }
+
+    /// The time of the machine's clock.
+    pub(crate) fn now(&self) -> Result<Millis, Failure> {
+        let since = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|_| {
+            Failure::refused("this computer's clock is set before 1970: correct it and try again")
+        })?;
+        Ok(Millis::try_from(since.as_millis()).unwrap_or(Millis::MAX))
+    }
+
+    /// The time of the machine's clock, to sign with.
+    pub(crate) fn signing_time(&self) -> Result<Millis, Failure> {
+        plausible(self.now()?)
+    }
+
+    /// Whether a person sits at a terminal who can be asked.
+    pub(crate) fn can_ask(&self) -> bool {
+        !self.json && io::stdin().is_terminal() && io::stderr().is_terminal()
+    }
+
+    /// The node's API, for changes that are not signed. It holds the write lock until it is dropped.
+    pub(crate) fn node(&self) -> Result<Node, Failure> {
+        Ok(Node::new(Arc::new(self.open()?), self.daemon.clone())?)
+    }
+
+    /// The node's API, for changes that are signed with the current time.
+    pub(crate) fn signing_node(&self) -> Result<Node, Failure> {
+        let node = self.node()?;
+        self.signing_time()?;
+        Ok(node)
+    }
+
+    /// The node's API, for reading.
+    pub(crate) fn read_only_node(&self) -> Result<Node, Failure> {
+        Ok(Node::new(
+            Arc::new(self.open_reader()?),
+            self.daemon.clone(),
+        )?)
+    }
+
+    /// Tells a running daemon what the API has changed. Drop the [`Node`] first.
+    pub(crate) fn notify_daemon(&self) -> Result<(), Failure> {
+        self.daemon.flush(&self.home)
+    }
+
+    /// The home, to read and write.
+    pub(crate) fn open(&self) -> Result<Home, Failure> {
+        Home::open(&self.home).map_err(|error| self.unopened(error))
+    }
+
+    /// Why a home does not open; where it waits for something, that is said.
+    fn unopened(&self, error: HomeError) -> Failure {
+        if self.home.is_file() {
+            let home = self.home.display();
+            return Failure::refused(format!(
+                "{home} is a file, not a directory: set --home to your data directory"
+            ));
+        }
+        let waits = match error {
+            HomeError::NoAccount(_) => account::unfinished(&self.home).ok().flatten(),
+            _ => None,
+        };
+        match waits {
+            Some(waits) => Failure::refused(format!(
+                "there is no account in {} yet: {waits}",
+                self.home.display()
+            )),
+            None => error.into(),
+        }
+    }
+
+    /// The home, to read.
+    pub(crate) fn open_reader(&self) -> Result<Home, Failure> {
+        Home::open_reader(&self.home).map_err(|error| self.unopened(error))
+    }
+}
+
+/// What is signed bears this time for ever, and a year from it a grant ends.
+fn plausible(now: Millis) -> Result<Millis, Failure> {
+    match now < EARLIEST {
+        true => Err(Failure::refused(format!(
+            "this computer's clock says {}, which is in the past: correct it and try again, \
+             because everything you sign is timestamped (nothing was changed)",
+            rfc3339(now)
+        ))),
+        false => Ok(now),
+    }
+}
+
+/// The platform's folder for an application's data.
+fn default_home() -> Result<PathBuf, Failure> {
+    let folder = |name: &str| {
+        env::var_os(name)
+            .map(PathBuf::from)
+            .filter(|folder| folder.is_absolute())
+    };
+    let base = if cfg!(target_os = "macos") {
+        folder("HOME").map(|home| home.join("Library/Application Support"))
+    } else {
+        folder("XDG_DATA_HOME").or_else(|| folder("HOME").map(|home| home.join(".local/share")))
+    };
+    base.map(|base| base.join("ourspace")).ok_or_else(|| {
+        Failure::usage(
+            "could not determine the data directory: use --home DIR or set OURSPACE_HOME",
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nothing_is_signed_by_a_clock_that_was_reset() {
+        for reset in [0, 946_684_800_000, EARLIEST - 1] {
+            let Err(Failure::Refused(error)) = plausible(reset) else {
+                panic!("{reset}");
+            };
+            assert!(error.to_string().contains("correct it"), "{error}");
+        }
+        assert_eq!(plausible(EARLIEST).unwrap(), EARLIEST);
+    }
+}

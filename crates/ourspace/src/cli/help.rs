@@ -1,0 +1,92 @@
+//! Groups the commands in `ourspace --help`, which clap cannot do itself.
+
+use std::ffi::OsString;
+
+use clap::{Command, builder::StyledStr};
+
+/// Each heading with its commands.
+const GROUPS: [(&str, &[&str]); 7] = [
+    (
+        "Getting started",
+        &["run", "init", "demo", "whoami", "invite"],
+    ),
+    ("Posting", &["post", "edit", "delete", "profile"]),
+    (
+        "Reading",
+        &["timeline", "notifications", "thread", "show", "search"],
+    ),
+    (
+        "Following",
+        &["follow", "unfollow", "follows", "mirror", "purge"],
+    ),
+    (
+        "Network",
+        &["status", "doctor", "peers", "resolve", "publish"],
+    ),
+    (
+        "Account and data",
+        &[
+            "device", "backup", "restore", "recover", "import", "export", "verify",
+        ],
+    ),
+    ("Other", &["completions", "help"]),
+];
+
+/// The program's help, unless the arguments ask for that of a command.
+pub(crate) fn of_program(program: Command, arguments: &[OsString]) -> Option<StyledStr> {
+    if arguments
+        .iter()
+        .any(|word| program.find_subcommand(word).is_some())
+    {
+        return None;
+    }
+    let styles = program.get_styles();
+    let (header, literal) = (*styles.get_header(), *styles.get_literal());
+    let mut template = "{about-with-newline}\n{usage-heading} {usage} [COMMAND]\n".to_owned();
+    for (heading, names) in GROUPS {
+        template.push_str(&format!("\n{header}{heading}:{header:#}\n"));
+        for name in names {
+            let about = program.find_subcommand(name).and_then(Command::get_about);
+            let about = about.map_or("Show help for a command".to_owned(), ToString::to_string);
+            template.push_str(&format!("  {literal}{name:<15}{literal:#}{about}\n"));
+        }
+    }
+    template.push_str("\n{all-args}{after-help}");
+    // With its commands hidden, clap lists only the options.
+    let program = program
+        .help_template(template)
+        .disable_help_subcommand(true);
+    Some(
+        program
+            .mut_subcommands(|command| command.hide(true))
+            .render_help(),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    use super::*;
+    use crate::cli::commands::Arguments;
+
+    #[test]
+    fn every_command_is_listed_once_under_a_heading() {
+        let help = |word: &str| of_program(Arguments::command(), &[word.into()]);
+        let text = help("--help").unwrap().to_string();
+        for command in Arguments::command().get_subcommands() {
+            let line = format!(
+                "\n  {:<15}{}\n",
+                command.get_name(),
+                command.get_about().unwrap()
+            );
+            assert_eq!(text.matches(&line).count(), 1, "{line} in {text}");
+        }
+        assert!(text.contains("\nPosting:\n  post "), "{text}");
+        assert!(
+            text.contains("--json") && !text.contains("Commands:"),
+            "{text}"
+        );
+        assert!(help("post").is_none());
+    }
+}

@@ -1,0 +1,42 @@
+//! QR codes as files: the end of the name says which kind of picture.
+
+use std::path::Path;
+
+use ourspace_media::Qr;
+
+use crate::{cli::output_file, failure::Failure};
+
+/// The kinds of pictures.
+#[derive(Clone, Copy)]
+enum Kind {
+    Svg,
+    Png,
+}
+
+impl Kind {
+    fn of(path: &Path) -> Result<Self, Failure> {
+        let kind = path.extension().map(|kind| kind.to_ascii_lowercase());
+        match kind.as_ref().and_then(|kind| kind.to_str()) {
+            Some("svg") => Ok(Self::Svg),
+            Some("png") => Ok(Self::Png),
+            _ => Err(Failure::usage(format!(
+                "{}: a QR code file name must end in .svg or .png",
+                path.display()
+            ))),
+        }
+    }
+}
+
+/// Whether a picture can have this name, before anything else is done.
+pub(crate) fn check(path: &Path) -> Result<(), Failure> {
+    Kind::of(path).map(drop)
+}
+
+/// Writes a code.
+pub(crate) fn write(code: &Qr, path: &Path) -> Result<(), Failure> {
+    let bytes = match Kind::of(path)? {
+        Kind::Svg => code.svg().into_bytes(),
+        Kind::Png => code.png()?,
+    };
+    output_file::write(path, &bytes)
+}

@@ -1,0 +1,325 @@
+//! Rendezvous on BitTorrent's Mainline DHT: announcing this node there, and searching it for
+//! others. When to search is decided by [`ourspace_node::discovery`].
+
+use std::{
+    net::SocketAddr,
+    sync::{Arc, Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+use futures::StreamExt as _;
+use ourspace_node::{
+    Home,
+    connectivity::{Dht, DhtState},
+    discovery::{Directory, Method, Outcome},
+};
+use ourspace_p2p::{IpfsState, Node, Status};
+use ourspace_protocol::{account::Account, seams::BoxFuture, time::Millis};
+use ourspace_store::{NetworkStore, StoreError};
+use ourspace_torrent::{Rendezvous, Settings};
+use tokio_util::sync::CancellationToken;
+
+use crate::clock::now;
+
+/// Public bootstrap hosts of the Mainline DHT, none of them ours. The older `router.bittorrent.com`
+/// and `router.utorrent.com` no longer answer.
+const WELL_KNOWN: [&str; 4] = [
+    "dht.libtorrent.org:25401",
+    "dht.transmissionbt.com:6881",
+    "relay.pkarr.org:6881",
+    "router.bt.ouinet.work:6881",
+];
+/// How often it is checked whether to announce: the first time, and later.
+const FIRST: Duration = Duration::from_millis(500);
+const CHECK: Duration = Duration::from_secs(5);
+/// Between announcements, and the least time between two when something has changed.
+const AGAIN: Duration = Duration::from_secs(5 * 60);
+const LEAST: Duration = Duration::from_secs(20);
+/// How long a node on IPFS waits to learn whether its port is open before it announces it untested.
+const PROBES: Duration = Duration::from_secs(30);
+/// Feeds of others that are announced, and how many of them at each time: all within half an hour.
+const MIRRORS: usize = 18;
+const MIRRORS_AT_ONCE: usize = 3;
+/// Addresses that one search dials, and how long it waits for one of them to answer.
+const DIALS: usize = 24;
+const DIAL_TIMEOUT: Duration = Duration::from_secs(6);
+
+/// Options for the Mainline DHT.
+#[derive(Clone, Debug)]
+pub(crate) struct MainlineOptions {
+    /// Whether it is done at all.
+    pub(crate) on: bool,
+    /// Nodes of the Mainline DHT to begin with, `host:port`.
+    pub(crate) dht_nodes: Vec<String>,
+    /// Whether well-known hosts may be asked when no other node answers.
+    pub(crate) well_known: bool,
+    /// Whether addresses in private networks count.
+    pub(crate) private: bool,
+}
+
+impl MainlineOptions {
+    fn fallback(&self) -> Vec<String> {
+        let hosts = WELL_KNOWN.iter().filter(|_| self.well_known);
+        hosts.map(|host| (*host).to_owned()).collect()
+    }
+
+    /// The named and the well-known bootstrap hosts.
+    pub(crate) fn hosts(&self) -> Vec<String> {
+        [self.dht_nodes.clone(), self.fallback()].concat()
+    }
+}
+
+/// The node's use of the Mainline DHT.
+#[derive(Clone)]
+pub(crate) struct Bootstrap {
+    node: Node,
+    rendezvous: Rendezvous,
+    own: Account,
+    memory: Arc<NetworkStore>,
+    options: Arc<MainlineOptions>,
+    /// When the own account was last announced.
+    announced: Arc<Mutex<Option<Millis>>>,
+}
+
+/// What an announcement depends on: a change means that the node's address may be a new one.
+#[derive(Debug, PartialEq, Eq)]
+struct Endpoint {
+    port: u16,
+    confirmed: Vec<String>,
+    alone: bool,
+}
+
+impl Bootstrap {
+    /// Nothing is opened or sent yet.
+    ///
+    /// # Errors
+    /// [`StoreError`] when what the last run knew cannot be read.
+    pub(crate) fn new(
+        node: Node,
+        own: Account,
+        options: &MainlineOptions,
+        memory: Arc<NetworkStore>,
+    ) -> Result<Self, StoreError> {
+        let mut known = memory.mainline()?;
+        // `--local` must not contact the public nodes that an earlier run met.
+        known.retain(|node| !options.private || node.ip().is_loopback());
+        let settings = Settings {
+            on: options.on && !(options.hosts().is_empty() && known.is_empty()),
+            bootstrap: options.dht_nodes.clone(),
+            known,
+            private: options.private,
+            ..Settings::default()
+        };
+        Ok(Self {
+            node,
+            rendezvous: Rendezvous::with_fallback(settings, options.fallback()),
+            own,
+            memory,
+            options: Arc::new(options.clone()),
+            announced: Arc::default(),
+        })
+    }
+
+    pub(crate) fn is_on(&self) -> bool {
+        self.rendezvous.is_on()
+    }
+
+    /// For the connectivity report.
+    pub(crate) fn status(&self) -> Dht {
+        let state = match (self.is_on(), self.rendezvous.joined()) {
+            (false, _) if self.options.on && !self.options.private => DhtState::NoPeers,
+            (false, _) => DhtState::Off,
+            (true, None) => DhtState::Joining,
+            (true, Some(true)) => DhtState::Joined,
+            (true, Some(false)) => DhtState::Failed,
+        };
+        let hosts = self.options.hosts().into_iter();
+        let failed = hosts.filter(|_| state == DhtState::Failed);
+        Dht {
+            state,
+            errors: failed.map(|host| format!("{host}: no answer")).collect(),
+            announced: *self
+                .announced
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner),
+        }
+    }
+
+    /// Announces this node until it is told to stop.
+    pub(crate) async fn run(self, home: Arc<Home>, stop: CancellationToken) {
+        if self.is_on() {
+            stop.run_until_cancelled(self.keep_announcing(&home)).await;
+        }
+    }
+
+    async fn keep_announcing(&self, home: &Home) {
+        let started = Instant::now();
+        let mut last: Option<(Option<Endpoint>, Instant)> = None;
+        let mut turn = 0;
+        tokio::time::sleep(FIRST).await;
+        loop {
+            let endpoint = self.endpoint(started.elapsed() >= PROBES).await;
+            let due = last.as_ref().is_none_or(|(before, at)| {
+                at.elapsed() >= if *before == endpoint { AGAIN } else { LEAST }
+            });
+            if let Some(endpoint) = endpoint.filter(|_| due)
+                && self.rendezvous.connect().await
+            {
+                let stored = self.announce(endpoint.port).await;
+                self.announce_mirrors(home, endpoint.port, turn).await;
+                self.remember().await;
+                // A failure looks like a change, so it is retried soon.
+                last = Some((stored.then_some(endpoint), Instant::now()));
+                turn += 1;
+            }
+            tokio::time::sleep(CHECK).await;
+        }
+    }
+
+    /// The port to announce: a confirmed one, or else the listen port until probes show that it is
+    /// closed. Without that the first two nodes of a network would never meet.
+    async fn endpoint(&self, waited: bool) -> Option<Endpoint> {
+        let status = self.node.status().await.ok()?;
+        let connectivity = self.node.connectivity().await.ok()?;
+        let probing = matches!(
+            connectivity.ipfs.state,
+            IpfsState::Joining | IpfsState::Joined
+        );
+        let untested = !connectivity.probes_failed && (waited || !probing);
+        let usable = |address: &&String| !address.starts_with("/ip6/");
+        let listen = status.listen.iter().filter(|_| untested);
+        let address = status.confirmed.iter().chain(listen).find(usable)?;
+        Some(Endpoint {
+            port: address.split('/').nth(4)?.parse().ok()?,
+            alone: !status.peers.iter().any(|peer| peer.speaks),
+            confirmed: status.confirmed,
+        })
+    }
+
+    /// Notes the nodes of the Mainline DHT that answered: the next run begins with them.
+    async fn remember(&self) {
+        let known = self.rendezvous.nodes().await;
+        if known.is_empty() {
+            return;
+        }
+        if let Err(error) = self.memory.put_mainline(&known) {
+            tracing::warn!(%error, "could not save the Mainline DHT nodes");
+        }
+    }
+
+    /// Announces some of the feeds that are kept for everybody, so that they can be found when their author is gone.
+    async fn announce_mirrors(&self, home: &Home, port: u16, turn: usize) {
+        let all = public_mirrors(home).unwrap_or_else(|error| {
+            tracing::warn!(%error, "could not read the following list");
+            Vec::new()
+        });
+        let turns = all.chunks(MIRRORS_AT_ONCE).count().max(1);
+        let some = all.chunks(MIRRORS_AT_ONCE).nth(turn % turns);
+        for account in some.unwrap_or_default() {
+            if let Err(error) = self.rendezvous.announce(*account, port, now()).await {
+                tracing::debug!(%error, "could not announce a mirror on the Mainline DHT");
+            }
+        }
+    }
+
+    /// Announces the own account and the node; says whether both were stored.
+    async fn announce(&self, port: u16) -> bool {
+        let (account, node) = tokio::join!(
+            self.rendezvous.announce(self.own, port, now()),
+            self.rendezvous.announce_node(port, now())
+        );
+        if account.is_ok() {
+            *self
+                .announced
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner) = Some(now());
+        }
+        let failed = |error: &_| tracing::debug!(%error, "could not announce on the Mainline DHT");
+        account.and(node).inspect_err(failed).is_ok()
+    }
+
+    /// Dials what the DHT names, and waits for one of those to speak our protocol.
+    async fn find(&self, account: Option<Account>) -> Option<Outcome> {
+        let peers = match account {
+            Some(account) => self.rendezvous.find(account, now()),
+            None => self.rendezvous.join(now()),
+        };
+        let (mut peers, mut found) = (peers.take(DIALS), Vec::new());
+        let before = self.node.status().await.ok()?;
+        while let Some(address) = peers.next().await {
+            found.push(address);
+            if !is_connected(&before, address) {
+                self.dial(address).await;
+            }
+        }
+        self.remember().await;
+        if found.is_empty() {
+            return Some(Outcome::NotFound);
+        }
+        let until = Instant::now() + DIAL_TIMEOUT;
+        while Instant::now() < until {
+            let status = self.node.status().await.ok()?;
+            if found.iter().any(|address| is_connected(&status, *address)) {
+                return Some(Outcome::Connected);
+            }
+            tokio::time::sleep(Duration::from_millis(250)).await;
+        }
+        Some(Outcome::Unreachable)
+    }
+
+    async fn dial(&self, address: SocketAddr) {
+        for multiaddr in multiaddrs(address) {
+            if let Err(error) = self.node.dial(multiaddr).await {
+                tracing::debug!(%address, %error, "could not dial");
+            }
+        }
+    }
+}
+
+impl Directory for Bootstrap {
+    fn method(&self) -> Method {
+        Method::Mainline
+    }
+
+    fn search(&self, account: Option<Account>) -> BoxFuture<'_, Outcome> {
+        Box::pin(async move {
+            match self.rendezvous.connect().await {
+                true => self.find(account).await.unwrap_or(Outcome::Offline),
+                false => Outcome::Offline,
+            }
+        })
+    }
+}
+
+fn multiaddrs(address: SocketAddr) -> [String; 2] {
+    let version = if address.is_ipv4() { 4 } else { 6 };
+    let (host, port) = (format!("/ip{version}/{}", address.ip()), address.port());
+    [
+        format!("{host}/udp/{port}/quic-v1"),
+        format!("{host}/tcp/{port}"),
+    ]
+}
+
+/// Whether an OurSpace node is connected directly at this address.
+fn is_connected(status: &Status, address: SocketAddr) -> bool {
+    let speaking = status
+        .peers
+        .iter()
+        .filter(|peer| peer.speaks && !peer.relayed);
+    let mut bare = speaking.filter_map(|peer| peer.address.split("/p2p/").next());
+    let wanted = multiaddrs(address);
+    bare.any(|at| wanted.iter().any(|one| one == at))
+}
+
+/// Feeds of others that this home keeps for everybody: those that are followed in public and pinned.
+fn public_mirrors(home: &Home) -> Result<Vec<Account>, StoreError> {
+    let reader = home.store().read()?;
+    let mut kept = Vec::new();
+    for follow in reader.follows()? {
+        let public = follow.pinned && !follow.quiet && !follow.text_only;
+        if public && kept.len() < MIRRORS && !reader.heads(follow.account)?.is_empty() {
+            kept.push(follow.account);
+        }
+    }
+    Ok(kept)
+}

@@ -1,0 +1,73 @@
+//! Example neighbours for whoever looks around in the app: this program's own demo, run beside it. It
+//! ends when this program lets go of it, however that happens, and leaves nothing behind.
+
+use std::{
+    io::{self, BufRead as _, BufReader},
+    process::{Child, Command, Stdio},
+};
+
+use ourspace_protocol::account::Account;
+use serde::Deserialize;
+
+/// The demo, which ends when this is dropped: its standard input is closed then.
+#[derive(Debug)]
+pub(crate) struct DemoAccounts {
+    process: Option<Child>,
+    pub(crate) people: Vec<Account>,
+}
+
+impl DemoAccounts {
+    /// Who they are, if they are still there.
+    pub(crate) fn who(&mut self) -> Option<Vec<Account>> {
+        let runs = matches!(self.process.as_mut()?.try_wait(), Ok(None));
+        runs.then(|| self.people.clone())
+    }
+}
+
+impl Drop for DemoAccounts {
+    fn drop(&mut self) {
+        let Some(mut child) = self.process.take() else {
+            return;
+        };
+        drop(child.stdin.take());
+        // It tidies up first; how it ended is all the same.
+        std::thread::spawn(move || drop(child.wait()));
+    }
+}
+
+/// One of them.
+#[derive(Debug, Deserialize)]
+struct Person {
+    account: Account,
+    /// Where their node listens.
+    listen: Vec<String>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Said {
+    people: Vec<Person>,
+}
+
+/// Has them move in; that takes some seconds. Gives where their nodes listen, too.
+pub(crate) fn invite() -> io::Result<(DemoAccounts, Vec<String>)> {
+    let mut child = Command::new(std::env::current_exe()?)
+        .args(["demo", "--attached", "--json"])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()?;
+    let out = child.stdout.take();
+    let mut demo_accounts = DemoAccounts {
+        process: Some(child),
+        people: Vec::new(),
+    };
+    let mut line = String::new();
+    if let Some(out) = out {
+        BufReader::new(out).read_line(&mut line)?;
+    }
+    let said: Said = serde_json::from_str(&line)?;
+    demo_accounts.people = said.people.iter().map(|one| one.account).collect();
+    let addresses = said.people.into_iter().map(|one| one.listen);
+    let addresses = addresses.filter_map(|listen| listen.into_iter().next());
+    Ok((demo_accounts, addresses.collect()))
+}

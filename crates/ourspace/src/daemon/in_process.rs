@@ -1,0 +1,212 @@
+//! What the web app is given of this program: the clock, and the node that runs.
+
+use std::{
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use ourspace_node::{
+    api::{Daemon, NetworkView, PeerView, Wake},
+    connectivity::Connectivity,
+    discovery::Discovery,
+    network::{EventBus, Input, Player, Playing},
+    webfeeds::{Linked, card},
+};
+use ourspace_protocol::{
+    account::Account,
+    dag::Cid,
+    link::Address,
+    seams::{BoxFuture, Web},
+    time::Millis,
+};
+use ourspace_store::NetworkStore;
+use tokio::{runtime::Handle, time::timeout};
+
+use crate::{
+    clock,
+    daemon::{
+        control::Control, demo_process, demo_process::DemoAccounts, invite_link,
+        invite_link::worth_dialling, public_server::PublicServer,
+    },
+};
+
+/// So long somebody who wants to play something waits for whoever has it.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// A node that runs.
+pub(crate) struct InProcess {
+    pub(crate) control: Control,
+    pub(crate) happened: EventBus,
+    pub(crate) runtime: Handle,
+    pub(crate) share: PublicServer,
+    pub(crate) player: Player,
+    pub(crate) web: Arc<dyn Web>,
+    /// Nothing beyond this machine is asked.
+    pub(crate) local: bool,
+    /// Example neighbours, while they are there.
+    pub(crate) demo_accounts: Mutex<Option<DemoAccounts>>,
+    /// They move in once, from however many pages they are asked to.
+    pub(crate) inviting: tokio::sync::Mutex<()>,
+}
+
+impl InProcess {
+    fn demo_accounts(&self) -> MutexGuard<'_, Option<DemoAccounts>> {
+        self.demo_accounts
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A node that does not keep up looks at its home every other second anyway.
+    fn tell(&self, input: Input) {
+        if self.control.inputs.try_send(input).is_err() {
+            tracing::debug!("could not notify the node of a change");
+        }
+    }
+}
+
+impl Daemon for InProcess {
+    fn now(&self) -> Millis {
+        clock::now()
+    }
+
+    fn wake(&self, why: Wake) {
+        if why == Wake::Purged {
+            self.control.served.forget_past();
+        }
+        self.tell(match why {
+            Wake::Changed => Input::Changed,
+            Wake::Resync | Wake::Purged => Input::Again,
+        });
+    }
+
+    fn find(&self, account: Account, locations: Vec<String>) {
+        self.control.uplink.discovery.followed(account);
+        self.tell(Input::Find(account, locations));
+    }
+
+    fn dial(&self, nodes: Vec<Address>) {
+        let node = self.control.node.clone();
+        let home = Arc::clone(&self.control.home);
+        self.runtime.spawn(async move {
+            let Ok(status) = node.status().await else {
+                return;
+            };
+            let peers = worth_dialling(&nodes, &status.listen);
+            let all: Vec<String> = peers.iter().map(|peer| peer.as_str().to_owned()).collect();
+            // One that is away now is dialled by the next start, too.
+            let noted = NetworkStore::open(home.path())
+                .and_then(|store| store.put_nodes(&all, clock::now()));
+            if let Err(error) = noted {
+                tracing::warn!(%error, "could not save the peers from an invite link");
+            }
+            for peer in peers {
+                if let Err(error) = node.dial(peer.as_str().to_owned()).await {
+                    tracing::debug!(%error, "could not dial a peer from an invite link");
+                }
+            }
+        });
+    }
+
+    fn stream<'a>(
+        &'a self,
+        account: Account,
+        path: &'a str,
+        file: (Cid, u64),
+    ) -> BoxFuture<'a, Option<Playing>> {
+        Box::pin(async move {
+            let opened = timeout(FETCH_TIMEOUT, self.player.open(account, path, file)).await;
+            match opened {
+                Ok(Ok(playing)) => playing,
+                Ok(Err(error)) => {
+                    tracing::debug!(%error, path, "media is not playable yet");
+                    None
+                }
+                Err(_) => None,
+            }
+        })
+    }
+
+    fn link_preview<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Linked>> {
+        Box::pin(async {
+            let card = timeout(FETCH_TIMEOUT, card(&*self.web, url, self.local)).await;
+            card.ok().flatten()
+        })
+    }
+
+    fn network(&self) -> BoxFuture<'_, Option<NetworkView>> {
+        Box::pin(async {
+            let network = self.control.uplink.view().await.ok()?;
+            let account = self.control.home.account().ok()?;
+            let link = invite_link::of(account, &network).to_string();
+            let peers = network.peers.into_iter().map(|peer| PeerView {
+                address: peer.address,
+                agent: peer.agent,
+                ourspace: peer.ourspace,
+                relayed: peer.relayed,
+                overlap: peer.overlap,
+            });
+            Some(NetworkView {
+                link,
+                peers: peers.collect(),
+                listen: network.listen,
+                transfers: self.control.transfers.all(),
+            })
+        })
+    }
+
+    fn connectivity(&self) -> BoxFuture<'_, Connectivity> {
+        Box::pin(async {
+            let view = self.control.uplink.view().await;
+            view.map(|view| view.connectivity).unwrap_or_default()
+        })
+    }
+
+    fn discovery(&self) -> Option<&Discovery> {
+        Some(&self.control.uplink.discovery)
+    }
+
+    fn start_demo(&self) -> BoxFuture<'_, Result<Vec<Account>, String>> {
+        Box::pin(async {
+            let _alone = self.inviting.lock().await;
+            if let Some(there) = self.demo_accounts().as_mut().and_then(DemoAccounts::who) {
+                return Ok(there);
+            }
+            let invited = tokio::task::spawn_blocking(demo_process::invite).await;
+            let invited = invited.map_err(|error| error.to_string())?;
+            let (demo_accounts, addresses) = invited.map_err(|error| error.to_string())?;
+            for address in &addresses {
+                if let Err(error) = self.control.node.dial(address.clone()).await {
+                    tracing::debug!(%error, "could not dial a demo account");
+                }
+            }
+            let who = demo_accounts.people.clone();
+            *self.demo_accounts() = Some(demo_accounts);
+            Ok(who)
+        })
+    }
+
+    fn stop_demo(&self) {
+        *self.demo_accounts() = None;
+    }
+
+    fn set_public_server(&self, on: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
+        Box::pin(self.share.set(on))
+    }
+
+    fn public_port(&self) -> Option<u16> {
+        self.share.port()
+    }
+
+    fn events(&self) -> Option<&EventBus> {
+        Some(&self.happened)
+    }
+}
+
+/// The daemon of a data directory that is read-only: nothing runs.
+pub(crate) struct Offline;
+
+impl Daemon for Offline {
+    fn now(&self) -> Millis {
+        clock::now()
+    }
+}

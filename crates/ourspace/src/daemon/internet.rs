@@ -1,0 +1,178 @@
+//! The node on the public internet: its directories for peer discovery, and its connectivity report.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use ourspace_node::{
+    connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
+    discovery::{Directory, Discovery, Method, Outcome},
+};
+use ourspace_p2p::{Internet, Ipfs, IpfsState, Node, NodeError, Searched, Status, Switches};
+use ourspace_protocol::{
+    account::Account,
+    link::Address,
+    seams::{BoxFuture, is_public},
+};
+use tokio_util::sync::CancellationToken;
+
+use crate::daemon::{
+    bootstrap::{Bootstrap, MainlineOptions},
+    invite_link::relayed,
+    status::NetworkView,
+};
+
+/// The network options of `run`.
+#[derive(Clone, Debug)]
+pub(crate) struct NetworkOptions {
+    /// Only on this machine.
+    pub(crate) local: bool,
+    /// At this port.
+    pub(crate) port: Option<u16>,
+    /// Nodes to begin with.
+    pub(crate) peers: Vec<String>,
+    /// What is on.
+    pub(crate) switches: Switches,
+    /// How a first node is met.
+    pub(crate) meeting: MainlineOptions,
+    /// IPFS bootstrap peers and external addresses.
+    pub(crate) internet: Internet,
+}
+
+/// Provider records in the IPFS DHT as a directory.
+struct IpfsDirectory(Node);
+
+impl Directory for IpfsDirectory {
+    fn method(&self) -> Method {
+        Method::Ipfs
+    }
+
+    fn search(&self, account: Option<Account>) -> BoxFuture<'_, Outcome> {
+        Box::pin(async move {
+            match self.0.search_ipfs(account).await {
+                Ok(Some(Searched { found: 0, .. })) => Outcome::NotFound,
+                Ok(Some(Searched { connected: 0, .. })) => Outcome::Unreachable,
+                Ok(Some(_)) => Outcome::Connected,
+                Ok(None) | Err(_) => Outcome::Offline,
+            }
+        })
+    }
+}
+
+/// Everything that finds other nodes or is found by them.
+#[derive(Clone)]
+pub(crate) struct Uplink {
+    pub(crate) node: Node,
+    pub(crate) meeting: Bootstrap,
+    pub(crate) discovery: Discovery,
+    pub(crate) options: Arc<NetworkOptions>,
+}
+
+impl Uplink {
+    /// Runs peer discovery until it is told to stop.
+    pub(crate) async fn discover(self, stop: CancellationToken) {
+        let mut directories: Vec<Arc<dyn Directory>> = Vec::new();
+        let connectivity = self.node.connectivity().await;
+        if connectivity.is_ok_and(|known| known.ipfs.state != IpfsState::Off) {
+            directories.push(Arc::new(IpfsDirectory(self.node.clone())));
+        }
+        if self.meeting.is_on() {
+            directories.push(Arc::new(self.meeting));
+        }
+        let node = self.node;
+        let connected = move || -> BoxFuture<'static, _> {
+            let node = node.clone();
+            Box::pin(async move { node.presence().await.ok() })
+        };
+        let connected = Arc::new(connected);
+        self.discovery.run(directories, connected, stop).await;
+    }
+
+    /// The node's status with its connectivity report.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    pub(crate) async fn view(&self) -> Result<NetworkView, NodeError> {
+        let status = self.node.status().await?;
+        let network = self.node.connectivity().await?;
+        let ipfs = Dht {
+            state: match network.ipfs.state {
+                IpfsState::Off => DhtState::Off,
+                IpfsState::NoPeers => DhtState::NoPeers,
+                IpfsState::Joining => DhtState::Joining,
+                IpfsState::Joined => DhtState::Joined,
+                IpfsState::Failed => DhtState::Failed,
+            },
+            errors: network.ipfs.errors,
+            announced: network.ipfs.announced,
+        };
+        let connectivity = Connectivity {
+            reach: match self.options.local {
+                true => Reach::Local,
+                false => reach(&status, network.probes_failed),
+            },
+            relay_error: network.relay_error,
+            failed_external_addresses: network.failed_external,
+            third_parties: self.third_parties(&status, ipfs.state),
+            ipfs,
+            mainline: self.meeting.status(),
+            searches: self.discovery.searches(),
+            media_waiting: self.discovery.media_waiting(),
+        };
+        Ok(NetworkView::new(&status, connectivity))
+    }
+
+    fn third_parties(&self, status: &Status, ipfs: DhtState) -> Vec<ThirdParty> {
+        let options = &self.options;
+        if options.local {
+            return Vec::new();
+        }
+        let (named, fallback) = (
+            &options.internet.ipfs_peers,
+            &options.internet.fallback_ipfs_peers,
+        );
+        let bootstrap = hosts(named.iter().chain(fallback));
+        let relays = hosts(status.listen.iter().filter(|address| relayed(address)));
+        let on_ipfs = options.switches.ipfs != Ipfs::Off && ipfs != DhtState::NoPeers;
+        let (on_mainline, mainline) = (self.meeting.is_on(), options.meeting.hosts());
+        let all = [
+            (Party::IpfsBootstrap, !bootstrap.is_empty(), bootstrap),
+            (Party::IpfsDht, on_ipfs, Vec::new()),
+            (Party::Relays, !relays.is_empty(), relays),
+            (
+                Party::MainlineBootstrap,
+                on_mainline && !mainline.is_empty(),
+                mainline,
+            ),
+            (Party::MainlineDht, on_mainline, Vec::new()),
+            (Party::Peers, true, Vec::new()),
+            (Party::LocalNetwork, options.switches.mdns, Vec::new()),
+            (Party::Router, options.switches.upnp, Vec::new()),
+            (Party::WebHosts, true, Vec::new()),
+        ];
+        let contacted = all.into_iter().filter(|(_, contacted, _)| *contacted);
+        contacted
+            .map(|(kind, _, hosts)| ThirdParty { kind, hosts })
+            .collect()
+    }
+}
+
+/// The different hosts that multiaddrs start with.
+fn hosts<'a>(addresses: impl Iterator<Item = &'a String>) -> Vec<String> {
+    let hosts: BTreeSet<&str> = addresses.filter_map(|one| one.split('/').nth(2)).collect();
+    hosts.into_iter().map(str::to_owned).collect()
+}
+
+fn reach(status: &Status, probes_failed: bool) -> Reach {
+    let public = |text: &String| text.parse().is_ok_and(|one: Address| is_public(one.ip()));
+    let has_relay = status.listen.iter().any(|one| relayed(one) && public(one));
+    if status.confirmed.iter().any(|one| !one.starts_with("/ip6/")) {
+        Reach::Direct
+    } else if has_relay {
+        Reach::Relayed
+    } else if !status.confirmed.is_empty() {
+        Reach::Ipv6Only
+    } else if probes_failed {
+        Reach::Unreachable
+    } else {
+        Reach::Unknown
+    }
+}

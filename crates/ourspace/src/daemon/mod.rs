@@ -1,0 +1,16 @@
+//! The running node: wiring of the adapters, bootstrap, the control socket, the web servers and
+//! shutdown.
+
+pub(crate) mod bootstrap;
+pub(crate) mod control;
+pub(crate) mod demo_process;
+pub(crate) mod in_process;
+pub(crate) mod internet;
+pub(crate) mod invite_link;
+pub(crate) mod port;
+pub(crate) mod public_server;
+pub(crate) mod resolve;
+pub(crate) mod shutdown;
+pub(crate) mod status;
+pub(crate) mod web_server;
+pub(crate) mod wiring;

@@ -1,0 +1,78 @@
+//! Leaving: what was published last is handed over before the node ends. Somebody who writes an answer and closes
+//! the lid would else be heard on their return.
+
+use std::time::Duration;
+
+use ourspace_node::{Home, HomeError, network::Input, notices};
+use ourspace_p2p::Node;
+use ourspace_protocol::time::Millis;
+use tokio::sync::mpsc;
+
+use crate::clock::now;
+
+/// The longest that it takes.
+const LONGEST: Duration = Duration::from_secs(4);
+/// How often it is looked whether it is done.
+const LOOK: Duration = Duration::from_millis(50);
+/// What is older has had its time.
+const LATELY: Millis = 60 * 1000;
+
+/// Waits until others have what was published in the last minute, where anybody is there. Being told to stop once
+/// more ends it.
+pub(crate) async fn hand_over(home: &Home, node: &Node, inputs: &mpsc::Sender<Input>) {
+    let Ok(status) = node.status().await else {
+        return;
+    };
+    let since = now().saturating_sub(LATELY);
+    if !status.peers.iter().any(|peer| peer.speaks) || !is_new(home, since).unwrap_or(false) {
+        return;
+    }
+    tracing::info!("delivering recent posts before shutdown");
+    tokio::select! {
+        () = all(home, (node, inputs), since) => {}
+        () = tokio::time::sleep(LONGEST) => tracing::info!("delivery to some peers timed out"),
+        _ = tokio::signal::ctrl_c() => {}
+    }
+}
+
+async fn all(home: &Home, (node, inputs): (&Node, &mpsc::Sender<Input>), since: Millis) {
+    // A command may have published it a moment ago.
+    drop(inputs.send(Input::Changed).await);
+    while waits(home).unwrap_or(false) {
+        tokio::time::sleep(LOOK).await;
+    }
+    let stored = async {
+        if let Ok(account) = home.account()
+            && let Err(error) = node.put(account).await
+        {
+            tracing::debug!(%error, "could not store the latest record in the DHT");
+        }
+    };
+    let told = async {
+        while notices::unheard(home, since).unwrap_or(false) {
+            tokio::time::sleep(LOOK).await;
+        }
+    };
+    tokio::join!(stored, told);
+}
+
+/// Whether anything was published since.
+fn is_new(home: &Home, since: Millis) -> Result<bool, HomeError> {
+    let heads = home.store().read()?.heads(home.account()?)?;
+    let newest = heads.newest().map(|head| head.record().timestamp);
+    Ok(newest.is_some_and(|newest| newest > since) || waits(home)?)
+}
+
+/// Whether something is still to be announced.
+fn waits(home: &Home) -> Result<bool, HomeError> {
+    Ok(!home.store().read()?.outbox(1)?.is_empty())
+}
+
+/// Truncates the write-ahead log, so that deleted data does not remain in it.
+pub(crate) fn truncate_log(home: &Home) {
+    match home.store().empty_log() {
+        Ok(true) => {}
+        Ok(false) => tracing::debug!("the write-ahead log is still in use"),
+        Err(error) => tracing::warn!(%error, "could not truncate the write-ahead log"),
+    }
+}

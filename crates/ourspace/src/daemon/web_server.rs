@@ -1,0 +1,144 @@
+//! What browsers find at this machine: the app of a home at one port, and its feed, as anybody may
+//! read it, at another.
+
+use std::{
+    net::{Ipv4Addr, SocketAddr},
+    path::PathBuf,
+    sync::{Arc, Mutex},
+};
+
+use ourspace_node::{
+    Home,
+    api::{Daemon, Node},
+    mirror::Served,
+    network::Player,
+};
+use ourspace_web::{AppRouter, Hosts, Key, Site};
+use tokio::{sync::mpsc, task::JoinHandle};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    clock,
+    daemon::{
+        control,
+        control::Control,
+        in_process::{InProcess, Offline},
+        port::Port,
+        public_server::PublicServer,
+        wiring,
+    },
+    failure::Failure,
+};
+
+/// The pages of a home.
+pub(crate) struct WebServer {
+    router: AppRouter,
+    key: Key,
+    /// The address of the app, without the code that lets a browser in.
+    address: SocketAddr,
+    stop: CancellationToken,
+    tasks: Vec<JoinHandle<()>>,
+}
+
+impl WebServer {
+    /// Serves the app at a port. It shows nothing yet. `home` is none where there is no account.
+    pub(crate) async fn listen(
+        port: Port,
+        home: Option<&Home>,
+        stop: CancellationToken,
+    ) -> Result<Self, Failure> {
+        let mut key = new_key()?;
+        if let Some(home) = home {
+            key = key.of(home)?;
+        }
+        let listener = port.listen(Ipv4Addr::LOCALHOST).await?;
+        let address = listener.local_addr()?;
+        let router = AppRouter::new(Hosts::loopback(address), key.clone());
+        let until = stop.clone().cancelled_owned();
+        let serving = ourspace_web::serve(listener, router.router(), until);
+        Ok(Self {
+            router,
+            key,
+            address,
+            stop,
+            tasks: vec![tokio::spawn(serving)],
+        })
+    }
+
+    /// The link that lets a browser in.
+    pub(crate) fn link(&self) -> String {
+        format!("http://{}/enter/{}", self.address, self.key.code())
+    }
+
+    /// Shows the first pages; something comes when a person has made the account.
+    pub(crate) fn begin(&self, home: PathBuf) -> mpsc::Receiver<()> {
+        self.router.begin(home, clock::now)
+    }
+
+    /// Shows the app of a home, answers the commands of its person, and serves its feed at another
+    /// port. `local` keeps all of it within this machine. Gives the address of the feed.
+    pub(crate) async fn open(
+        &mut self,
+        home: Arc<Home>,
+        node: Option<&wiring::Running>,
+        (port, local): (Port, bool),
+    ) -> Result<String, Failure> {
+        // Where the account was just made, browsers that are in stay in.
+        self.key.clone().of(&home)?;
+        let served = match node {
+            Some(node) => Arc::clone(&node.served),
+            None => Arc::new(Served::new(Arc::clone(&home))?),
+        };
+        let site = Arc::new(Site::new(Arc::clone(&home), served)?);
+        let daemon: Arc<dyn Daemon> = match node {
+            Some(node) => {
+                let control = Control {
+                    home: Arc::clone(&home),
+                    node: node.node.clone(),
+                    inputs: node.inputs.clone(),
+                    ways: node.parts.ways.clone(),
+                    uplink: node.uplink.clone(),
+                    served: Arc::clone(&node.served),
+                    transfers: Arc::clone(&node.transfers),
+                };
+                control::serve(control.clone())?;
+                let share = PublicServer::new(Arc::clone(&site), local, self.stop.clone());
+                Arc::new(InProcess {
+                    share,
+                    player: Player::new(&node.parts),
+                    local,
+                    web: Arc::clone(&node.parts.web),
+                    control,
+                    happened: node.happened.clone(),
+                    runtime: tokio::runtime::Handle::current(),
+                    demo_accounts: Mutex::default(),
+                    inviting: tokio::sync::Mutex::default(),
+                })
+            }
+            None => Arc::new(Offline),
+        };
+        let listener = port.listen(Ipv4Addr::LOCALHOST).await?;
+        let address = listener.local_addr()?;
+        let router = Arc::clone(&site).router(Hosts::loopback(address));
+        let until = self.stop.clone().cancelled_owned();
+        let serving = ourspace_web::serve(listener, router, until);
+        self.tasks.push(tokio::spawn(serving));
+        self.router.serve_app(site, Node::new(home, daemon)?);
+        Ok(format!("http://{address}/"))
+    }
+
+    /// Waits until nothing is answered any more, after it was told to stop.
+    pub(crate) async fn ended(self) {
+        for task in self.tasks {
+            // It has ended, or panicked, which was told then.
+            drop(task.await);
+        }
+    }
+}
+
+/// A key of the app that nobody knows.
+pub(crate) fn new_key() -> Result<Key, Failure> {
+    let mut random = [0; 32];
+    getrandom::fill(&mut random).map_err(|error| Failure::refused(error.to_string()))?;
+    Ok(Key::new(random))
+}

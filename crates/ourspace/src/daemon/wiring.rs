@@ -1,0 +1,438 @@
+//! Putting a node together: the one place that knows every adapter.
+
+use std::{
+    collections::BTreeSet,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use ourspace_http::{client::Client, site::Sites};
+use ourspace_node::{
+    Home,
+    discovery::Discovery,
+    mirror::Served,
+    network::{Adapters, EventBus, Input, NEWS, Runtime, Transfers},
+    notices::{Letter, NoticeService},
+};
+use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Switches, Task};
+use ourspace_protocol::{
+    link::Address,
+    seams::{self, Mailer as _},
+};
+use ourspace_store::NetworkStore;
+use tokio::{runtime::Handle, sync::mpsc, task::JoinHandle};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    clock::now,
+    daemon::{
+        bootstrap::Bootstrap,
+        internet::{NetworkOptions, Uplink},
+        invite_link::worth_dialling,
+        shutdown,
+    },
+    failure::Failure,
+    net::{Net, ThisMachine},
+};
+
+/// The port at which other nodes are listened for, if it is free: routers may be told of it.
+pub(crate) const PORT: u16 = 4011;
+/// Nodes of the last run that are tried at the start.
+pub(crate) const REMEMBERED: usize = 32;
+
+/// The longest that is waited for the own sockets.
+const LISTENING: Duration = Duration::from_secs(5);
+
+/// A node that runs until it is told to stop.
+pub(crate) struct Running {
+    /// The network.
+    pub(crate) node: Node,
+    /// What comes to the runtime.
+    pub(crate) inputs: mpsc::Sender<Input>,
+    /// What it is built of.
+    pub(crate) parts: Adapters,
+    /// What finds other nodes.
+    pub(crate) uplink: Uplink,
+    /// What came since the start.
+    pub(crate) transfers: Arc<Transfers>,
+    /// What gives blocks of the home's feeds.
+    pub(crate) served: Arc<Served>,
+    /// What tells what happens.
+    pub(crate) happened: EventBus,
+    memory: Arc<NetworkStore>,
+    stop: CancellationToken,
+    tasks: Vec<JoinHandle<()>>,
+}
+
+/// Starts a node on a home.
+///
+/// # Errors
+/// [`Failure`].
+pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Running, Failure> {
+    let memory = Arc::new(NetworkStore::open(home.path())?);
+    let served = Arc::new(Served::new(Arc::clone(home))?);
+    let config = config(options, &memory, &served)?;
+    let (node, events, task) = listen(options, &memory, config)?;
+    let transfers = Arc::new(Transfers::default());
+    let parts = parts(home, &node, options.local, &transfers)?;
+    let (runtime, inputs, happened) = Runtime::new(parts.clone())?;
+    let mailer = Arc::new(node.clone());
+    let (notice_service, letters) = NoticeService::new(
+        Arc::clone(home),
+        Arc::clone(&memory),
+        mailer,
+        Arc::new(now),
+        happened.clone(),
+    );
+    let uplink = uplink(home, &node, options, (&memory, &inputs))?;
+    let stop = CancellationToken::new();
+    let tasks = vec![
+        tokio::spawn(task.run(stop.clone())),
+        tokio::spawn(pass_on(
+            events,
+            (inputs.clone(), Arc::clone(&transfers)),
+            letters,
+        )),
+        tokio::spawn(run(runtime, stop.clone())),
+        tokio::spawn(notice_service.run(stop.clone())),
+        tokio::spawn(uplink.meeting.clone().run(Arc::clone(home), stop.clone())),
+        tokio::spawn(uplink.clone().discover(stop.clone())),
+        tokio::spawn(dial_linked(node.clone(), memory.take_linked(REMEMBERED)?)),
+        tokio::spawn(go_on_remembering(
+            node.clone(),
+            Arc::clone(&memory),
+            Arc::clone(&served),
+            stop.clone(),
+        )),
+    ];
+    Ok(Running {
+        node,
+        inputs,
+        parts,
+        uplink,
+        transfers,
+        served,
+        happened,
+        memory,
+        stop,
+        tasks,
+    })
+}
+
+fn uplink(
+    home: &Arc<Home>,
+    node: &Node,
+    options: &NetworkOptions,
+    (memory, inputs): (&Arc<NetworkStore>, &mpsc::Sender<Input>),
+) -> Result<Uplink, Failure> {
+    let (own, memory) = (home.account()?, Arc::clone(memory));
+    Ok(Uplink {
+        node: node.clone(),
+        meeting: Bootstrap::new(node.clone(), own, &options.meeting, memory)?,
+        discovery: Discovery::new(Arc::clone(home), inputs.clone(), Arc::new(now))?,
+        options: Arc::new(options.clone()),
+    })
+}
+
+/// How a node is set up that listens at the addresses that are given then.
+fn config(
+    options: &NetworkOptions,
+    memory: &Arc<NetworkStore>,
+    served: &Arc<Served>,
+) -> Result<impl Fn(Vec<String>) -> Config, Failure> {
+    let mut random = [0; 32];
+    getrandom::fill(&mut random).map_err(|error| Failure::refused(error.to_string()))?;
+    let seed = memory.seed(|| random)?;
+    let mut peers = options.peers.clone();
+    peers.extend(memory.nodes(REMEMBERED)?);
+    Ok(move |listen| Config {
+        seed,
+        listen,
+        peers: peers.clone(),
+        clock: Arc::new(now),
+        blocks: served.clone(),
+        shelf: Some(memory.clone()),
+        switches: options.switches,
+        budget: Budget::default(),
+        memory_delay: Duration::ZERO,
+    })
+}
+
+/// What a runtime works with.
+fn parts(
+    home: &Arc<Home>,
+    node: &Node,
+    local: bool,
+    transfers: &Arc<Transfers>,
+) -> Result<Adapters, Failure> {
+    let (client, sites) = web(local)?;
+    let node_blocks = transfers.over(Arc::new(node.clone()));
+    let (runtime, asked) = (Handle::current(), node.clone());
+    let mirrors = move |account| {
+        let members = runtime.block_on(asked.members(account)).len();
+        u32::try_from(members).unwrap_or(u32::MAX)
+    };
+    let (runtime, asked) = (Handle::current(), node.clone());
+    let peers = move || {
+        let presence = runtime.block_on(asked.presence());
+        presence.map_or(0, |presence| presence.peers)
+    };
+    Ok(Adapters {
+        home: Arc::clone(home),
+        push: Arc::new(node.clone()),
+        transports: vec![
+            node_blocks,
+            transfers.over(sites.clone()),
+            transfers.over(Arc::new(node.ranges())),
+        ],
+        ways: vec![Arc::new(node.swarm()), Arc::new(node.dht()), sites],
+        web: Arc::new(client),
+        mirrors: Arc::new(mirrors),
+        peers: Arc::new(peers),
+        clock: Arc::new(now),
+    })
+}
+
+/// What asks web hosts, and feeds on them.
+pub(crate) fn web(local: bool) -> Result<(Client, Arc<Sites>), Failure> {
+    let net: Arc<dyn seams::Net> = match local {
+        true => Arc::new(ThisMachine),
+        false => Arc::new(Net),
+    };
+    let client = Client::new(net, &[])?;
+    let sites = match local {
+        true => Sites::new(client.clone(), &[]).in_private_networks(),
+        false => Sites::new(client.clone(), &[]),
+    };
+    Ok((client, Arc::new(sites)))
+}
+
+/// Connects to nodes that links have named while no node ran, those that are worth it from where
+/// this one listens.
+async fn dial_linked(node: Node, linked: Vec<String>) {
+    let linked: Vec<Address> = linked.iter().filter_map(|text| text.parse().ok()).collect();
+    let until = Instant::now() + LISTENING;
+    let mut listen = Vec::new();
+    while !linked.is_empty() && Instant::now() < until {
+        match node.status().await {
+            Ok(status) if status.listen.is_empty() => tokio::time::sleep(LISTENING / 50).await,
+            Ok(status) => {
+                listen = status.listen;
+                break;
+            }
+            Err(_) => return,
+        }
+    }
+    for peer in worth_dialling(&linked, &listen) {
+        if let Err(error) = node.dial(peer.as_str().to_owned()).await {
+            tracing::debug!(%error, "could not dial a peer from an invite link");
+        }
+    }
+}
+
+async fn run(runtime: Runtime, stop: CancellationToken) {
+    if let Err(error) = runtime.run(stop).await {
+        tracing::error!(%error, "background sync stopped");
+    }
+}
+
+/// What the network tells goes to the runtime and to the mailroom. A mailroom that does not
+/// keep up holds up nobody: mailboxes are compared again.
+async fn pass_on(
+    mut events: mpsc::Receiver<Event>,
+    (inputs, transfers): (mpsc::Sender<Input>, Arc<Transfers>),
+    letters: mpsc::Sender<Letter>,
+) {
+    while let Some(event) = events.recv().await {
+        let letter = match event {
+            Event::News { news, .. } => {
+                transfers.came(news.record().record().account, NEWS, news.size());
+                if inputs.send(Input::News(Arc::clone(&news))).await.is_err() {
+                    return;
+                }
+                Letter::News(news)
+            }
+            Event::Mail { from, origin, mail } => Letter::Mail { from, origin, mail },
+            Event::Met { peer, accounts } => Letter::Met { peer, accounts },
+        };
+        if letters.try_send(letter).is_err() {
+            tracing::debug!("dropped a notification message");
+        }
+    }
+}
+
+/// At the usual port, or at any that is free.
+fn listen(
+    options: &NetworkOptions,
+    memory: &NetworkStore,
+    config: impl Fn(Vec<String>) -> Config,
+) -> Result<(Node, mpsc::Receiver<Event>, Task), Failure> {
+    let mut internet = options.internet.clone();
+    if options.switches.ipfs == Ipfs::Public {
+        internet.remembered_ipfs_peers = memory.ipfs_peers()?;
+    }
+    let mut at = |port: u16| {
+        let both = |host| {
+            let tcp = format!("{host}/tcp/{port}");
+            vec![tcp, format!("{host}/udp/{port}/quic-v1")]
+        };
+        if options.local {
+            return Task::with_internet(&config(both("/ip4/127.0.0.1")), &internet);
+        }
+        internet.optional_listen = both("/ip6/::");
+        Task::with_internet(&config(both("/ip4/0.0.0.0")), &internet)
+    };
+    match at(options.port.unwrap_or(PORT)) {
+        Err(ourspace_p2p::NodeError::Listen(..)) if options.port.is_none() => Ok(at(0)?),
+        made => Ok(made?),
+    }
+}
+
+/// Whether others are connected is looked at so soon, then after twice as long each time, but never
+/// later than this.
+const REMEMBER_FIRST: Duration = Duration::from_secs(1);
+const REMEMBER_AGAIN: Duration = Duration::from_secs(10);
+
+/// So long is waited for the sockets to be open.
+const OPENING: Duration = Duration::from_secs(3);
+
+impl Running {
+    /// Where other nodes reach this one: addresses of other machines' networks first.
+    pub(crate) async fn listening(&self) -> Vec<String> {
+        let mut listen = Vec::new();
+        let open = async {
+            // Each address of the machine is told by itself: when nothing has come since the last
+            // look, that is all.
+            while let Ok(status) = self.node.status().await {
+                let before = std::mem::replace(&mut listen, status.listen);
+                if before == listen && is_whole(&listen) {
+                    break;
+                }
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        if tokio::time::timeout(OPENING, open).await.is_err() {
+            tracing::warn!(?listen, "some sockets are not open yet");
+        }
+        listen.sort_by_key(|one| one.starts_with("/ip4/127.") || one.starts_with("/ip6/::1/"));
+        listen
+    }
+
+    /// Ends it: what is known of the network is remembered.
+    pub(crate) async fn stop(self) {
+        shutdown::hand_over(&self.parts.home, &self.node, &self.inputs).await;
+        remember(&self.node, &self.memory, &mut BTreeSet::new()).await;
+        remember_ipfs(&self.node, &self.memory, &mut Vec::new()).await;
+        self.stop.cancel();
+        for task in self.tasks {
+            // It has ended, or panicked, which was told then.
+            drop(task.await);
+        }
+    }
+}
+
+/// Notes the nodes that are connected now and then: whoever is killed remembers them, too. And ends
+/// what was put aside of the own feed for long enough.
+async fn go_on_remembering(
+    node: Node,
+    memory: Arc<NetworkStore>,
+    served: Arc<Served>,
+    stop: CancellationToken,
+) {
+    let mut wait = REMEMBER_FIRST;
+    let (mut noted, mut ipfs_peers) = (BTreeSet::new(), Vec::new());
+    while tokio::time::timeout(wait, stop.cancelled()).await.is_err() {
+        remember(&node, &memory, &mut noted).await;
+        remember_ipfs(&node, &memory, &mut ipfs_peers).await;
+        served.tidy();
+        wait = (wait * 2).min(REMEMBER_AGAIN);
+    }
+}
+
+/// Notes the nodes that are connected, for the next start, if they are not those that were `noted`.
+async fn remember(node: &Node, memory: &NetworkStore, noted: &mut BTreeSet<String>) {
+    let Ok(status) = node.status().await else {
+        return;
+    };
+    let peers = status
+        .peers
+        .iter()
+        // Remembered addresses are trusted, and a name could later lead into the local network.
+        .filter(|peer| peer.speaks && peer.lasting && !peer.address.starts_with("/dns"));
+    let addresses: BTreeSet<String> = peers
+        .map(|peer| match peer.address.contains("/p2p/") {
+            true => peer.address.clone(),
+            false => format!("{}/p2p/{}", peer.address, peer.peer),
+        })
+        .collect();
+    if addresses.is_subset(noted) {
+        return;
+    }
+    let all: Vec<String> = addresses.iter().cloned().collect();
+    match memory.put_nodes(&all, now()) {
+        Ok(()) => *noted = addresses,
+        Err(error) => tracing::warn!(%error, "could not save the known peers"),
+    }
+}
+
+/// Saves the IPFS peers that answered, if they are not those that were `saved`.
+async fn remember_ipfs(node: &Node, memory: &NetworkStore, saved: &mut Vec<String>) {
+    let Ok(connectivity) = node.connectivity().await else {
+        return;
+    };
+    let peers = connectivity.ipfs.peers;
+    if peers.is_empty() || peers == *saved {
+        return;
+    }
+    match memory.put_ipfs_peers(&peers) {
+        Ok(()) => *saved = peers,
+        Err(error) => tracing::warn!(%error, "could not save the IPFS peers"),
+    }
+}
+
+/// Whether a node that listens by TCP and by QUIC does so at the same IPv4 addresses already.
+fn is_whole(listen: &[String]) -> bool {
+    let ipv4 = listen.iter().filter(|one| one.starts_with("/ip4/"));
+    let own = ipv4.filter(|one| !one.contains("/p2p-circuit"));
+    let (mut tcp, mut quic) = (BTreeSet::new(), BTreeSet::new());
+    for address in own {
+        let mut parts = address.split('/').skip(2);
+        match (parts.next(), parts.next()) {
+            (Some(ip), Some("tcp")) => tcp.insert(ip),
+            (Some(ip), _) => quic.insert(ip),
+            (None, _) => false,
+        };
+    }
+    !tcp.is_empty() && tcp == quic
+}
+
+/// No network beyond this machine's own, and no IPFS.
+pub(crate) fn loopback() -> Switches {
+    Switches {
+        relay: true,
+        ipfs: Ipfs::Lan,
+        ..Switches::OFF
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_listens_when_all_its_sockets_are_open() {
+        let all = [
+            "/ip4/127.0.0.1/udp/4011/quic-v1/p2p/a",
+            "/ip4/11.0.0.1/udp/4011/quic-v1/p2p/a",
+            "/ip4/11.0.0.1/tcp/4011/p2p/a",
+            "/ip4/127.0.0.1/tcp/4011/p2p/a",
+        ];
+        let all = all.map(str::to_owned);
+        for some in 0..all.len() {
+            assert!(!is_whole(&all[..some]), "{some}");
+        }
+        assert!(is_whole(&all));
+        let relayed = "/ip4/11.0.0.9/tcp/4011/p2p/b/p2p-circuit/p2p/a".to_owned();
+        assert!(is_whole(&[&all[..], &[relayed]].concat()));
+    }
+}

@@ -1,0 +1,289 @@
+//! Which addresses are dialled at all.
+//!
+//! Every home has a 192.168.1.2, and every machine a 127.0.0.1: what a stranger's node says of
+//! such addresses of its own leads to somebody else here, often to this node itself. Libp2p
+//! gives up a peer at whose address somebody else answers, also where another address of it
+//! would have worked. So once a node has spoken with anybody on the public internet, it dials
+//! a private address only where it is known that this very peer is there. The same goes for this
+//! machine, unless the node listens on it alone: what runs here is nobody else's business. Such a
+//! node, for its part, dials nothing beyond this machine.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    net::IpAddr,
+    pin::Pin,
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
+    task::{Context, Poll},
+    time::{Duration, Instant},
+};
+
+use libp2p::{
+    Multiaddr, PeerId, Transport,
+    core::transport::{DialOpts, ListenerId, TransportError, TransportEvent},
+};
+use ourspace_protocol::seams::is_public;
+
+use crate::address::{host_name, is_supported};
+pub(crate) use crate::address::{ip, is_relayed, peer};
+
+/// Peers in private networks that are remembered; of more, none.
+const MOST: usize = 1_024;
+/// How long a router may let a host in after this node has dialled it.
+const NAT_MAPPING: Duration = Duration::from_secs(5 * 60);
+/// Dialled hosts that are remembered for that long.
+const DIALLED: usize = 8_192;
+/// Addresses of one relay that are advertised. Kubo lists a dozen, and libp2p refuses an identify
+/// message of more than 4 KiB.
+const RELAY_ADDRESSES: usize = 4;
+
+/// What is known of it, shared with whoever learns more.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Neighbours {
+    shared: Arc<Shared>,
+}
+
+#[derive(Debug, Default)]
+struct Shared {
+    outside: AtomicBool,
+    /// The node listens on this machine, and not on it alone.
+    here: AtomicBool,
+    open: AtomicBool,
+    near: Mutex<BTreeSet<(PeerId, IpAddr)>>,
+    /// Host names that the user gave.
+    names: Mutex<BTreeSet<String>>,
+    /// When public hosts were last dialled.
+    dialled: Mutex<HashMap<IpAddr, Instant>>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Neighbours {
+    fn near(&self) -> MutexGuard<'_, BTreeSet<(PeerId, IpAddr)>> {
+        lock(&self.shared.near)
+    }
+
+    /// Whether the node listens on loopback only.
+    pub(crate) fn is_local(&self) -> bool {
+        !self.shared.open.load(Ordering::Relaxed) && self.shared.here.load(Ordering::Relaxed)
+    }
+
+    /// Allows an address that the user gave to lead into a private network.
+    pub(crate) fn trust(&self, address: &Multiaddr) {
+        let mut names = lock(&self.shared.names);
+        if names.len() < MOST {
+            names.extend(host_name(address));
+        }
+        if let Some(peer) = peer(address) {
+            self.met(peer, address);
+        }
+    }
+
+    /// Whether the user gave this host name.
+    pub(crate) fn is_named_host(&self, name: &str) -> bool {
+        lock(&self.shared.names).contains(name)
+    }
+
+    fn record_dial(&self, ip: IpAddr) {
+        let mut dialled = lock(&self.shared.dialled);
+        if dialled.len() >= DIALLED {
+            dialled.retain(|_, at| at.elapsed() < NAT_MAPPING);
+        }
+        if dialled.len() < DIALLED {
+            dialled.insert(ip, Instant::now());
+        }
+    }
+
+    /// Whether a connection from this host may have come through a hole that our own dial punched.
+    pub(crate) fn was_dialled(&self, ip: IpAddr) -> bool {
+        let dialled = lock(&self.shared.dialled);
+        let recent = |at: &Instant| at.elapsed() < NAT_MAPPING;
+        dialled.len() >= DIALLED || dialled.get(&ip).is_some_and(recent)
+    }
+
+    /// A peer is at this address: a person, multicast or a connection says so.
+    pub(crate) fn met(&self, peer: PeerId, address: &Multiaddr) {
+        let Some(ip) = ip(address) else {
+            return;
+        };
+        if is_public(ip) {
+            return;
+        }
+        let mut near = self.near();
+        if near.len() < MOST {
+            near.insert((peer, ip));
+        }
+    }
+
+    /// There is a connection to this address.
+    pub(crate) fn connected(&self, peer: PeerId, address: &Multiaddr) {
+        match ip(address).is_some_and(is_public) {
+            true => self.shared.outside.store(true, Ordering::Relaxed),
+            false => self.met(peer, address),
+        }
+    }
+
+    /// Whether an address is worth dialling. Those without a peer id are from a person.
+    fn admit(&self, address: &Multiaddr) -> bool {
+        let Some(ip) = ip(address) else {
+            return true;
+        };
+        let peer = peer(address);
+        let open = self.shared.open.load(Ordering::Relaxed);
+        if self.is_local() {
+            return ip.is_loopback();
+        }
+        let foreign = self.shared.outside.load(Ordering::Relaxed) || ip.is_loopback() && open;
+        is_public(ip) || !foreign || peer.is_none_or(|peer| self.near().contains(&(peer, ip)))
+    }
+}
+
+/// A transport that dials only what is admitted, and reports only listen addresses that others can
+/// use.
+pub(crate) struct DialFilter<T> {
+    inner: T,
+    neighbours: Neighbours,
+    /// The addresses that were reported for each relay reservation.
+    relayed: HashMap<ListenerId, Vec<Multiaddr>>,
+}
+
+impl<T> DialFilter<T> {
+    pub(crate) fn new(inner: T, neighbours: Neighbours) -> Self {
+        Self {
+            inner,
+            neighbours,
+            relayed: HashMap::new(),
+        }
+    }
+
+    fn reports(&mut self, listener: ListenerId, address: &Multiaddr) -> bool {
+        if !is_relayed(address) {
+            return !is_link_local(address);
+        }
+        let reported = self.relayed.entry(listener).or_default();
+        let usable = is_supported(address) && host_name(address).is_none();
+        let new = usable && reported.len() < RELAY_ADDRESSES && !reported.contains(address);
+        if new {
+            reported.push(address.clone());
+        }
+        new
+    }
+}
+
+/// A multiaddr has no zone, so nobody can dial these.
+fn is_link_local(address: &Multiaddr) -> bool {
+    matches!(ip(address), Some(IpAddr::V6(ip)) if ip.is_unicast_link_local())
+}
+
+impl<T: Transport + Unpin> Transport for DialFilter<T> {
+    type Output = T::Output;
+    type Error = T::Error;
+    type ListenerUpgrade = T::ListenerUpgrade;
+    type Dial = T::Dial;
+
+    fn listen_on(
+        &mut self,
+        id: ListenerId,
+        address: Multiaddr,
+    ) -> Result<(), TransportError<Self::Error>> {
+        if let Some(ip) = ip(&address).filter(|_| !is_relayed(&address)) {
+            let shared = &self.neighbours.shared;
+            let which = match ip.is_loopback() {
+                true => &shared.here,
+                false => &shared.open,
+            };
+            which.store(true, Ordering::Relaxed);
+        }
+        self.inner.listen_on(id, address)
+    }
+
+    fn remove_listener(&mut self, id: ListenerId) -> bool {
+        self.inner.remove_listener(id)
+    }
+
+    fn dial(
+        &mut self,
+        address: Multiaddr,
+        options: DialOpts,
+    ) -> Result<Self::Dial, TransportError<Self::Error>> {
+        if !self.neighbours.admit(&address) {
+            return Err(TransportError::MultiaddrNotSupported(address));
+        }
+        if let Some(ip) = ip(&address).filter(|ip| is_public(*ip)) {
+            self.neighbours.record_dial(ip);
+        }
+        self.inner.dial(address, options)
+    }
+
+    fn poll(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<TransportEvent<Self::ListenerUpgrade, Self::Error>> {
+        let this = self.get_mut();
+        loop {
+            let event = std::task::ready!(Pin::new(&mut this.inner).poll(cx));
+            let reported = match &event {
+                TransportEvent::NewAddress {
+                    listener_id,
+                    listen_addr,
+                } => this.reports(*listener_id, listen_addr),
+                TransportEvent::AddressExpired { listen_addr, .. } => !is_link_local(listen_addr),
+                TransportEvent::ListenerClosed { listener_id, .. } => {
+                    this.relayed.remove(listener_id);
+                    true
+                }
+                _ => true,
+            };
+            if reported {
+                return Poll::Ready(event);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_of_other_peoples_networks_are_not_dialled() {
+        let (one, other) = (PeerId::random(), PeerId::random());
+        let at = |ip: &str, peer: PeerId| -> Multiaddr {
+            format!("/ip4/{ip}/udp/4011/quic-v1/p2p/{peer}")
+                .parse()
+                .unwrap()
+        };
+        let neighbours = Neighbours::default();
+        // In a private network nothing else is known.
+        assert!(neighbours.admit(&at("192.168.1.2", one)));
+        assert!(neighbours.admit(&at("127.0.0.1", one)));
+        neighbours.shared.here.store(true, Ordering::Relaxed);
+        for ip in ["192.168.1.2", "11.2.0.1"] {
+            assert!(!neighbours.admit(&at(ip, one)), "{ip}");
+        }
+        assert!(neighbours.admit(&at("127.0.0.1", one)));
+        neighbours.shared.open.store(true, Ordering::Relaxed);
+        assert!(!neighbours.admit(&at("127.0.0.1", one)));
+        assert!(neighbours.admit(&at("192.168.1.2", one)));
+        neighbours.connected(other, &at("11.1.0.1", other));
+        for ip in ["192.168.1.2", "127.0.0.1", "10.0.0.9"] {
+            assert!(!neighbours.admit(&at(ip, one)), "{ip}");
+        }
+        assert!(neighbours.admit(&at("11.2.0.1", one)));
+        // One that was met there, and nobody else at its address.
+        neighbours.met(one, &at("192.168.1.2", one));
+        assert!(neighbours.admit(&at("192.168.1.2", one)));
+        assert!(!neighbours.admit(&at("192.168.1.2", other)));
+        // What a person typed has no peer id, perhaps.
+        assert!(neighbours.admit(&"/ip4/192.168.1.9/tcp/4011".parse().unwrap()));
+        // Through a relay that is in the open.
+        let through = format!("{}/p2p-circuit/p2p/{one}", at("11.1.0.1", other));
+        assert!(neighbours.admit(&through.parse().unwrap()));
+        let through = format!("{}/p2p-circuit/p2p/{one}", at("10.1.0.1", other));
+        assert!(!neighbours.admit(&through.parse().unwrap()));
+    }
+}

@@ -1,0 +1,292 @@
+//! The entrance: how many connections somebody may begin here. Each costs some curves before it is
+//! known who it is, so that is decided by where it comes from.
+//!
+//! Who comes too often waits before the door, and is let in or sent away a few seconds later:
+//! whoever is sent away at once comes again at once, and that alone is work.
+
+use std::{
+    collections::VecDeque,
+    pin::Pin,
+    task::{Context, Poll},
+    time::Duration,
+};
+
+use libp2p::{
+    Multiaddr, Transport,
+    core::transport::{DialOpts, ListenerId, TransportError, TransportEvent},
+};
+use ourspace_protocol::{machine::rate::Rate, time::Millis};
+use tokio::time::{Sleep, sleep};
+
+use crate::{
+    config::Clock,
+    token_bucket::{Left, Part},
+};
+
+/// Of one part of the network: a whole net may live at one address, in a test or behind a router,
+/// and comes at once when this node starts.
+const PART: Rate = Rate {
+    burst: 256,
+    second: 4,
+};
+/// Connections that wait; more are sent away.
+const WAITING: usize = 256;
+/// How long one waits at most. Handshakes are given up after eight seconds.
+const QUEUE_TIMEOUT: Millis = 3_000;
+/// How often it is looked who may come in now.
+const LOOK: Duration = Duration::from_millis(250);
+/// Connections that are taken in a turn and not let in at once: others have work too.
+const TURN: usize = 32;
+
+/// A transport that lets connections in, or not.
+pub(crate) struct InboundLimit<T: Transport> {
+    inner: T,
+    clock: Clock,
+    parts: Left<Part>,
+    waiting: VecDeque<Waiting<T>>,
+    /// When it is looked again, while anybody waits.
+    look: Option<Pin<Box<Sleep>>>,
+}
+
+/// What a transport says.
+type Event<T> = TransportEvent<<T as Transport>::ListenerUpgrade, <T as Transport>::Error>;
+
+/// A connection before the door.
+struct Waiting<T: Transport> {
+    part: Part,
+    since: Millis,
+    listener: ListenerId,
+    event: Event<T>,
+}
+
+impl<T: Transport> InboundLimit<T> {
+    pub(crate) fn new(inner: T, clock: Clock) -> Self {
+        Self {
+            inner,
+            clock,
+            parts: Left::new(PART),
+            waiting: VecDeque::new(),
+            look: None,
+        }
+    }
+
+    /// Lets a connection in (gives it back), or has it wait, or drops it.
+    fn comes(&mut self, event: Event<T>) -> Option<Event<T>> {
+        let (part, listener) = match &event {
+            TransportEvent::Incoming {
+                send_back_addr,
+                listener_id,
+                ..
+            } => (Part::of(send_back_addr), *listener_id),
+            TransportEvent::ListenerClosed { listener_id, .. } => {
+                self.waiting.retain(|one| one.listener != *listener_id);
+                return Some(event);
+            }
+            _ => return Some(event),
+        };
+        let Some(part) = part else {
+            return Some(event);
+        };
+        let since = (self.clock)();
+        let others = self.waiting.iter().any(|one| one.part == part);
+        if !others && self.parts.take(part, since) {
+            return Some(event);
+        }
+        if self.waiting.len() < WAITING {
+            self.waiting.push_back(Waiting {
+                part,
+                since,
+                listener,
+                event,
+            });
+        }
+        None
+    }
+
+    /// One that may come in now. Those that have waited long enough are sent away.
+    fn next(&mut self) -> Option<Event<T>> {
+        let now = (self.clock)();
+        let old = now.saturating_sub(QUEUE_TIMEOUT);
+        self.waiting.retain(|one| one.since >= old);
+        let parts = &mut self.parts;
+        let at = self
+            .waiting
+            .iter()
+            .position(|one| parts.take(one.part, now))?;
+        self.waiting.remove(at).map(|one| one.event)
+    }
+
+    /// Looks who may come in, where it is time to.
+    fn look(&mut self, cx: &mut Context<'_>) -> Option<Event<T>> {
+        loop {
+            if self.waiting.is_empty() {
+                self.look = None;
+                return None;
+            }
+            let look = self.look.get_or_insert_with(|| Box::pin(sleep(LOOK)));
+            if look.as_mut().poll(cx).is_pending() {
+                return None;
+            }
+            if let Some(event) = self.next() {
+                return Some(event);
+            }
+            self.look = None;
+        }
+    }
+}
+
+impl<T> Transport for InboundLimit<T>
+where
+    T: Transport + Unpin,
+    T::ListenerUpgrade: Unpin,
+    T::Error: Unpin,
+{
+    type Output = T::Output;
+    type Error = T::Error;
+    type ListenerUpgrade = T::ListenerUpgrade;
+    type Dial = T::Dial;
+
+    fn listen_on(
+        &mut self,
+        id: ListenerId,
+        address: Multiaddr,
+    ) -> Result<(), TransportError<Self::Error>> {
+        self.inner.listen_on(id, address)
+    }
+
+    fn remove_listener(&mut self, id: ListenerId) -> bool {
+        self.inner.remove_listener(id)
+    }
+
+    fn dial(
+        &mut self,
+        address: Multiaddr,
+        options: DialOpts,
+    ) -> Result<Self::Dial, TransportError<Self::Error>> {
+        self.inner.dial(address, options)
+    }
+
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Event<T>> {
+        let this = self.get_mut();
+        for _ in 0..TURN {
+            let Poll::Ready(event) = Pin::new(&mut this.inner).poll(cx) else {
+                return match this.look(cx) {
+                    Some(event) => Poll::Ready(event),
+                    None => Poll::Pending,
+                };
+            };
+            if let Some(event) = this.comes(event) {
+                return Poll::Ready(event);
+            }
+        }
+        cx.waker().wake_by_ref();
+        match this.look(cx) {
+            Some(event) => Poll::Ready(event),
+            None => Poll::Pending,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    };
+
+    use futures::future::{Ready, ready};
+
+    use super::*;
+
+    /// A transport at which those arrive who are put there.
+    #[derive(Default)]
+    struct Street(VecDeque<Multiaddr>);
+
+    impl Transport for Street {
+        type Output = ();
+        type Error = std::io::Error;
+        type ListenerUpgrade = Ready<Result<(), std::io::Error>>;
+        type Dial = Self::ListenerUpgrade;
+
+        fn listen_on(
+            &mut self,
+            _: ListenerId,
+            _: Multiaddr,
+        ) -> Result<(), TransportError<Self::Error>> {
+            Ok(())
+        }
+
+        fn remove_listener(&mut self, _: ListenerId) -> bool {
+            false
+        }
+
+        fn dial(
+            &mut self,
+            address: Multiaddr,
+            _: DialOpts,
+        ) -> Result<Self::Dial, TransportError<Self::Error>> {
+            Err(TransportError::MultiaddrNotSupported(address))
+        }
+
+        fn poll(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Event<Self>> {
+            let Some(send_back_addr) = self.get_mut().0.pop_front() else {
+                return Poll::Pending;
+            };
+            Poll::Ready(TransportEvent::Incoming {
+                listener_id: ListenerId::next(),
+                upgrade: ready(Ok(())),
+                local_addr: Multiaddr::empty(),
+                send_back_addr,
+            })
+        }
+    }
+
+    /// How many come in now.
+    async fn enter(entrance: &mut InboundLimit<Street>) -> usize {
+        let mut entered = 0;
+        let all = std::future::poll_fn(|cx| {
+            while let Poll::Ready(event) = Pin::new(&mut *entrance).poll(cx) {
+                entered += usize::from(matches!(event, TransportEvent::Incoming { .. }));
+            }
+            match entrance.inner.0.is_empty() {
+                true => Poll::Ready(()),
+                false => Poll::Pending,
+            }
+        });
+        all.await;
+        entered
+    }
+
+    #[tokio::test]
+    async fn a_flood_of_connections_leaves_the_door_open_for_others() {
+        let time = Arc::new(AtomicU64::new(10_000));
+        let clock = Arc::clone(&time);
+        let clock: Clock = Arc::new(move || clock.load(Ordering::Relaxed));
+        let mut entrance = InboundLimit::new(Street::default(), clock);
+        let come = |entrance: &mut InboundLimit<Street>, from: &str, times: usize| {
+            let from: Multiaddr = from.parse().unwrap();
+            entrance.inner.0.extend(vec![from; times]);
+        };
+        for (from, times, expected) in [
+            ("/ip4/8.8.8.8/tcp/1", 1_000, 256),
+            ("/ip4/8.8.4.4/udp/9/quic-v1", 10, 0),
+            ("/ip4/9.9.9.9/tcp/1", 10, 10),
+            ("/ip4/192.168.1.7/tcp/1", 10, 10),
+            ("/memory/7", 1_000, 1_000),
+        ] {
+            come(&mut entrance, from, times);
+            assert_eq!(enter(&mut entrance).await, expected, "{from}");
+        }
+        assert_eq!(entrance.waiting.len(), WAITING);
+        // Those that wait come in, four a second; the rest are sent away after three.
+        time.fetch_add(2_000, Ordering::Relaxed);
+        sleep(LOOK * 2).await;
+        assert_eq!(enter(&mut entrance).await, 8);
+        time.fetch_add(2_000, Ordering::Relaxed);
+        sleep(LOOK * 2).await;
+        assert_eq!(enter(&mut entrance).await, 0);
+        assert!(entrance.waiting.is_empty());
+        come(&mut entrance, "/ip4/8.8.8.8/tcp/1", 1_000);
+        assert_eq!(enter(&mut entrance).await, 8);
+    }
+}

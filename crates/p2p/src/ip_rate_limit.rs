@@ -1,0 +1,148 @@
+//! How fast a part of the network may make us work over its connections, whatever it sends:
+//! what is too much waits in the connection, and then at the sender.
+//!
+//! All connections from one part share what it may, so that nobody gets more by coming often.
+
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex, PoisonError},
+    task::{Context, Poll},
+    time::{Duration, Instant},
+};
+
+use futures::FutureExt as _;
+use futures_timer::Delay;
+use libp2p::Multiaddr;
+use ourspace_protocol::{
+    machine::rate::{Bucket, Rate},
+    time::Millis,
+};
+
+use crate::token_bucket::{Part, SENDERS};
+
+/// Whoever has to wait does so this much longer, and then sends as much at once: to wake up for
+/// each single thing costs more than the thing.
+const BREATH: Duration = Duration::from_millis(250);
+
+/// What the connections of one part have used.
+#[derive(Debug)]
+struct Meter {
+    bucket: Bucket,
+    since: Instant,
+}
+
+impl Meter {
+    fn shared(rate: Rate) -> Arc<Mutex<Self>> {
+        let (bucket, since) = (Bucket::new(rate), Instant::now());
+        Arc::new(Mutex::new(Self { bucket, since }))
+    }
+
+    /// The clock is asked under the lock: else it would seem to go back between threads.
+    fn with<T>(meter: &Mutex<Self>, act: impl FnOnce(&mut Bucket, Millis) -> T) -> T {
+        let mut meter = meter.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = Millis::try_from(meter.since.elapsed().as_millis()).unwrap_or(Millis::MAX);
+        act(&mut meter.bucket, now)
+    }
+}
+
+/// The meters of all parts of the network.
+#[derive(Debug)]
+pub(crate) struct Meters {
+    rate: Rate,
+    parts: HashMap<Part, Arc<Mutex<Meter>>>,
+}
+
+impl Meters {
+    pub(crate) fn new(rate: Rate) -> Self {
+        Self {
+            rate,
+            parts: HashMap::new(),
+        }
+    }
+
+    /// The pace of one more connection, with somebody at this address.
+    pub(crate) fn pace(&mut self, address: &Multiaddr) -> Pace {
+        let meter = match Part::of(address) {
+            Some(part) => self.meter(part),
+            None => Meter::shared(self.rate),
+        };
+        Pace { meter, pause: None }
+    }
+
+    fn meter(&mut self, part: Part) -> Arc<Mutex<Meter>> {
+        if self.parts.len() >= SENDERS && !self.parts.contains_key(&part) {
+            self.parts.retain(|_, meter| {
+                Arc::strong_count(meter) > 1 || !Meter::with(meter, Bucket::has_drained)
+            });
+        }
+        Arc::clone(
+            self.parts
+                .entry(part)
+                .or_insert_with(|| Meter::shared(self.rate)),
+        )
+    }
+}
+
+/// The pace of one connection.
+#[derive(Debug)]
+pub(crate) struct Pace {
+    meter: Arc<Mutex<Meter>>,
+    pause: Option<Delay>,
+}
+
+impl Pace {
+    /// So much came. Beyond what may come at once, the next has to wait.
+    pub(crate) fn pay(&self, much: usize) {
+        Meter::with(&self.meter, |bucket, now| bucket.charge(much as u64, now));
+    }
+
+    /// How long the next has to wait.
+    fn wait(&self) -> Option<Duration> {
+        Meter::with(&self.meter, Bucket::overdrawn).map(Duration::from_millis)
+    }
+
+    /// Ready when the next may come.
+    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        loop {
+            if let Some(pause) = &mut self.pause {
+                std::task::ready!(pause.poll_unpin(cx));
+                self.pause = None;
+            }
+            match self.wait() {
+                // Others of this part may have sent more meanwhile.
+                Some(wait) => self.pause = Some(Delay::new(wait + BREATH)),
+                None => return Poll::Ready(()),
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn pace(meters: &mut Meters, address: &str) -> Pace {
+        meters.pace(&address.parse().unwrap())
+    }
+
+    #[test]
+    fn connections_of_one_part_share_what_it_may() {
+        let mut meters = Meters::new(Rate {
+            burst: 100,
+            second: 1,
+        });
+        let one = pace(&mut meters, "/ip4/8.8.8.8/tcp/1");
+        let (same, other) = (
+            pace(&mut meters, "/ip4/8.8.4.4/udp/2/quic-v1"),
+            pace(&mut meters, "/ip4/9.9.9.9/tcp/1"),
+        );
+        one.pay(100);
+        assert_eq!(same.wait(), None);
+        one.pay(60_000);
+        assert!(same.wait().is_some());
+        assert_eq!(other.wait(), None);
+        // Coming again changes nothing.
+        drop((one, same));
+        assert!(pace(&mut meters, "/ip4/8.8.1.1/tcp/1").wait().is_some());
+    }
+}

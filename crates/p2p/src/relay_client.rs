@@ -1,0 +1,93 @@
+//! Asking others to pass on connections, with libp2p's relay client.
+//!
+//! libp2p 0.57's client panics when a relay's answer comes after this node no longer listens
+//! through it, which a relay can bring about by answering late. The answer is then for nobody:
+//! the panic, which comes before anything was changed, ends there.
+
+use std::{
+    panic::{AssertUnwindSafe, catch_unwind},
+    task::{Context, Poll},
+};
+
+use libp2p::{
+    Multiaddr, PeerId,
+    core::{Endpoint, transport::PortUse},
+    relay,
+    swarm::{
+        ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler, THandlerInEvent,
+        THandlerOutEvent, ToSwarm,
+    },
+};
+
+/// The client, which outlives answers for nobody.
+pub(crate) struct RelayClient(relay::client::Behaviour);
+
+impl RelayClient {
+    /// With its transport's other half.
+    pub(crate) fn new(client: relay::client::Behaviour) -> Self {
+        Self(client)
+    }
+}
+
+impl NetworkBehaviour for RelayClient {
+    type ConnectionHandler = <relay::client::Behaviour as NetworkBehaviour>::ConnectionHandler;
+    type ToSwarm = relay::client::Event;
+
+    fn handle_pending_outbound_connection(
+        &mut self,
+        connection: ConnectionId,
+        peer: Option<PeerId>,
+        addresses: &[Multiaddr],
+        role: Endpoint,
+    ) -> Result<Vec<Multiaddr>, ConnectionDenied> {
+        self.0
+            .handle_pending_outbound_connection(connection, peer, addresses, role)
+    }
+
+    fn handle_established_inbound_connection(
+        &mut self,
+        connection: ConnectionId,
+        peer: PeerId,
+        local: &Multiaddr,
+        remote: &Multiaddr,
+    ) -> Result<THandler<Self>, ConnectionDenied> {
+        self.0
+            .handle_established_inbound_connection(connection, peer, local, remote)
+    }
+
+    fn handle_established_outbound_connection(
+        &mut self,
+        connection: ConnectionId,
+        peer: PeerId,
+        address: &Multiaddr,
+        role: Endpoint,
+        port: PortUse,
+    ) -> Result<THandler<Self>, ConnectionDenied> {
+        self.0
+            .handle_established_outbound_connection(connection, peer, address, role, port)
+    }
+
+    fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
+        self.0.on_swarm_event(event);
+    }
+
+    fn on_connection_handler_event(
+        &mut self,
+        peer: PeerId,
+        connection: ConnectionId,
+        event: THandlerOutEvent<Self>,
+    ) {
+        let client = &mut self.0;
+        let take = || client.on_connection_handler_event(peer, connection, event);
+        if catch_unwind(AssertUnwindSafe(take)).is_err() {
+            tracing::debug!(%peer, "a relay responded too late");
+        }
+    }
+
+    fn poll(
+        &mut self,
+        cx: &mut Context<'_>,
+    ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
+        self.0.poll(cx)
+    }
+}

@@ -1,0 +1,73 @@
+//! What this node answers when it is asked for records.
+
+use libp2p::PeerId;
+use ourspace_protocol::{
+    account::Account,
+    limits,
+    machine::rows,
+    message::{Message, Short},
+    record::SignedRecord,
+    verify::Verified,
+};
+
+use super::{Do, Gossip, send};
+use crate::dht::RowStore;
+
+/// Bytes of records in one answer's frame.
+const ANSWER: usize = limits::FRAME_BYTES - 1024;
+
+impl Gossip {
+    /// Answers hold this record too from now on, if its account is followed in public.
+    pub(in crate::task) fn offer_older(
+        &mut self,
+        account: Account,
+        record: Option<Verified<SignedRecord>>,
+    ) {
+        match record.filter(|_| self.heads.contains_key(&account)) {
+            Some(record) => self.older.insert(account, record),
+            None => self.older.remove(&account),
+        };
+    }
+
+    /// Answers with what is followed in public, and with rows of the DHT.
+    pub(super) fn answer(
+        &self,
+        (peer, id): (PeerId, u64),
+        accounts: &[(Account, Short)],
+        rows: &RowStore,
+    ) -> Vec<Do> {
+        let mut records = Vec::new();
+        for (account, known) in accounts {
+            match self.heads.get(account) {
+                Some(heads) if Short::of_heads(heads) == *known => {}
+                Some(heads) => {
+                    let older = self.older.get(account);
+                    let older = older.filter(|one| one.record().epoch == heads.epoch());
+                    records.extend(heads.iter().chain(older).map(|one| one.get().to_bytes()));
+                }
+                None => {
+                    let row = rows.row(&rows::key_of(*account)).map(rows::decode);
+                    let all = row.and_then(Result::ok).unwrap_or_default();
+                    records.extend(all.into_iter().map(<[u8]>::to_vec));
+                }
+            }
+        }
+        let mut out = Vec::new();
+        let mut part = Vec::new();
+        let mut size = 0;
+        for record in records {
+            if size + record.len() > ANSWER {
+                let records = std::mem::take(&mut part);
+                let last = false;
+                out.push(send(peer, &Message::Told { id, records, last }));
+                size = 0;
+            }
+            size += record.len() + 8;
+            part.push(record);
+        }
+        let last = true;
+        let records = part;
+        out.push(send(peer, &Message::Told { id, records, last }));
+        out
+    }
+}

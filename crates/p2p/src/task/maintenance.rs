@@ -1,0 +1,139 @@
+//! What is done now and then.
+
+use std::sync::Arc;
+
+use ourspace_protocol::{
+    account::Account, announcement::Announcement, machine::upkeep, time::Millis,
+};
+use tokio::sync::oneshot;
+
+use super::{Task, queries::For, swarm::row_key};
+use crate::handle::{Event, Stored};
+
+/// House is kept so often.
+const HOUSE: Millis = 10_000;
+/// A row of the DHT that nobody has put again for so long is forgotten.
+const ROW_LIVES: Millis = 7 * 24 * 60 * 60 * 1000;
+/// While no node of the DHT is known, it is looked so often whether one is.
+const LONELY: Millis = 500;
+/// Sessions that are remembered.
+const SESSIONS: usize = 1_024;
+
+impl Task {
+    pub(super) fn awake(&mut self) {
+        let now = self.now();
+        if self.gossip.wake().is_some_and(|at| at <= now) {
+            let out = self.gossip.awake(now);
+            self.carry_out(out);
+        }
+        let rows = &mut self.swarm.behaviour_mut().rows;
+        let heard = self.queries.settle(rows, now);
+        self.hear(heard);
+        if self.rows().kbuckets().all(|bucket| bucket.is_empty()) {
+            self.upkeep.wait(now + LONELY);
+        }
+        let gossip = &self.gossip;
+        let tasks = self
+            .upkeep
+            .awake(now, |account| gossip.members(account).len());
+        for task in tasks {
+            self.upkeep_task(task);
+        }
+        self.tick_ipfs(now);
+        if self.desk.reach.again.wake().is_some_and(|at| at <= now) {
+            self.dial_again(now);
+        }
+        if self.desk.house_at <= now {
+            self.desk.house_at = now + HOUSE;
+            self.keep_house(now);
+        }
+        if self.crowded().is_some_and(|at| at <= now) {
+            self.keep_connections(now);
+        }
+    }
+
+    fn upkeep_task(&mut self, task: upkeep::Task) {
+        let what = match task {
+            upkeep::Task::Put(_) => "upkeep_puts",
+            upkeep::Task::Look(_) => "upkeep_looks",
+            upkeep::Task::Search(_) => "upkeep_searches",
+            upkeep::Task::Provide(_) => "upkeep_announced",
+        };
+        self.count(what, 1);
+        let rows = &mut self.swarm.behaviour_mut().rows;
+        match task {
+            upkeep::Task::Put(account) => {
+                if self
+                    .gossip
+                    .heads(account)
+                    .is_some_and(|heads| !heads.is_empty())
+                {
+                    self.put_row(account, None);
+                }
+            }
+            upkeep::Task::Look(account) => {
+                let heads = self.gossip.heads(account).cloned().unwrap_or_default();
+                self.queries.look_after(rows, account, heads);
+            }
+            upkeep::Task::Search(account) => {
+                let why = For::Upkeep(account);
+                self.queries.find_providers(rows, row_key(account), why);
+            }
+            upkeep::Task::Provide(account) => {
+                if let Err(error) = rows.start_providing(row_key(account)) {
+                    tracing::debug!(%error, "could not announce as a provider");
+                }
+            }
+        }
+    }
+
+    pub(super) fn put_row(&mut self, account: Account, tell: Option<oneshot::Sender<Stored>>) {
+        let Some(heads) = self.gossip.heads(account) else {
+            return;
+        };
+        let connected = self.peers.iter().filter(|(_, peer)| peer.speaks);
+        let connected = connected.map(|(id, _)| *id).collect();
+        let rows = &mut self.swarm.behaviour_mut().rows;
+        self.queries.put(rows, (account, heads), connected, tell);
+    }
+
+    fn keep_house(&mut self, now: Millis) {
+        self.note_known();
+        self.note_newest(now);
+        let rows = &mut self.swarm.behaviour_mut().rows;
+        self.queries.probe(rows, now);
+        self.forget_unasked(now);
+        let before = now.saturating_sub(ROW_LIVES);
+        self.rows().store_mut().expire(before);
+        self.keep_reach(now);
+        self.check_public_address(now, false);
+        let gossip = &self.gossip;
+        self.upkeep
+            .mind(now, |account| gossip.members(account).len());
+        self.catch_up();
+        // A session that asks for nothing any more is forgotten; of more, the oldest.
+        while self.desk.sessions.len() > SESSIONS {
+            self.desk.sessions.pop_first();
+        }
+        while self.desk.early.len() > SESSIONS {
+            self.desk.early.pop_first();
+        }
+        self.tidy_ipfs(now);
+        self.keep_connections(now);
+    }
+
+    /// Tells of what did not fit when it came.
+    fn catch_up(&mut self) {
+        for account in std::mem::take(&mut self.desk.behind) {
+            let newest = self
+                .gossip
+                .heads(account)
+                .and_then(|heads| heads.newest())
+                .cloned();
+            if let Some(news) = newest.and_then(|record| Announcement::of(record, None).ok()) {
+                let (news, from) = (Arc::new(news), "here".to_owned());
+                self.tell(Event::News { news, from });
+            }
+        }
+    }
+}

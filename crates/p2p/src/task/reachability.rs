@@ -1,0 +1,221 @@
+//! Reachability: whether others can dial this node, and what follows from that.
+//!
+//! An address counts once AutoNAT has reached it, a stranger has connected to it, or the user has
+//! configured it. Until an IPv4 address does, the node holds reservations on relays; when probes
+//! fail, it also stops serving the OurSpace DHT. A node that can be dialled relays for others.
+
+use std::collections::{BTreeSet, HashSet};
+
+use libp2p::{
+    Multiaddr,
+    kad::{self, RecordKey, store::RecordStore as _},
+};
+use ourspace_protocol::{seams::is_public, time::Millis};
+
+use super::{
+    Task,
+    external::External,
+    links::Links,
+    reconnect::Reconnect,
+    relays::{Relays, Wanted},
+};
+use crate::{
+    address::{host_name, is_ipv6, is_outside, is_quic, is_supported, port, without_peer},
+    autonat::Tried,
+    dial_filter,
+    dial_filter::{Neighbours, is_relayed},
+    metering::Meter,
+};
+
+/// Relays of a node that cannot be dialled.
+const RELAYS: usize = 2;
+/// Keys that this node provides and tells of again at once when its addresses change: so many
+/// in a turn.
+const TOLD: usize = 16;
+
+/// What is known of it.
+#[derive(Debug, Default)]
+pub(super) struct Reach {
+    /// Whether an IPv4 address has failed two probes, and none has worked since.
+    pub(super) probes_failed: bool,
+    pub(super) relays: Relays,
+    pub(super) links: Links,
+    roles: Roles,
+    pub(super) external: External,
+    /// What others are still to be told of the addresses that this node has now.
+    untold: Vec<RecordKey>,
+    /// Nodes that were lost.
+    pub(super) again: Reconnect,
+    /// What relays have carried for this node.
+    pub(super) relayed: Meter,
+    /// Who is in the same private networks.
+    pub(super) neighbours: Neighbours,
+}
+
+#[derive(Debug, Default)]
+struct Roles {
+    /// Whether the node only asks in the OurSpace DHT.
+    dht_client: bool,
+    relay: bool,
+}
+
+impl Reach {
+    pub(super) fn new(relayed: Meter, neighbours: Neighbours, configured: Vec<Multiaddr>) -> Self {
+        Self {
+            relayed,
+            neighbours,
+            external: External::new(configured),
+            ..Self::default()
+        }
+    }
+}
+
+/// Whether two addresses have the same transport and IP version.
+fn is_same_kind(one: &Multiaddr, other: &Multiaddr) -> bool {
+    (is_quic(one), is_ipv6(one)) == (is_quic(other), is_ipv6(other))
+}
+
+impl Task {
+    /// Somebody has tried one of this node's addresses.
+    pub(super) fn tried(&mut self, tried: &Tried) {
+        if self.is_wide(&tried.address) && !is_ipv6(&tried.address) {
+            let failed = &mut self.desk.reach.probes_failed;
+            *failed = !tried.works && (*failed || tried.failed > 1);
+        }
+        self.configured_address_tried(tried);
+        let now = self.now();
+        self.keep_reach(now);
+    }
+
+    /// Advertises an address.
+    pub(super) fn add_external(&mut self, address: &Multiaddr) {
+        if self.swarm.external_addresses().all(|one| one != address) {
+            self.swarm.add_external_address(address.clone());
+            self.external_added(address);
+        }
+    }
+
+    /// An address is advertised from now on.
+    pub(super) fn external_added(&mut self, address: &Multiaddr) {
+        let now = self.now();
+        self.ipfs.address_added(address, now);
+        self.moved();
+    }
+
+    /// A stranger at `remote` has connected: public addresses that this machine has itself work.
+    pub(super) fn confirm_own_addresses(&mut self, remote: &Multiaddr) {
+        let own = self.swarm.listeners();
+        let own =
+            own.filter(|own| is_outside(own) && !is_relayed(own) && is_same_kind(own, remote));
+        for address in own.cloned().collect::<Vec<_>>() {
+            self.add_external(&address);
+        }
+    }
+
+    /// A stranger who connected says which address it dialled: a forwarded port or 1:1 NAT. It may
+    /// lie, so AutoNAT decides where it can, and only the IP address is taken on its word.
+    pub(super) fn confirm_observed(&mut self, observed: &Multiaddr) {
+        let address = without_peer(observed);
+        let mut own = self.swarm.listeners();
+        let listens = own.any(|own| {
+            !is_relayed(own) && is_same_kind(own, &address) && port(own) == port(&address)
+        });
+        drop(own);
+        let plausible = is_outside(&address) && is_supported(&address) && !is_relayed(&address);
+        if !listens || !plausible || self.confirmed().any(|known| *known == address) {
+            return;
+        }
+        if self.swarm.behaviour_mut().reach.autonat.probe(&address) {
+            return;
+        }
+        let observed = &mut self.desk.reach.external.observed;
+        for old in observed.extract_if(.., |old| is_same_kind(old, &address)) {
+            self.swarm.remove_external_address(&old);
+        }
+        observed.push(address.clone());
+        self.add_external(&address);
+        self.swarm.behaviour_mut().reach.autonat.probe(&address);
+    }
+
+    /// The addresses by which others reach this node are not what they were.
+    pub(super) fn moved(&mut self) {
+        let provided = self.rows().store_mut().provided();
+        self.desk.reach.untold = provided.map(|record| record.key.clone()).collect();
+        let now = self.now();
+        self.keep_reach(now);
+    }
+
+    /// Adjusts relays and roles to whether others can dial this node.
+    pub(super) fn keep_reach(&mut self, now: Millis) {
+        // Many people have no IPv6, so that alone does not count.
+        let direct = self.confirmed().any(|address| !is_ipv6(address));
+        let dht_client = !direct && self.desk.reach.probes_failed;
+        if std::mem::replace(&mut self.desk.reach.roles.dht_client, dht_client) != dht_client {
+            let mode = match dht_client {
+                true => kad::Mode::Client,
+                false => kad::Mode::Server,
+            };
+            self.rows().set_mode(Some(mode));
+            tracing::info!(reachable = !dht_client, "reachability changed");
+        }
+        if std::mem::replace(&mut self.desk.reach.roles.relay, direct) != direct
+            && let Some(relay) = self.swarm.behaviour_mut().reach.relay.as_mut()
+        {
+            relay.switch(direct);
+        }
+        self.ipfs.set_reachable(direct);
+        self.keep_relays(self.wanted_relays(direct), now);
+        self.close_replaced_links(now);
+        self.resolve_configured_names(now);
+        self.tell_addresses();
+    }
+
+    fn wanted_relays(&self, direct: bool) -> Wanted {
+        let own: BTreeSet<&Multiaddr> = self.swarm.listeners().collect();
+        let mut confirmed = self.confirmed().filter(|address| !is_ipv6(address));
+        let (ourspace, total) = match direct {
+            false => (RELAYS, RELAYS),
+            true if confirmed.any(|address| own.contains(address)) => (0, 0),
+            // Some NATs let a probe in only because of a recent connection, and routers get new
+            // addresses. One stock relay covers both.
+            true => (0, 1),
+        };
+        Wanted { ourspace, total }
+    }
+
+    /// Addresses without a relay at which others reach this node.
+    pub(super) fn confirmed(&self) -> impl Iterator<Item = &Multiaddr> {
+        let all = self.swarm.external_addresses();
+        all.filter(|address| !is_relayed(address) && self.is_wide(address))
+    }
+
+    /// Whether an address is one for everybody. That a neighbour reaches this node in the network at
+    /// home says nothing of others, unless it listens on this machine alone.
+    fn is_wide(&self, address: &Multiaddr) -> bool {
+        let beyond = |own: &Multiaddr| {
+            !is_relayed(own) && dial_filter::ip(own).is_some_and(|own| !own.is_loopback())
+        };
+        // A name counts by the addresses that it resolves to.
+        host_name(address).is_none()
+            && (dial_filter::ip(address).is_none_or(is_public)
+                || !self.swarm.listeners().any(beyond))
+    }
+
+    /// Publishes provider records again, so that they carry the current addresses.
+    fn tell_addresses(&mut self) {
+        if self.desk.reach.untold.is_empty() {
+            return;
+        }
+        // What was left meanwhile must not be said again.
+        let provided = self.rows().store_mut().provided();
+        let provided: HashSet<RecordKey> = provided.map(|record| record.key.clone()).collect();
+        let untold = &mut self.desk.reach.untold;
+        untold.retain(|key| provided.contains(key));
+        let turn = untold.split_off(untold.len().saturating_sub(TOLD));
+        for key in turn {
+            if let Err(error) = self.rows().start_providing(key) {
+                tracing::debug!(%error, "could not publish a provider record");
+            }
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! The SQLite database: schema, locking, read snapshots and write transactions.
+
+pub(crate) mod blob_refs;
+pub(crate) mod compact;
+pub(crate) mod holdings;
+pub(crate) mod integrity;
+pub(crate) mod lock;
+pub(crate) mod reader;
+pub(crate) mod schema;
+pub(crate) mod settings;
+pub(crate) mod shared;
+pub(crate) mod writer;

@@ -1,0 +1,11 @@
+//! Feeds: records, trees, mirrors, timelines and threads.
+
+pub(crate) mod authored;
+pub(crate) mod media;
+pub(crate) mod mirror;
+pub(crate) mod records;
+pub(crate) mod renewal;
+pub(crate) mod served;
+pub(crate) mod thread;
+pub(crate) mod timeline;
+pub(crate) mod tree;

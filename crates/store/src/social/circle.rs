@@ -1,0 +1,49 @@
+//! Who is near to some accounts, asked of many others at once.
+
+use std::collections::HashSet;
+
+use ourspace_protocol::account::Account;
+
+use crate::{db::reader::Reader, error::StoreError};
+
+/// Whom some accounts follow in public: tells of many others whether they are within two hops of one of them.
+#[derive(Clone, Debug, Default)]
+pub struct Circle(HashSet<[u8; 20]>);
+
+impl Reader<'_> {
+    /// The circle of some accounts, as far as their feeds are here.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn circle(&self, of: &[Account]) -> Result<Circle, StoreError> {
+        let mut find = self.conn()?.prepare_cached(
+            "SELECT followee FROM account JOIN edge ON follower = number WHERE address = ?",
+        )?;
+        let mut all = HashSet::new();
+        for account in of {
+            for followee in find.query_map([account.0], |row| row.get(0))? {
+                all.insert(followee?);
+            }
+        }
+        Ok(Circle(all))
+    }
+
+    /// Whether somebody is followed by one of these accounts, or by somebody whom one of them follows.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn is_in(&self, circle: &Circle, who: Account) -> Result<bool, StoreError> {
+        if circle.0.contains(&who.0) {
+            return Ok(true);
+        }
+        let mut find = self.conn()?.prepare_cached(
+            "SELECT address FROM edge JOIN account ON number = follower WHERE followee = ?",
+        )?;
+        for follower in find.query_map([who.0], |row| row.get::<_, [u8; 20]>(0))? {
+            if circle.0.contains(&follower?) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,19 @@
+//! Row encodings and the SQL of single tables, below transactions.
+
+pub(crate) mod buckets;
+pub(crate) mod codec;
+pub(crate) mod columns;
+pub(crate) mod dir_blocks;
+pub(crate) mod dir_codec;
+pub(crate) mod edges;
+pub(crate) mod feed;
+pub(crate) mod items;
+pub(crate) mod listing;
+pub(crate) mod pending;
+pub(crate) mod replies;
+pub(crate) mod search;
+pub(crate) mod search_buffer;
+pub(crate) mod tokenizer;
+pub(crate) mod values;
+pub(crate) mod verified_cache;
+pub(crate) mod view;

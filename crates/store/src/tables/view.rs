@@ -1,0 +1,12 @@
+//! What everything that reads items is given.
+
+use rusqlite::Connection;
+
+use crate::tables::codec::Codec;
+
+/// A state of the database and what reads it: a snapshot, or a change under way.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct View<'v> {
+    pub(crate) conn: &'v Connection,
+    pub(crate) codec: &'v Codec,
+}

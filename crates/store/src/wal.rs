@@ -1,0 +1,27 @@
+//! The log of changes beside the database: SQLite appends to it, and takes it over into the database
+//! now and then, but leaves what was in it until it is written over.
+
+use std::{sync::PoisonError, time::Duration};
+
+use crate::{error::StoreError, store::Store};
+
+/// How long is waited for those who read.
+const READER_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl Store {
+    /// Takes all of the log over into the database, and empties it: what was deleted is in neither
+    /// of the two then. Says whether it is empty; it is not where somebody still reads an older
+    /// state after five seconds.
+    ///
+    /// # Errors
+    /// [`StoreError::ReadersOnly`], [`StoreError`] of the database.
+    pub fn empty_log(&self) -> Result<bool, StoreError> {
+        let writing = self.writing()?;
+        let side = writing.side.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = writing.turns.next()?;
+        side.conn.busy_timeout(READER_TIMEOUT)?;
+        let sql = "PRAGMA wal_checkpoint(TRUNCATE)";
+        let busy: i64 = side.conn.query_row(sql, [], |row| row.get(0))?;
+        Ok(busy == 0)
+    }
+}

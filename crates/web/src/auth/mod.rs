@@ -1,0 +1,193 @@
+//! The door: who may use the app.
+//!
+//! Other programs and other people of this machine reach its loopback address too, and so does
+//! every web page that its browser shows. So a request must call this server by one of its own
+//! names, whatever changes something must come from one of its own pages, and all but the door
+//! itself must show the key of the home, which a browser gets by the link that the program prints.
+
+mod headers;
+mod hosts;
+mod key;
+
+use axum::http::{
+    HeaderName, Method,
+    header::{COOKIE, ORIGIN},
+    request::Parts,
+};
+
+use ourspace_protocol::time::Millis;
+
+pub(crate) use headers::safe;
+pub use hosts::Hosts;
+pub use key::Key;
+
+const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
+
+/// Why a request is not let in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Refusal {
+    /// It is meant for another host.
+    Misdirected,
+    /// Another site's page wants to change or read something.
+    Foreign,
+    /// It shows no key.
+    Locked,
+}
+
+/// The door of one app.
+#[derive(Clone, Debug)]
+pub(crate) struct Auth {
+    hosts: Hosts,
+    key: Key,
+    /// Of the cookie. Browsers give cookies to all ports of a host, so it names the port.
+    cookie: String,
+}
+
+impl Auth {
+    pub(crate) fn new(hosts: Hosts, key: Key) -> Self {
+        let cookie = format!("ourspace-{}", hosts.port());
+        Self { hosts, key, cookie }
+    }
+
+    /// Whether a request may change something, or see what it asks for. What is `open` is for
+    /// everybody who comes by a right name.
+    pub(crate) fn check(&self, request: &Parts, open: bool) -> Result<(), Refusal> {
+        self.called_rightly(request)?;
+        // Browsers name an origin where a script of another one reads, as from a stream of events.
+        let only_looks = matches!(request.method, Method::GET | Method::HEAD)
+            && !request.headers.contains_key(ORIGIN);
+        if !only_looks && !self.is_own(request) {
+            return Err(Refusal::Foreign);
+        }
+        match open || self.shows_key(request) {
+            true => Ok(()),
+            false => Err(Refusal::Locked),
+        }
+    }
+
+    /// The same for what programs ask for: one that is no browser lacks the key and nothing else.
+    pub(crate) fn check_program(&self, request: &Parts) -> Result<(), Refusal> {
+        let is_browser = [&SEC_FETCH_SITE, &ORIGIN]
+            .iter()
+            .any(|name| request.headers.contains_key(*name));
+        match self.check(request, false) {
+            Err(Refusal::Foreign) if !is_browser => Err(Refusal::Locked),
+            checked => checked,
+        }
+    }
+
+    /// Whether a request comes from a page of this server: every browser says so in one way or
+    /// the other. What says neither is no browser, and has no business with forms.
+    fn is_own(&self, request: &Parts) -> bool {
+        let text = |name: &HeaderName| {
+            let value = request.headers.get(name);
+            value.map(|value| value.to_str().unwrap_or("?"))
+        };
+        let site = text(&SEC_FETCH_SITE).map(|site| site == "same-origin");
+        let origin = text(&ORIGIN).map(|origin| self.hosts.is_origin(origin));
+        match (site, origin) {
+            (Some(site), Some(origin)) => site && origin,
+            (Some(one), None) | (None, Some(one)) => one,
+            (None, None) => false,
+        }
+    }
+
+    fn shows_key(&self, request: &Parts) -> bool {
+        let cookies = request.headers.get_all(COOKIE).iter();
+        let cookies = cookies.filter_map(|value| value.to_str().ok());
+        let mut pairs = cookies
+            .flat_map(|value| value.split(';'))
+            .filter_map(|pair| pair.trim().split_once('='));
+        pairs.any(|(name, value)| name == self.cookie && self.key.is_cookie(value))
+    }
+
+    /// Whether a request calls this server by one of its own names.
+    pub(crate) fn called_rightly(&self, request: &Parts) -> Result<(), Refusal> {
+        match self.hosts.allow(request) {
+            true => Ok(()),
+            false => Err(Refusal::Misdirected),
+        }
+    }
+
+    /// What a program shows that is let in to the API under this name since this time.
+    pub(crate) fn token(&self, made: Millis, name: &str) -> String {
+        self.key.token(made, name)
+    }
+
+    /// Lets a browser in that has followed the link: gives the cookie to set. It lasts a year.
+    pub(crate) fn enter(&self, code: &str) -> Option<String> {
+        self.key.is_code(code).then(|| {
+            format!(
+                "{}={}; Path=/; Max-Age=31536000; HttpOnly; SameSite=Strict",
+                self.cookie,
+                self.key.cookie()
+            )
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::SocketAddr;
+
+    use axum::http::Request;
+
+    use super::*;
+
+    fn auth() -> Auth {
+        let address = SocketAddr::from(([127, 0, 0, 1], 7878));
+        Auth::new(Hosts::loopback(address), Key::new([7; 32]))
+    }
+
+    fn check(method: &str, headers: &[(&str, &str)], open: bool) -> Result<(), Refusal> {
+        let request = Request::builder().method(method).uri("/");
+        let request = headers
+            .iter()
+            .fold(request, |all, (name, value)| all.header(*name, *value));
+        auth().check(&request.body(()).unwrap().into_parts().0, open)
+    }
+
+    const HOST: (&str, &str) = ("host", "127.0.0.1:7878");
+
+    #[test]
+    fn only_own_pages_change_anything() {
+        let refused = Err(Refusal::Foreign);
+        let own = ("sec-fetch-site", "same-origin");
+        for (headers, expected) in [
+            (vec![], refused),
+            (vec![own], Ok(())),
+            (vec![("origin", "http://127.0.0.1:7878")], Ok(())),
+            (vec![("origin", "http://localhost:7878")], Ok(())),
+            (vec![("origin", "http://127.0.0.1:7879")], refused),
+            (vec![("origin", "https://127.0.0.1:7878")], refused),
+            (vec![("origin", "null")], refused),
+            (vec![("origin", "http://a.example"), own], refused),
+            (vec![("sec-fetch-site", "same-site")], refused),
+            (vec![("sec-fetch-site", "cross-site")], refused),
+            (vec![("sec-fetch-site", "none")], refused),
+        ] {
+            let headers = [&[HOST][..], &headers].concat();
+            assert_eq!(check("POST", &headers, true), expected, "{headers:?}");
+        }
+    }
+
+    #[test]
+    fn the_key_opens_and_nothing_else_does() {
+        let cookie = auth().enter(&Key::new([7; 32]).code()).unwrap();
+        let pair = cookie.split(';').next().unwrap();
+        let among = format!("other=1; {pair}");
+        let wrong = pair.replace("7878", "7879");
+        assert_eq!(check("GET", &[HOST, ("cookie", pair)], false), Ok(()));
+        assert_eq!(check("GET", &[HOST, ("cookie", &among)], false), Ok(()));
+        assert_eq!(check("GET", &[HOST], true), Ok(()));
+        for cookie in ["", "ourspace-7878=", "ourspace-7878=00", &wrong] {
+            let headers = [HOST, ("cookie", cookie)];
+            assert_eq!(check("GET", &headers, false), Err(Refusal::Locked));
+        }
+        let host = ("host", "a.example");
+        let headers = [host, ("cookie", pair)];
+        assert_eq!(check("GET", &headers, false), Err(Refusal::Misdirected));
+        assert_eq!(auth().enter(&Key::new([8; 32]).code()), None);
+        assert!(cookie.contains("HttpOnly") && cookie.contains("SameSite=Strict"));
+    }
+}

@@ -1,0 +1,311 @@
+//! The languages of the app: texts lie in `locales`, one file for each language, in Fluent.
+//!
+//! What a language does not have is said in English; a test finds such texts.
+
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use axum::http::{HeaderMap, header::ACCEPT_LANGUAGE};
+use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentBundle};
+use ourspace_protocol::time::{Millis, rfc3339};
+use unic_langid::LanguageIdentifier;
+
+/// A language: its tag, its own name, whether it is written from right to left, its texts.
+const LANGUAGES: [(&str, &str, bool, &str); 4] = [
+    ("en", "English", false, include_str!("../locales/en.ftl")),
+    ("de", "Deutsch", false, include_str!("../locales/de.ftl")),
+    ("es", "Español", false, include_str!("../locales/es.ftl")),
+    ("ar", "العربية", true, include_str!("../locales/ar.ftl")),
+];
+
+struct Language {
+    tag: &'static str,
+    rtl: bool,
+    texts: FluentBundle<FluentResource>,
+}
+
+static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
+    let languages = LANGUAGES.iter();
+    let made = languages.map(|(tag, _, rtl, texts)| {
+        let id: LanguageIdentifier = tag.parse().unwrap_or_default();
+        let mut bundle = FluentBundle::new_concurrent(vec![id]);
+        // Pages mark foreign names themselves.
+        bundle.set_use_isolating(false);
+        // What cannot be read is left out; a test looks that there is nothing of the kind.
+        let texts = FluentResource::try_new((*texts).to_owned());
+        bundle.add_resource_overriding(texts.unwrap_or_else(|(texts, _)| texts));
+        Language {
+            tag,
+            rtl: *rtl,
+            texts: bundle,
+        }
+    });
+    made.collect()
+});
+
+/// What the page says that checks a feed in anybody's browser. It lies at hosts that know no languages, so it has
+/// all of them with it.
+const READER: [&str; 9] = [
+    "reader-checking",
+    "reader-genuine",
+    "reader-altered",
+    "reader-unchecked",
+    "reader-file-altered",
+    "reader-file-absent",
+    "reader-not-shown",
+    "reader-play",
+    "reader-follow",
+];
+
+/// These texts as a script: by language, then by key. `{x}` stands for a name.
+pub(crate) fn of_reader() -> String {
+    let languages = ALL.iter().map(|language| {
+        let words = Locale(language);
+        let texts = READER.iter().map(|key| (*key, words.x(key, "{x}")));
+        let direction = ("dir", words.direction().to_owned());
+        let texts: BTreeMap<&str, String> = texts.chain([direction]).collect();
+        (language.tag, texts)
+    });
+    let all: BTreeMap<_, _> = languages.collect();
+    // Maps of strings are always JSON.
+    let all = serde_json::to_string(&all).unwrap_or_default();
+    format!("export default {all};\n")
+}
+
+/// What is counted. Templates lend some numbers and give others.
+pub(crate) trait Number {
+    fn number(self) -> i64;
+}
+
+macro_rules! numbers {
+    ($($number:ty),*) => {$(
+        impl Number for $number {
+            fn number(self) -> i64 {
+                i64::try_from(self).unwrap_or(i64::MAX)
+            }
+        }
+
+        impl Number for &$number {
+            fn number(self) -> i64 {
+                (*self).number()
+            }
+        }
+    )*};
+}
+
+numbers!(i32, u64, usize);
+
+/// The words of one language.
+#[derive(Clone, Copy)]
+pub(crate) struct Locale(&'static Language);
+
+impl std::fmt::Debug for Locale {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.0.tag)
+    }
+}
+
+impl Locale {
+    /// Those of a tag, if there are any.
+    pub(crate) fn of(tag: &str) -> Option<Self> {
+        ALL.iter().find(|one| one.tag == tag).map(Self)
+    }
+
+    /// Those that a browser asks for.
+    pub(crate) fn wanted(headers: &HeaderMap) -> Self {
+        let wanted = headers.get(ACCEPT_LANGUAGE);
+        let wanted = wanted.and_then(|value| value.to_str().ok());
+        // In the order in which they stand: no browser sorts them otherwise.
+        let mut tags = wanted.unwrap_or_default().split(',');
+        let found = tags.find_map(|tag| {
+            let tag = tag.trim().split([';', '-']).next().unwrap_or_default();
+            Self::of(&tag.to_ascii_lowercase())
+        });
+        found.unwrap_or_else(Self::english)
+    }
+
+    pub(crate) fn english() -> Self {
+        let first: &'static [Language] = &ALL;
+        #[expect(clippy::indexing_slicing, reason = "English is always there")]
+        Self(&first[0])
+    }
+
+    /// All languages: tag and own name.
+    pub(crate) fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
+        LANGUAGES.iter().map(|(tag, name, ..)| (*tag, *name))
+    }
+
+    /// Its tag (BCP 47).
+    pub(crate) fn tag(self) -> &'static str {
+        self.0.tag
+    }
+
+    /// In which direction it is written, as HTML says it.
+    pub(crate) fn direction(self) -> &'static str {
+        if self.0.rtl { "rtl" } else { "ltr" }
+    }
+
+    /// A text.
+    pub(crate) fn t(self, key: &str) -> String {
+        self.say(key, None)
+    }
+
+    /// A text about a number, `$n`.
+    pub(crate) fn n(self, key: &str, number: impl Number) -> String {
+        let number = number.number();
+        let mut args = FluentArgs::new();
+        args.set("n", FluentValue::from(number));
+        self.say(key, Some(&args))
+    }
+
+    /// A text about something that has a name, `$x`.
+    pub(crate) fn x(self, key: &str, name: &str) -> String {
+        let mut args = FluentArgs::new();
+        args.set("x", FluentValue::from(name));
+        self.say(key, Some(&args))
+    }
+
+    fn say(self, key: &str, args: Option<&FluentArgs<'_>>) -> String {
+        for language in [self, Self::english()] {
+            let texts = &language.0.texts;
+            let pattern = texts.get_message(key).and_then(|message| message.value());
+            if let Some(pattern) = pattern {
+                return texts
+                    .format_pattern(pattern, args, &mut Vec::new())
+                    .into_owned();
+            }
+        }
+        key.to_owned()
+    }
+
+    /// How long ago something was: `5 min`, `yesterday`, `27 Nov 2026`.
+    pub(crate) fn ago(self, at: Millis, now: Millis) -> String {
+        const MINUTE: Millis = 60_000;
+        const HOUR: Millis = 60 * MINUTE;
+        const DAY: Millis = 24 * HOUR;
+        match now.saturating_sub(at) {
+            0..MINUTE => self.t("time-now"),
+            past @ MINUTE..HOUR => self.n("time-minutes", past / MINUTE),
+            past @ HOUR..DAY => self.n("time-hours", past / HOUR),
+            past if past < 7 * DAY => self.n("time-days", past / DAY),
+            _ => self.day(at),
+        }
+    }
+
+    /// A day by its name.
+    fn day(self, at: Millis) -> String {
+        let date = rfc3339(at);
+        let part = |from: usize, to: usize| date.get(from..to).unwrap_or_default();
+        let mut args = FluentArgs::new();
+        args.set("day", part(8, 10).trim_start_matches('0').to_owned());
+        args.set("month", self.t(&format!("month-{}", part(5, 7))));
+        args.set("year", part(0, 4).to_owned());
+        self.say("time-day", Some(&args))
+    }
+
+    /// A size in the largest unit that fits.
+    pub(crate) fn size(self, bytes: &u64) -> String {
+        const UNITS: [&str; 4] = ["kB", "MB", "GB", "TB"];
+        let mut size = bytes.div_ceil(1_000);
+        let mut unit = 0;
+        while size >= 1_000 && unit + 1 < UNITS.len() {
+            size = size.div_ceil(1_000);
+            unit += 1;
+        }
+        let size = format!("{size}\u{a0}{}", UNITS.get(unit).unwrap_or(&""));
+        match self.0.rtl {
+            // The number stands before its unit there, too.
+            true => format!("\u{2066}{size}\u{2069}"),
+            false => size,
+        }
+    }
+}
+
+/// The keys of every language, for the test that compares them.
+#[cfg(test)]
+fn keys(texts: &str) -> BTreeMap<String, String> {
+    let lines = texts.lines();
+    let messages = lines.filter(|line| !line.starts_with([' ', '#', '}']) && line.contains('='));
+    messages
+        .filter_map(|line| line.split_once('='))
+        .map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned()))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{collections::BTreeSet, fs, path::Path};
+
+    use super::*;
+
+    #[test]
+    fn every_language_has_every_text() {
+        let (_, _, _, english) = LANGUAGES[0];
+        let english: BTreeSet<String> = keys(english).into_keys().collect();
+        for (tag, _, _, texts) in LANGUAGES {
+            let parsed = FluentResource::try_new(texts.to_owned());
+            assert!(parsed.is_ok(), "{tag}: {:?}", parsed.unwrap_err().1);
+            let own: BTreeSet<String> = keys(texts).into_keys().collect();
+            let missing: Vec<_> = english.difference(&own).collect();
+            assert!(missing.is_empty(), "{tag} lacks {missing:?}");
+            let surplus: Vec<_> = own.difference(&english).collect();
+            assert!(surplus.is_empty(), "only {tag} has {surplus:?}");
+        }
+    }
+
+    /// Every text that a page or a button names is there, and none is left over.
+    #[test]
+    fn what_pages_say_is_there() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let (mut named, mut all) = (BTreeSet::new(), String::new());
+        for folder in ["templates", "src", "src/pages", "src/show", "src/door"] {
+            for file in fs::read_dir(root.join(folder)).unwrap() {
+                let path = file.unwrap().path();
+                let Ok(text) = fs::read_to_string(&path) else {
+                    continue;
+                };
+                for call in [".t(\"", ".n(\"", ".x(\"", "say(\""] {
+                    let calls = text.split(call).skip(1);
+                    named
+                        .extend(calls.filter_map(|rest| rest.split('"').next().map(str::to_owned)));
+                }
+                all.push_str(&text);
+            }
+        }
+        let (_, _, _, english) = LANGUAGES[0];
+        let there: BTreeSet<String> = keys(english).into_keys().collect();
+        let missing: Vec<_> = named.difference(&there).collect();
+        assert!(missing.is_empty(), "named and not there: {missing:?}");
+        let made = |key: &&String| !key.starts_with("month-") && !key.starts_with("reason-");
+        // Some keys are passed on before they are said.
+        let unnamed = |key: &&String| !all.contains(&format!("\"{key}\""));
+        let unused: Vec<_> = there.iter().filter(made).filter(unnamed).collect();
+        assert!(unused.is_empty(), "there and never named: {unused:?}");
+    }
+
+    #[test]
+    fn a_browser_gets_what_it_asks_for() {
+        let wanted = |text: &str| {
+            let mut headers = HeaderMap::new();
+            headers.insert(ACCEPT_LANGUAGE, text.parse().unwrap());
+            Locale::wanted(&headers).tag()
+        };
+        assert_eq!(wanted("de-AT,de;q=0.9,en;q=0.8"), "de");
+        assert_eq!(wanted("fr,ar-EG;q=0.7,en;q=0.5"), "ar");
+        assert_eq!(wanted("fr"), "en");
+        assert_eq!(Locale::wanted(&HeaderMap::new()).tag(), "en");
+        assert_eq!(Locale::of("ar").unwrap().direction(), "rtl");
+    }
+
+    #[test]
+    fn times_and_sizes_are_short() {
+        let english = Locale::of("en").unwrap();
+        let now = 1_796_000_000_000;
+        assert_eq!(english.ago(now + 5_000, now), "now");
+        assert_eq!(english.ago(now - 5 * 60_000, now), "5 min");
+        assert_eq!(english.ago(now - 30 * 24 * 3_600_000, now), "31 Oct 2026");
+        assert_eq!(english.size(&0), "0\u{a0}kB");
+        assert_eq!(english.size(&1_500_000), "2\u{a0}MB");
+        let arabic = Locale::of("ar").unwrap();
+        assert_eq!(arabic.size(&0), "\u{2066}0\u{a0}kB\u{2069}");
+    }
+}

@@ -1,0 +1,55 @@
+//! What is packed to be taken along, or taken in from elsewhere, while pages show how far it is.
+
+use std::{
+    fs::File,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use ourspace_node::import::Report;
+
+/// What is going on, or how it ended.
+#[derive(Debug, Default)]
+pub(crate) struct ImportExport(Mutex<State>);
+
+/// How far it is.
+#[derive(Clone, Debug, Default)]
+pub(crate) enum State {
+    #[default]
+    Nothing,
+    Going {
+        done: u64,
+        total: u64,
+    },
+    /// The site, packed.
+    Packed(Arc<File>),
+    Taken(Report),
+    Failed(String),
+}
+
+impl ImportExport {
+    pub(crate) fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Begins something, where nothing goes on.
+    pub(crate) fn begin(&self) -> bool {
+        let mut state = self.state();
+        if matches!(*state, State::Going { .. }) {
+            return false;
+        }
+        *state = State::Going { done: 0, total: 0 };
+        true
+    }
+
+    /// Notes how far it is.
+    pub(crate) fn step(&self, done: impl FnOnce(u64) -> u64, total: Option<u64>) {
+        if let State::Going {
+            done: before,
+            total: known,
+        } = &mut *self.state()
+        {
+            *before = done(*before);
+            *known = total.unwrap_or(*known);
+        }
+    }
+}

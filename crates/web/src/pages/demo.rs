@@ -1,0 +1,51 @@
+//! Starts and removes the demo accounts.
+
+use axum::{Form, response::Response};
+use serde::Deserialize;
+use tokio::sync::Mutex;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, broken, go},
+};
+
+/// Serializes requests that start the demo.
+static STARTING: Mutex<()> = Mutex::const_new(());
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Wanted {
+    /// Sent to remove the demo.
+    leave: Option<String>,
+}
+
+pub(super) async fn look(request: PageRequest, Form(wanted): Form<Wanted>) -> Response {
+    if wanted.leave.is_some() {
+        request.node().daemon().stop_demo();
+        return request.answer(remove).await;
+    }
+    // A task of its own goes on if the user navigates away.
+    let starting = tokio::spawn(start(request));
+    starting.await.unwrap_or_else(|error| broken(&error))
+}
+
+async fn start(request: PageRequest) -> Response {
+    let _starting = STARTING.lock().await;
+    let started = request.node().daemon().start_demo().await;
+    request
+        .answer(move |request| match started {
+            Ok(accounts) => {
+                request.node().follow_demo(accounts)?;
+                Ok(go("/"))
+            }
+            Err(why) => {
+                remove(request)?;
+                Err(PageError::refused(why))
+            }
+        })
+        .await
+}
+
+fn remove(request: &PageRequest) -> Result<Response, PageError> {
+    request.node().remove_demo()?;
+    Ok(go("/"))
+}

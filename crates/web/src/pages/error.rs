@@ -1,0 +1,246 @@
+//! What goes wrong, said to people: what they can mend themselves in their words, what they cannot
+//! without details, which the log has.
+
+use axum::http::StatusCode;
+use ourspace_media::MediaError;
+use ourspace_node::{
+    HomeError,
+    api::{FollowsError, ModerationError, ReactionError, TargetError},
+    attach::AttachError,
+    backup::BackupError,
+    devices::DevicesError,
+    follows::FollowError,
+    import::ImportError,
+    mirror::MirrorError,
+    notices::ThreadError,
+    publish::PublishError,
+    read::ReadError,
+    webfeeds::WebFeedError,
+};
+use ourspace_protocol::verify::Refusal;
+use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::JoinError};
+
+use crate::{i18n::Locale, site::FindError, uploads::UploadError};
+
+/// Why there is no page, or why something was not done.
+#[derive(Debug)]
+pub(crate) struct PageError {
+    status: StatusCode,
+    /// What to tell; a general text where it is empty.
+    text: String,
+    /// The text for it in the languages of the app, where there is one.
+    key: Option<&'static str>,
+}
+
+impl PageError {
+    /// There is no such thing.
+    pub(super) fn absent() -> Self {
+        Self {
+            status: StatusCode::NOT_FOUND,
+            text: String::new(),
+            key: None,
+        }
+    }
+
+    /// What a person asked for cannot be done, for a reason that they can mend.
+    pub(super) fn refused(why: impl std::fmt::Display) -> Self {
+        Self {
+            status: StatusCode::UNPROCESSABLE_ENTITY,
+            text: why.to_string(),
+            key: None,
+        }
+    }
+
+    /// The same, for a reason that the app has a text for.
+    pub(super) fn known(key: &'static str) -> Self {
+        Self {
+            status: StatusCode::UNPROCESSABLE_ENTITY,
+            text: String::new(),
+            key: Some(key),
+        }
+    }
+
+    /// Adds what exactly is wrong.
+    pub(super) fn because(self, why: &impl std::fmt::Display) -> Self {
+        let text = why.to_string();
+        Self { text, ..self }
+    }
+
+    /// Tells the text with this key, if there is one, and else what the error says.
+    fn told(error: &impl std::fmt::Display, key: Option<&'static str>) -> Self {
+        key.map_or_else(|| Self::refused(error), Self::known)
+    }
+
+    /// Something failed that no person can mend here.
+    pub(super) fn failed(error: impl std::fmt::Display) -> Self {
+        tracing::error!(%error, "could not build a page");
+        Self {
+            status: StatusCode::INTERNAL_SERVER_ERROR,
+            text: String::new(),
+            key: None,
+        }
+    }
+
+    /// What is told, and with which status.
+    pub(super) fn said(self, words: Locale) -> (StatusCode, String) {
+        let text = match (self.key, self.text.is_empty(), self.status) {
+            (Some(key), true, _) => words.t(key),
+            (Some(key), false, _) => format!("{} ({})", words.t(key), self.text),
+            (None, false, _) => self.text,
+            (None, true, StatusCode::NOT_FOUND) => words.t("trouble-absent"),
+            (None, true, _) => words.t("trouble-failed"),
+        };
+        (self.status, text)
+    }
+}
+
+/// Errors of reading: nothing that a person has done.
+macro_rules! failures {
+    ($($error:ty),*) => {$(
+        impl From<$error> for PageError {
+            fn from(error: $error) -> Self {
+                Self::failed(error)
+            }
+        }
+    )*};
+}
+
+/// Errors that say what to do.
+macro_rules! refusals {
+    ($($error:ty),*) => {$(
+        impl From<$error> for PageError {
+            fn from(error: $error) -> Self {
+                Self::refused(error)
+            }
+        }
+    )*};
+}
+
+failures!(HomeError, ReadError, FindError, std::io::Error);
+refusals!(FollowError, MirrorError);
+
+/// Errors that people meet, each with the key of its text. What is rare says it in English.
+macro_rules! known {
+    ($($error:ty: $key:expr),*) => {$(
+        impl From<$error> for PageError {
+            fn from(error: $error) -> Self {
+                let key: fn(&$error) -> Option<&'static str> = $key;
+                Self::told(&error, key(&error))
+            }
+        }
+    )*};
+}
+
+known!(
+    KeystoreError: |error| match error {
+        KeystoreError::WrongPassword => Some("password-wrong"),
+        KeystoreError::Malformed { .. } | KeystoreError::Unsupported { .. } => Some("return-no-key"),
+        _ => None,
+    },
+    BackupError: |error| match error {
+        BackupError::WrongPassword(_) | BackupError::Seal(SealError::WrongPassword) => {
+            Some("password-wrong")
+        }
+        BackupError::Seal(SealError::NotABackup) => Some("return-no-backup"),
+        BackupError::Seal(
+            SealError::Damaged { .. } | SealError::Truncated { .. } | SealError::Trailing { .. },
+        ) => Some("file-cut"),
+        _ => None,
+    },
+    JoinError: |_| Some("device-code-wrong"),
+    DevicesError: |error| match error {
+        DevicesError::Join(_) => Some("device-code-wrong"),
+        DevicesError::TooMany => Some("device-many"),
+        _ => None,
+    },
+    PublishError: |error| match error {
+        PublishError::Expired(_) => Some("device-over"),
+        PublishError::ClockBehind { .. } | PublishError::SignedAhead { .. } => Some("clock-wrong"),
+        PublishError::Outdated | PublishError::Behind => Some("feed-behind"),
+        PublishError::Refused(Refusal::EpochSuperseded) => Some("device-taken-back"),
+        _ => None,
+    },
+    ImportError: |error| match error {
+        ImportError::NotAFeed(_) | ImportError::Syntax { .. } | ImportError::Archive(_) => {
+            Some("moving-wrong")
+        }
+        ImportError::Truncated => Some("file-cut"),
+        _ => None,
+    },
+    WebFeedError: |error| match error {
+        WebFeedError::Address(_) => Some("people-nobody"),
+        WebFeedError::Private(_) => Some("web-private"),
+        _ => None,
+    }
+);
+
+impl From<AttachError> for PageError {
+    fn from(error: AttachError) -> Self {
+        let key = match &error {
+            AttachError::Media(MediaError::NotTaken { .. }) => "file-kind",
+            AttachError::Media(
+                MediaError::CutOff { .. } | MediaError::Damaged { .. } | MediaError::Decode(_),
+            ) => "file-damaged",
+            AttachError::Media(
+                MediaError::TooManyPixels { .. }
+                | MediaError::TooMuchMemory { .. }
+                | MediaError::TooLarge { .. },
+            ) => "file-large",
+            _ => return Self::refused(error),
+        };
+        Self::known(key).because(&error)
+    }
+}
+
+impl From<ModerationError> for PageError {
+    fn from(error: ModerationError) -> Self {
+        match error {
+            ModerationError::Store(error) => Self::failed(error),
+            ModerationError::Publish(error) => error.into(),
+            error => Self::refused(error),
+        }
+    }
+}
+
+impl From<ReactionError> for PageError {
+    fn from(error: ReactionError) -> Self {
+        match error {
+            ReactionError::Read(error) => error.into(),
+            ReactionError::Publish(error) => error.into(),
+        }
+    }
+}
+
+impl From<TargetError> for PageError {
+    fn from(_: TargetError) -> Self {
+        Self::known("people-nobody")
+    }
+}
+
+impl From<FollowsError> for PageError {
+    fn from(error: FollowsError) -> Self {
+        match error {
+            FollowsError::Store(error) => Self::failed(error),
+            FollowsError::Web(error) => error.into(),
+            error => Self::refused(error),
+        }
+    }
+}
+
+impl From<UploadError> for PageError {
+    fn from(error: UploadError) -> Self {
+        match error {
+            UploadError::Disk(error) => Self::failed(error),
+            error => Self::refused(error),
+        }
+    }
+}
+
+impl From<ThreadError> for PageError {
+    fn from(error: ThreadError) -> Self {
+        match error {
+            ThreadError::Unknown(..) => Self::absent(),
+            ThreadError::Read(error) => Self::failed(error),
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Taking one's feed along as files, and bringing in what one has elsewhere. Both may take long: they go on
+//! in a thread of their own while the page shows how far they are.
+
+use std::{ops::ControlFlow, path::Path, sync::Arc, thread};
+
+use askama::Template;
+use axum::{
+    extract::Multipart,
+    http::header::REFRESH,
+    response::{IntoResponse as _, Response},
+};
+use ourspace_node::{
+    import::{self, Options, Progress, Source},
+    site::{self, Step},
+};
+
+use super::{
+    backup::saved,
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+    upload::Form,
+};
+use crate::{import_export::State, state::AppState};
+
+#[derive(Template)]
+#[template(path = "moving.html")]
+struct Page {
+    shell: Shell,
+    state: State,
+}
+
+/// What can be moved, or how far it is.
+pub(super) async fn page(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let state = request.app.import_export.state().clone();
+            let going = matches!(state, State::Going { .. });
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let page = html(&Page {
+                shell: request.shell(&view, "settings", request.words.t("moving"))?,
+                state,
+            })?;
+            Ok(match going {
+                true => ([(REFRESH, "1")], page).into_response(),
+                false => page,
+            })
+        })
+        .await
+}
+
+/// Does something in a thread of its own: the program may end meanwhile, and nothing is harmed.
+fn begin(
+    request: &PageRequest,
+    work: impl FnOnce(&AppState) -> State + Send + 'static,
+) -> Response {
+    if request.app.import_export.begin() {
+        let app = Arc::clone(&request.app);
+        thread::spawn(move || {
+            let ended = work(&app);
+            *app.import_export.state() = ended;
+        });
+    }
+    go("/moving")
+}
+
+/// Begins to pack the own site.
+pub(super) async fn pack(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            Ok(begin(request, |app| {
+                let mut watch = |step: Step<'_>| {
+                    match step {
+                        Step::Total(total) => app.import_export.step(|_| 0, Some(total)),
+                        Step::Done => app.import_export.step(|done| done + 1, None),
+                        Step::Write(_) | Step::Remove(_) => {}
+                    }
+                    ControlFlow::Continue(())
+                };
+                let above = app.node.home().path().parent().unwrap_or(Path::new("."));
+                match site::archive(app.node.home(), above, &mut watch) {
+                    Ok(file) => State::Packed(Arc::new(file)),
+                    Err(error) => State::Failed(error.to_string()),
+                }
+            }))
+        })
+        .await
+}
+
+/// The packed site.
+pub(super) async fn packed(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let State::Packed(file) = &*request.app.import_export.state() else {
+                return Err(PageError::absent());
+            };
+            Ok(saved(file, "ourspace.zip")?)
+        })
+        .await
+}
+
+/// Begins to take in what somebody has elsewhere.
+pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
+    let form = Form::read(body, request.home().path()).await;
+    request
+        .answer(move |request| {
+            let mut form = form?;
+            let profile = form.given("profile").is_some();
+            let (mut file, _) = form
+                .files
+                .pop()
+                .ok_or_else(|| PageError::refused(request.words.t("moving-nothing")))?;
+            let size = file.metadata()?.len();
+            let words = request.words;
+            Ok(begin(request, move |app| {
+                app.import_export.step(|_| 0, Some(size));
+                let mut progress = |progress: Progress| match progress {
+                    Progress::Read(bytes) => app.import_export.step(|_| bytes, None),
+                    Progress::Write(posts) => app.import_export.step(|_| 0, Some(posts)),
+                };
+                let options = Options {
+                    profile,
+                    ..Options::default()
+                };
+                let taken = app.node.publish_with(|home, now| {
+                    import::import(home, now, Source::Pipe(&mut file), options, &mut progress)
+                });
+                match taken {
+                    Ok(report) => State::Taken(report),
+                    Err(error) => State::Failed(PageError::from(error).said(words).1),
+                }
+            }))
+        })
+        .await
+}

@@ -1,0 +1,125 @@
+//! What others have done that concerns one.
+
+use askama::Template;
+use axum::response::{IntoResponse as _, Response};
+use ourspace_node::notices::NotificationView;
+use ourspace_protocol::{feed::model::Target, time::parse_rfc3339};
+
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, UNREAD, go, html},
+};
+use crate::view::{Person, Post, View};
+
+/// Notifications that are shown, and that are looked through where many are hidden.
+const SHOWN: usize = 100;
+
+#[derive(Template)]
+#[template(path = "alerts.html")]
+struct Page {
+    shell: Shell,
+    alerts: Vec<Alert>,
+    /// Those of people beyond two hops, folded.
+    strangers: Vec<Alert>,
+}
+
+impl Page {
+    /// So few of strangers are not folded: somebody new has nobody else yet.
+    const FEW: usize = 3;
+
+    fn shows_strangers(&self) -> bool {
+        self.alerts.is_empty() || self.strangers.len() <= Self::FEW
+    }
+}
+
+struct Alert {
+    person: Person,
+    reason: String,
+    ago: String,
+    unread: bool,
+    /// The own post that it is about.
+    about: Option<String>,
+    /// What they wrote.
+    post: Option<Post>,
+}
+
+pub(super) async fn alerts(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let snapshot = request.node().snapshot()?;
+            let view = request.view(&snapshot)?;
+            let (mut alerts, mut strangers) = (Vec::new(), Vec::new());
+            for one in &snapshot.notifications(None, SHOWN)? {
+                let shown = alert(&view, one)?;
+                match one.near {
+                    true => alerts.push(shown),
+                    false => strangers.push(shown),
+                }
+            }
+            let mut shell = request.shell(&view, "alerts", request.words.t("alerts"))?;
+            // Also those that are not shown: else they would be counted for ever.
+            if request.visits {
+                request.node().mark_notifications_read(None)?;
+                if shell.unread > 0 {
+                    let nothing_else = request.node().event_position() == shell.heard;
+                    request.node().refresh_clients();
+                    // This page shows what was new until it is left.
+                    if nothing_else {
+                        shell.heard = request.node().event_position();
+                    }
+                }
+                shell.unread = 0;
+            }
+            html(&Page {
+                shell,
+                alerts,
+                strangers,
+            })
+        })
+        .await
+}
+
+fn alert(view: &View<'_>, one: &NotificationView) -> Result<Alert, PageError> {
+    let speaks = matches!(one.reason, "reply" | "quote" | "mention" | "thread");
+    let mut post = None;
+    if let (true, Some(item)) = (speaks, &one.item)
+        && let Some(known) = view.snapshot.item(one.account, item.id)?
+    {
+        post = Some(view.post(one.account, &known)?);
+    }
+    let about = match &one.about {
+        Some(Target::Item(account, id)) => Some(format!("/at/{account}/{id}")),
+        _ => None,
+    };
+    Ok(Alert {
+        person: view.person(one.account)?,
+        reason: view.words.t(&format!("reason-{}", one.reason)),
+        ago: view
+            .words
+            .ago(parse_rfc3339(&one.date).unwrap_or(view.now), view.now),
+        unread: one.unread,
+        about,
+        post,
+    })
+}
+
+/// How many are not read, as a bare number for an open page.
+pub(super) async fn count(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let unread = request.node().snapshot()?.unread_count(UNREAD)?;
+            Ok(unread.to_string().into_response())
+        })
+        .await
+}
+
+/// Marks all of them as read.
+pub(super) async fn read(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            request.node().mark_notifications_read(None)?;
+            request.node().refresh_clients();
+            Ok(go("/alerts"))
+        })
+        .await
+}

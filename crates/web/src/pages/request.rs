@@ -1,0 +1,349 @@
+//! One request to the app, and how it is answered.
+
+use std::{
+    collections::hash_map::RandomState, convert::Infallible, hash::BuildHasher as _, sync::Arc,
+};
+
+use askama::Template;
+use axum::{
+    extract::FromRequestParts,
+    http::{
+        HeaderName, HeaderValue, StatusCode,
+        header::{CONTENT_TYPE, LOCATION, REFERER},
+        request::Parts,
+    },
+    response::{IntoResponse as _, Response},
+};
+use ourspace_node::{
+    Home,
+    api::{
+        Node, Snapshot,
+        settings::{LANGUAGE, THEME},
+    },
+    discovery::Discovery,
+};
+use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
+
+use super::error::PageError;
+use crate::{
+    assets,
+    explain::Explain,
+    i18n::Locale,
+    state::AppState,
+    view::{Person, View},
+};
+
+/// Forms name room for files in gigabytes.
+pub(super) const GIGABYTE: u64 = 1_000_000_000;
+/// Unread notifications that are counted: who has more has many.
+pub(super) const UNREAD: usize = 100;
+/// For so long it is said that something was published just now.
+const JUST: Millis = 60_000;
+/// With this, a page asks for a part of itself.
+pub(super) const SWAPS: HeaderName = HeaderName::from_static("x-part");
+/// How a browser has come to ask.
+const MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
+
+/// A request that was let in.
+pub(crate) struct PageRequest {
+    pub(super) app: Arc<AppState>,
+    pub(super) words: Locale,
+    /// A page asks for a part of itself, instead of another page.
+    pub(super) swaps: bool,
+    /// Somebody goes to the page, as far as the browser says: it does not look by itself what is new.
+    pub(super) visits: bool,
+    /// All that has changed in the node until now.
+    heard: String,
+    posted: Option<ItemId>,
+    /// Nobody is connected who would keep what was posted.
+    alone: bool,
+    /// The page of the app on which somebody was.
+    from: Option<String>,
+}
+
+impl FromRequestParts<Arc<AppState>> for PageRequest {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(
+        parts: &mut Parts,
+        app: &Arc<AppState>,
+    ) -> Result<Self, Infallible> {
+        // Before anything is read: what comes meanwhile, the page asks for.
+        let heard = app.node.event_position();
+        let posted = posted(parts.uri.query().unwrap_or_default());
+        let network = match posted {
+            Some(_) => app.node.daemon().network().await,
+            None => None,
+        };
+        let mut peers = network.iter().flat_map(|network| &network.peers);
+        Ok(Self {
+            app: Arc::clone(app),
+            words: Locale::wanted(&parts.headers),
+            swaps: parts.headers.contains_key(SWAPS),
+            visits: parts
+                .headers
+                .get(MODE)
+                .is_some_and(|mode| mode == "navigate"),
+            heard,
+            posted,
+            alone: !peers.any(|peer| peer.overlap > 0),
+            from: from(parts),
+        })
+    }
+}
+
+/// What stands around every page.
+#[derive(Clone, Debug)]
+pub(super) struct Shell {
+    pub(super) words: Locale,
+    /// Of the page.
+    pub(super) title: String,
+    /// Which part of the app it is.
+    pub(super) part: &'static str,
+    pub(super) own: Person,
+    pub(super) unread: usize,
+    /// `light` or `dark`; empty where the browser says.
+    pub(super) look: String,
+    /// All that had changed in the node when the page was made.
+    pub(super) heard: String,
+    pub(super) posted: Option<Posted>,
+    /// What was written already, where it could not be published.
+    pub(super) typed: Typed,
+    /// The folder of styles and scripts, which changes with them.
+    pub(super) assets: String,
+}
+
+/// What was written and not published.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Typed {
+    pub(super) text: String,
+    pub(super) warning: String,
+}
+
+/// A line that says that a post was published just now, and takes it back.
+#[derive(Clone, Debug, Template)]
+#[template(path = "posted.html")]
+pub(super) struct Posted {
+    words: Locale,
+    account: Account,
+    pub(super) id: ItemId,
+    /// It waits here, for nobody is connected who would keep it.
+    waits: bool,
+}
+
+#[derive(Template)]
+#[template(path = "trouble.html")]
+struct ErrorPage {
+    shell: Shell,
+    text: String,
+    /// Where one was.
+    back: Option<String>,
+}
+
+impl PageRequest {
+    /// Answers with what `make` gives. It may read and write the disk.
+    pub(super) async fn answer(
+        mut self,
+        make: impl FnOnce(&Self) -> Result<Response, PageError> + Send + 'static,
+    ) -> Response {
+        let made = tokio::task::spawn_blocking(move || {
+            if let Some(words) = self.chosen_words() {
+                self.words = words;
+            }
+            make(&self).unwrap_or_else(|error| self.error(error))
+        });
+        made.await.unwrap_or_else(|error| broken(&error))
+    }
+
+    /// What went wrong: a page, or a line for the page that asked for a part of itself.
+    fn error(&self, error: PageError) -> Response {
+        let (status, text) = error.said(self.words);
+        if self.swaps {
+            let kind = [(CONTENT_TYPE, "text/plain; charset=utf-8")];
+            return (status, kind, text).into_response();
+        }
+        let page = self.trouble_page(text.clone()).unwrap_or(text);
+        let kind = [(CONTENT_TYPE, "text/html; charset=utf-8")];
+        (status, kind, page).into_response()
+    }
+
+    fn trouble_page(&self, text: String) -> Option<String> {
+        let snapshot = self.node().snapshot().ok()?;
+        let title = self.words.t("trouble-title");
+        let shell = self.shell(&self.view(&snapshot).ok()?, "", title).ok()?;
+        let back = self.from.clone().filter(|from| from != "/");
+        ErrorPage { shell, text, back }.render().ok()
+    }
+
+    fn chosen_words(&self) -> Option<Locale> {
+        Locale::of(&LANGUAGE.get(self.home()).ok()?)
+    }
+
+    pub(super) fn node(&self) -> &Node {
+        &self.app.node
+    }
+
+    pub(super) fn home(&self) -> &Arc<Home> {
+        self.app.node.home()
+    }
+
+    pub(super) fn own(&self) -> Account {
+        self.app.node.account()
+    }
+
+    /// Leads to a page, also where a script asks.
+    pub(super) fn lead(&self, path: &str) -> Response {
+        lead(path, self.swaps)
+    }
+
+    /// Leads back to where somebody was, or to this page where the browser does not say that.
+    pub(super) fn back(&self, path: &str) -> Response {
+        go(self.from.as_deref().unwrap_or(path))
+    }
+
+    /// What was published just now. A link that somebody else has made does not say so of anything older: what
+    /// is taken back is gone.
+    pub(super) fn posted(&self, view: &View<'_>) -> Result<Option<Posted>, PageError> {
+        let Some(id) = self.posted else {
+            return Ok(None);
+        };
+        let item = view.snapshot.item(self.own(), id)?;
+        let new = item.is_some_and(|item| item.date.saturating_add(JUST) > view.now);
+        Ok(new.then_some(Posted {
+            words: self.words,
+            account: self.own(),
+            id,
+            waits: self.alone,
+        }))
+    }
+
+    /// What is shown of a snapshot.
+    pub(super) fn view<'r>(&self, snapshot: &'r Snapshot<'r>) -> Result<View<'r>, PageError> {
+        let now = self.app.node.now();
+        let mut view = View::new(snapshot, self.own(), (self.words, now))?;
+        let discovery = self.app.node.daemon().discovery();
+        view.relayed = discovery.map(Discovery::limited).unwrap_or_default();
+        Ok(view)
+    }
+
+    /// The follows whose feed has never arrived, each with what was tried.
+    pub(super) fn pending(&self) -> Vec<(Account, Vec<String>)> {
+        let (discovery, now) = (self.app.node.daemon().discovery(), self.app.node.now());
+        let searches = discovery.into_iter().flat_map(Discovery::searches);
+        let pending = searches.filter(|search| search.pending);
+        pending
+            .map(|search| (search.account, Explain(self.words).search(&search, now)))
+            .collect()
+    }
+
+    pub(super) fn shell(
+        &self,
+        view: &View<'_>,
+        part: &'static str,
+        title: String,
+    ) -> Result<Shell, PageError> {
+        Ok(Shell {
+            words: self.words,
+            title,
+            part,
+            own: view.person(self.own())?,
+            unread: view.snapshot.unread_count(UNREAD)?,
+            look: view.snapshot.setting(&THEME)?,
+            heard: self.heard.clone(),
+            posted: self.posted(view)?,
+            typed: Typed::default(),
+            assets: assets::folder(),
+        })
+    }
+}
+
+impl Shell {
+    /// Stands for one form: sent twice by a double click, it publishes once.
+    pub(super) fn once() -> String {
+        format!("{:x}", RandomState::new().hash_one(()))
+    }
+
+    /// What a person is asked who writes about something, or about nothing else.
+    pub(super) fn ask(&self, relation: &Option<(&'static str, String)>) -> String {
+        match relation {
+            Some(("quote", _)) => self.words.t("write-quote"),
+            Some(_) => self.words.t("write-answer"),
+            None => self.words.t("write-text"),
+        }
+    }
+}
+
+/// Browsers say it on the way to the same place only (`referrer-policy`).
+fn from(parts: &Parts) -> Option<String> {
+    let page = parts.headers.get(REFERER)?.to_str().ok()?;
+    let (_, page) = page.split_once("://")?;
+    let (_, path) = page.split_once('/')?;
+    Some(format!("/{path}"))
+}
+
+/// What a page is told of a post that was published just now.
+fn posted(query: &str) -> Option<ItemId> {
+    let mut pairs = query.split('&').filter_map(|pair| pair.split_once('='));
+    let (_, id) = pairs.find(|(name, _)| *name == "posted")?;
+    id.parse().ok()
+}
+
+/// What made a page has panicked.
+pub(super) fn broken(error: &tokio::task::JoinError) -> Response {
+    tracing::error!(%error, "page handler panicked");
+    StatusCode::INTERNAL_SERVER_ERROR.into_response()
+}
+
+/// A page, or a part of one.
+pub(super) fn html(page: &impl Template) -> Result<Response, PageError> {
+    let text = page.render().map_err(PageError::failed)?;
+    let kind = [(CONTENT_TYPE, "text/html; charset=utf-8")];
+    Ok((kind, text).into_response())
+}
+
+/// Sends the browser to a page of the app; what leads elsewhere leads to the first page.
+pub(super) fn go(path: &str) -> Response {
+    let inside = path.starts_with('/') && !path.starts_with("//") && !path.contains('\\');
+    let path = if inside { path } else { "/" };
+    let mut response = StatusCode::SEE_OTHER.into_response();
+    let app = HeaderValue::try_from(path).unwrap_or(HeaderValue::from_static("/"));
+    response.headers_mut().insert(LOCATION, app);
+    response
+}
+
+/// Leads to a page. A script is told where it is, and not given all of it.
+pub(super) fn lead(path: &str, script: bool) -> Response {
+    let mut response = go(path);
+    if script {
+        *response.status_mut() = StatusCode::NO_CONTENT;
+    }
+    response
+}
+
+/// An item by `ACCOUNT/ID`, as links and forms name it.
+pub(super) fn item(text: &str) -> Result<(Account, ItemId), PageError> {
+    let parts = text.split_once('/');
+    let parsed = parts.and_then(|(account, id)| Some((account.parse().ok()?, id.parse().ok()?)));
+    parsed.ok_or_else(PageError::absent)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nobody_is_sent_elsewhere() {
+        let app = |path| go(path).headers()[LOCATION].to_str().unwrap().to_owned();
+        assert_eq!(app("/at/0x1?tab=media"), "/at/0x1?tab=media");
+        for path in [
+            "https://a.example/",
+            "//a.example",
+            "/\\a.example",
+            "a",
+            "",
+            "/\n",
+        ] {
+            assert_eq!(app(path), "/", "{path}");
+        }
+    }
+}

@@ -1,0 +1,330 @@
+//! For somebody who has an account already: by its words, by a backup, by the file with its key, or as a
+//! further device of it.
+
+use std::{io::Read as _, sync::Arc};
+
+use askama::Template;
+use axum::{
+    Form as Fields, Router,
+    extract::{Multipart, Query, State},
+    http::{HeaderMap, StatusCode},
+    response::{IntoResponse as _, Response},
+    routing::{get, post},
+};
+use ourspace_media::Qr;
+use ourspace_node::{
+    account, backup,
+    devices::{self, DevicesError},
+};
+use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore};
+use serde::Deserialize;
+
+use super::{
+    beginning::{Beginning, Newcomer, note_return, page, refused, told},
+    error::PageError,
+    files,
+    request::{SWAPS, broken, go, lead},
+    scan,
+    upload::Form,
+};
+use crate::{assets, i18n::Locale};
+
+/// Bytes of a key file: more than any program writes.
+const KEY_BYTES: u64 = 64 * 1024;
+
+#[derive(Template)]
+#[template(path = "return.html")]
+struct Return {
+    words: Locale,
+    assets: String,
+    error: Option<String>,
+    /// Which of the ways is open.
+    way: &'static str,
+    /// The words as they were typed: one of them may be wrong.
+    list: String,
+}
+
+#[derive(Template)]
+#[template(path = "join.html")]
+struct Join {
+    words: Locale,
+    assets: String,
+    error: Option<String>,
+    code: String,
+    /// The code as a picture.
+    qr: String,
+    /// Six words that the other device has to show, too.
+    fingerprint: String,
+    /// What the other device has answered, where it was read already.
+    answer: String,
+}
+
+#[derive(Template)]
+#[template(path = "finish.html")]
+struct Finish {
+    words: Locale,
+    assets: String,
+    error: Option<String>,
+}
+
+pub(super) fn router() -> Router<Arc<Beginning>> {
+    Router::new()
+        .route("/return", get(ways))
+        .route("/return/words", post(take_words).layer(files()))
+        .route("/return/backup", post(take_backup).layer(files()))
+        .route("/return/key", post(take_key).layer(files()))
+        .route("/join", get(join).post(take_answer))
+        .route("/join/scan", post(scan_answer).layer(files()))
+        .route("/finish", get(unfinished).post(finish))
+}
+
+impl Return {
+    fn new(headers: &HeaderMap, way: &'static str, error: Option<String>) -> Self {
+        Self {
+            words: Locale::wanted(headers),
+            assets: assets::folder(),
+            error,
+            way,
+            list: String::new(),
+        }
+    }
+}
+
+async fn ways(headers: HeaderMap) -> Response {
+    page(&Return::new(&headers, "words", None))
+}
+
+/// Reads a form of the page and does the last step with it.
+async fn take(
+    (beginning, headers, body): (Arc<Beginning>, HeaderMap, Multipart),
+    way: &'static str,
+    step: fn(&Beginning, Form) -> Result<(), PageError>,
+) -> Response {
+    let words = Locale::wanted(&headers);
+    let mut list = String::new();
+    let form = beginning.read(body).await;
+    if let Ok(form) = &form {
+        form.text("list").clone_into(&mut list);
+    }
+    let again = |why| Return {
+        list,
+        ..Return::new(&headers, way, Some(why))
+    };
+    let form = match form {
+        Ok(form) if form.text("password").is_empty() => {
+            return refused(&again(words.t("start-no-password")));
+        }
+        Ok(form) => form,
+        Err(error) => return refused(&again(told(error, words))),
+    };
+    let making = Arc::clone(&beginning);
+    let step = move || step(&making, form).map_err(|error| told(error, words));
+    beginning.end(step, again).await
+}
+
+fn no_file() -> PageError {
+    PageError::known("return-no-file")
+}
+
+/// The words of a list as it was shown: each behind its number.
+fn without_numbers(list: &str) -> String {
+    let words = list.split_whitespace();
+    let words =
+        words.map(|word| word.trim_matches(|c: char| c.is_ascii_digit() || ".,:)".contains(c)));
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    words.join(" ")
+}
+
+async fn take_words(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+    body: Multipart,
+) -> Response {
+    let step = |beginning: &Beginning, mut form: Form| {
+        let list = Mnemonic::parse(&without_numbers(form.text("list")));
+        let list = list.map_err(|error| PageError::known("return-words-wrong").because(&error))?;
+        let key = list.account_key().map_err(PageError::refused)?;
+        let person = Newcomer::of(&mut form)?;
+        let made = beginning.make(&key, None, (&person, form.text("password")));
+        made.map_err(PageError::refused)
+    };
+    take((beginning, headers, body), "words", step).await
+}
+
+async fn take_backup(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+    body: Multipart,
+) -> Response {
+    let step = |beginning: &Beginning, mut form: Form| {
+        let (file, _) = form.files.pop().ok_or_else(no_file)?;
+        // Who asked a wallet before, or looked at this device's code, has thought better of it.
+        let home = beginning.begin().map_err(PageError::refused)?;
+        devices::ask_no_more(&home)?;
+        account::wait_no_more(&home).map_err(PageError::refused)?;
+        drop(home);
+        let password = form.text("password");
+        let opening = (password, beginning.now());
+        let restored = backup::restore_from(beginning.home(), file, opening, &mut |_| {});
+        Ok(restored.map(drop)?)
+    };
+    take((beginning, headers, body), "backup", step).await
+}
+
+async fn take_key(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+    body: Multipart,
+) -> Response {
+    let step = |beginning: &Beginning, mut form: Form| {
+        let (file, _) = form.files.pop().ok_or_else(no_file)?;
+        let mut json = Vec::new();
+        file.take(KEY_BYTES).read_to_end(&mut json)?;
+        let password = form.text("password").to_owned();
+        let key = keystore::decrypt(&json, &password)?;
+        let person = Newcomer::of(&mut form)?;
+        let made = beginning.make(&key, None, (&person, &password));
+        made.map_err(PageError::refused)
+    };
+    take((beginning, headers, body), "key", step).await
+}
+
+/// The answer of the first device.
+#[derive(Debug, Deserialize)]
+struct Answer {
+    answer: String,
+}
+
+impl Join {
+    /// The code of this device, the same until it has joined.
+    async fn new(
+        beginning: &Arc<Beginning>,
+        words: Locale,
+        error: Option<String>,
+    ) -> Result<Self, String> {
+        let asking = Arc::clone(beginning);
+        let asked = tokio::task::spawn_blocking(move || {
+            let home = asking.begin().map_err(|error| error.to_string())?;
+            devices::ask_to_join(&home).map_err(|error| error.to_string())
+        });
+        let request = asked.await.map_err(|error| error.to_string())??;
+        let code = request.encode();
+        // In upper case it fits the denser mode of QR codes, and means the same.
+        let qr = Qr::of(&code.to_ascii_uppercase()).map_err(|error| error.to_string())?;
+        Ok(Self {
+            words,
+            assets: assets::folder(),
+            error,
+            qr: qr.svg(),
+            fingerprint: fingerprint(&request.device()),
+            code,
+            answer: String::new(),
+        })
+    }
+}
+
+/// An answer that was read by a camera.
+#[derive(Debug, Deserialize)]
+struct Read {
+    #[serde(default)]
+    answer: String,
+}
+
+async fn join(
+    State(beginning): State<Arc<Beginning>>,
+    Query(Read { answer }): Query<Read>,
+    headers: HeaderMap,
+) -> Response {
+    match Join::new(&beginning, Locale::wanted(&headers), None).await {
+        Ok(shown) => page(&Join { answer, ..shown }),
+        Err(why) => refused(&Return::new(&headers, "device", Some(why))),
+    }
+}
+
+/// Reads the answer of the other device from its screen. A page that looks through a camera is told nothing as
+/// long as there is no code in its pictures.
+async fn scan_answer(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+    body: Multipart,
+) -> Response {
+    let (words, script) = (Locale::wanted(&headers), headers.contains_key(SWAPS));
+    let form = beginning.read(body).await;
+    let found = tokio::task::spawn_blocking(move || scan::code(form?));
+    let why = match found.await {
+        Ok(Ok(Some(text))) => {
+            let text: String = url::form_urlencoded::byte_serialize(text.as_bytes()).collect();
+            return lead(&format!("/join?answer={text}"), script);
+        }
+        Ok(Ok(None)) if script => return StatusCode::NO_CONTENT.into_response(),
+        Ok(Ok(None)) => words.t("scan-nothing"),
+        Ok(Err(error)) => told(error, words),
+        Err(error) => return broken(&error),
+    };
+    if script {
+        return (StatusCode::UNPROCESSABLE_ENTITY, why).into_response();
+    }
+    match Join::new(&beginning, words, Some(why)).await {
+        Ok(shown) => refused(&shown),
+        Err(why) => refused(&Return::new(&headers, "device", Some(why))),
+    }
+}
+
+async fn take_answer(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+    Fields(sent): Fields<Answer>,
+) -> Response {
+    let (joining, words) = (Arc::clone(&beginning), Locale::wanted(&headers));
+    let why = move |error| match error {
+        DevicesError::Join(_) => words.t("join-answer-wrong"),
+        error => told(error.into(), words),
+    };
+    let step = move || {
+        let home = joining.begin().map_err(|error| error.to_string())?;
+        let joined = devices::join(&home, sent.answer.trim(), None, joining.now());
+        joined.map_err(why)?;
+        note_return(&home).map_err(|error| error.to_string())
+    };
+    let Err(why) = Arc::clone(&beginning).done(step).await else {
+        return go("/");
+    };
+    match Join::new(&beginning, words, Some(why)).await {
+        Ok(shown) => refused(&shown),
+        Err(why) => refused(&Return::new(&headers, "device", Some(why))),
+    }
+}
+
+/// The password of a key whose account is not there yet.
+#[derive(Deserialize)]
+struct Password {
+    password: String,
+}
+
+async fn unfinished(headers: HeaderMap) -> Response {
+    page(&Finish {
+        words: Locale::wanted(&headers),
+        assets: assets::folder(),
+        error: None,
+    })
+}
+
+/// Goes on where the making of an account was interrupted.
+async fn finish(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+    Fields(sent): Fields<Password>,
+) -> Response {
+    let making = Arc::clone(&beginning);
+    let step = move || {
+        let home = making.begin().map_err(|error| error.to_string())?;
+        let made = account::resume(&home, &sent.password, making.now());
+        made.map(drop).map_err(|error| error.to_string())
+    };
+    let again = |why| Finish {
+        words: Locale::wanted(&headers),
+        assets: assets::folder(),
+        error: Some(why),
+    };
+    beginning.end(step, again).await
+}

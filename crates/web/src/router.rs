@@ -1,0 +1,96 @@
+//! The one router that a browser talks to: the first pages while there is no account, then the app.
+
+use std::{
+    path::PathBuf,
+    sync::{Arc, PoisonError, RwLock},
+};
+
+use axum::{
+    Router,
+    extract::Request,
+    http::StatusCode,
+    response::{IntoResponse as _, Response},
+};
+use ourspace_node::api::Node;
+use ourspace_protocol::time::Millis;
+use tokio::sync::{mpsc, watch};
+use tower::ServiceExt as _;
+
+use crate::{
+    api,
+    auth::{Auth, Hosts, Key},
+    import_export::ImportExport,
+    pages,
+    pages::{beginning, network, start},
+    site::Site,
+    state::AppState,
+};
+
+/// What a browser finds at the address of the app.
+#[derive(Clone, Debug)]
+pub struct AppRouter {
+    auth: Auth,
+    shown: Arc<RwLock<Option<Router>>>,
+    /// Whether it is the app.
+    open: Arc<watch::Sender<bool>>,
+}
+
+impl AppRouter {
+    /// Lets in whoever comes by one of `hosts` and shows `key`. There is nothing to see yet.
+    #[must_use]
+    pub fn new(hosts: Hosts, key: Key) -> Self {
+        Self {
+            auth: Auth::new(hosts, key),
+            shown: Arc::default(),
+            open: Arc::new(watch::Sender::new(false)),
+        }
+    }
+
+    /// What answers requests.
+    pub fn router(&self) -> Router {
+        let shown = Arc::clone(&self.shown);
+        Router::new().fallback(move |request: Request| {
+            let router = shown.read().unwrap_or_else(PoisonError::into_inner).clone();
+            answer(router, request)
+        })
+    }
+
+    /// Shows the first pages, on which a person makes the account of the home at `home`. Something
+    /// comes when it is made: then [`serve_app`](Self::serve_app) is to be called.
+    pub fn begin(&self, home: PathBuf, clock: fn() -> Millis) -> mpsc::Receiver<()> {
+        let (made, told) = mpsc::channel(1);
+        let begun = beginning::Beginning::new(home, clock, (made, self.open.subscribe()));
+        self.show(start::router(Arc::new(begun), self.auth.clone()));
+        told
+    }
+
+    /// Shows the app.
+    pub fn serve_app(&self, site: Arc<Site>, node: Node) {
+        let auth = self.auth.clone();
+        let import_export = ImportExport::default();
+        let app = Arc::new(AppState {
+            node,
+            site,
+            auth,
+            import_export,
+        });
+        tokio::spawn(network::go_on_sharing(Arc::clone(&app)));
+        let api = api::router(Arc::clone(&app));
+        self.show(pages::router(app).nest(api::ROOT, api));
+        self.open.send_replace(true);
+    }
+
+    fn show(&self, router: Router) {
+        *self.shown.write().unwrap_or_else(PoisonError::into_inner) = Some(router);
+    }
+}
+
+async fn answer(router: Option<Router>, request: Request) -> Response {
+    let Some(router) = router else {
+        return StatusCode::SERVICE_UNAVAILABLE.into_response();
+    };
+    match router.oneshot(request).await {
+        Ok(response) => response,
+        Err(never) => match never {},
+    }
+}

@@ -1,0 +1,53 @@
+//! People and posts as pages show them: everything that a template needs, read from one snapshot of
+//! the store. Nothing is fetched, and nothing of an author's own pages is shown.
+
+mod linked;
+mod media;
+mod person;
+mod post;
+
+use std::{
+    cell::{Cell, RefCell},
+    collections::HashMap,
+};
+
+use ourspace_node::{api::Snapshot, read::ReadError};
+use ourspace_protocol::{account::Account, time::Millis};
+
+pub(crate) use person::Person;
+pub(crate) use post::{Body, Named, Post};
+
+use crate::i18n::Locale;
+
+/// Builds the view models of one page from one snapshot.
+pub(crate) struct View<'r> {
+    pub(crate) snapshot: &'r Snapshot<'r>,
+    /// The user's account.
+    pub(crate) own: Account,
+    pub(crate) words: Locale,
+    pub(crate) now: Millis,
+    people: RefCell<HashMap<Account, Person>>,
+    /// The time up to which another node has the user's posts. Only the first later post of a page
+    /// is marked as not delivered.
+    reached: Cell<Millis>,
+    /// Accounts that are reached only through relays that carry no media.
+    pub(crate) relayed: Vec<Account>,
+}
+
+impl<'r> View<'r> {
+    pub(crate) fn new(
+        snapshot: &'r Snapshot<'r>,
+        own: Account,
+        (words, now): (Locale, Millis),
+    ) -> Result<Self, ReadError> {
+        Ok(Self {
+            snapshot,
+            own,
+            words,
+            now,
+            people: RefCell::default(),
+            relayed: Vec::new(),
+            reached: Cell::new(snapshot.replicated_until()?.unwrap_or(Millis::MAX)),
+        })
+    }
+}

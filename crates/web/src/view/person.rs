@@ -1,0 +1,87 @@
+//! People: their names, faces and addresses.
+
+use ourspace_node::read::ReadError;
+use ourspace_protocol::{account::Account, feed::model::Profile};
+
+use super::{View, media::Media};
+
+/// The least width of a face in pixels, so that it is sharp on a good screen.
+const FACE: u32 = 96;
+
+/// Somebody.
+#[derive(Clone, Debug)]
+pub(crate) struct Person {
+    pub(crate) account: Account,
+    /// What they call themselves, or the short address.
+    pub(crate) name: String,
+    /// The short address; of a feed of the ordinary web, its host.
+    pub(crate) short: String,
+    /// The address of their picture.
+    pub(crate) face: String,
+    /// Where a feed of the ordinary web is.
+    pub(crate) web: Option<String>,
+}
+
+impl Person {
+    /// Their page.
+    pub(crate) fn href(&self) -> String {
+        format!("/at/{}", self.account)
+    }
+}
+
+impl View<'_> {
+    /// Somebody, as far as they are known here.
+    pub(crate) fn person(&self, account: Account) -> Result<Person, ReadError> {
+        if let Some(known) = self.people.borrow().get(&account) {
+            return Ok(known.clone());
+        }
+        let profile = self.snapshot.profile(account)?;
+        let person = self.with_profile(account, &profile)?;
+        self.people.borrow_mut().insert(account, person.clone());
+        Ok(person)
+    }
+
+    /// Some people, in the order in which they are named.
+    pub(crate) fn people(
+        &self,
+        accounts: impl IntoIterator<Item = Account>,
+    ) -> Result<Vec<Person>, ReadError> {
+        let people = accounts.into_iter().map(|account| self.person(account));
+        people.collect()
+    }
+
+    /// Somebody whose profile was read already.
+    pub(crate) fn with_profile(
+        &self,
+        account: Account,
+        profile: &Profile,
+    ) -> Result<Person, ReadError> {
+        let web = self.snapshot.web_feed(account)?.map(|feed| feed.url);
+        let short = match &web {
+            Some(url) => host(url).to_owned(),
+            None => account.short(),
+        };
+        let told = match profile.display_name.value.is_empty() {
+            true => self.snapshot.announced_name(account)?,
+            false => None,
+        };
+        let name = told.as_ref().unwrap_or(&profile.display_name.value).trim();
+        let picture = profile.avatar.value.as_ref();
+        let picture = picture.map(|picture| Media::new(self.snapshot, account, picture));
+        let here = picture.transpose()?.filter(|picture| picture.here());
+        let face = here.map_or_else(|| format!("/face/{account}"), |here| here.at_least(FACE));
+        Ok(Person {
+            account,
+            name: if name.is_empty() { &short } else { name }.to_owned(),
+            short,
+            face,
+            web,
+        })
+    }
+}
+
+fn host(url: &str) -> &str {
+    let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
+    let host = rest.split('/').next().unwrap_or(rest);
+    host.strip_prefix("www.").unwrap_or(host)
+}
