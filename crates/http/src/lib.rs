@@ -1,10 +1,10 @@
-//! Transport over HTTP: feeds of any web host, by whatever dials.
+//! HTTP transport: fetches feeds from any web host, over a dialer that the caller supplies.
 //!
-//! [`client`] asks web hosts, believing nothing that they answer. [`site`] reads a feed of
-//! OurSpace out of the files of any host (spec, chapter 7) and out of IPFS gateways.
+//! [`client`] is an HTTP client that treats every response as untrusted. [`site`] reads an OurSpace
+//! feed from the files of any host (spec, chapter 7) and from IPFS gateways.
 //!
-//! This room opens no socket: it is handed a [`Net`](ourspace_protocol::seams::Net). It
-//! keeps no cookies, sends no referrer, and knows neither the store nor the node.
+//! This crate opens no sockets: it is given a [`Net`](ourspace_protocol::seams::Net). It stores no
+//! cookies, sends no referrer, and depends on neither the store nor the node.
 
 pub mod client;
 mod error;

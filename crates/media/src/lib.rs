@@ -1,20 +1,18 @@
-//! Pictures, sound and video on their way into a feed: what a file is, whether it is
-//! taken, and a copy of it that tells nothing but what it shows.
+//! Prepares images, audio and video for a feed: detects the file type, accepts or rejects the file,
+//! and makes a copy without metadata.
 //!
-//! This room takes bytes or readers and gives bytes or writes to a writer. It knows no
-//! network, no clock, no terminal and nothing of the feed. It is called by whoever adds an
-//! attachment, and by nobody who only reads: strangers' pictures are never decoded here on
-//! behalf of a reader.
+//! This crate takes bytes or readers and returns bytes or writes to a writer. It uses no network,
+//! clock or terminal and knows nothing about feeds. It runs only when an attachment is added, never
+//! when a feed is read: other users' images are never decoded here on behalf of a reader.
 //!
-//! - [`sniff()`] decides by content what a file is, and refuses what browsers cannot show.
-//! - [`picture()`] and [`avatar`] make upright WebP variants in sRGB, and on demand a copy of
+//! - [`sniff()`] detects the file type from its content and rejects what browsers cannot display.
+//! - [`picture()`] and [`avatar`] produce upright WebP variants in sRGB and, on request, a copy of
 //!   the original without metadata.
-//! - [`Qr`] draws codes, and [`read_code`] reads one in a photo that a person has taken.
-//! - [`clean()`] copies video and sound: the same streams, without metadata.
+//! - [`Qr`] renders QR codes, and [`read_code`] decodes one from a user's photo.
+//! - [`clean()`] copies video and audio: the same streams, without metadata.
 //!
-//! Every file is treated as a stranger's: each length is checked against what is there,
-//! nothing is allocated by a number in a file beyond stated limits, and one picture is
-//! decoded at a time.
+//! Every file is untrusted input: each length is checked against the available data, no size field
+//! can cause an allocation beyond the stated limits, and only one image is decoded at a time.
 
 mod clean;
 mod error;

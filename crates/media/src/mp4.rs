@@ -1,12 +1,11 @@
-//! MP4, M4A and MOV (ISO/IEC 14496-12, QuickTime): a tree of boxes, and coded samples that
-//! its tables point to.
+//! Strips metadata from MP4, M4A and MOV files (ISO/IEC 14496-12, QuickTime): a tree of boxes whose
+//! tables point to coded samples.
 //!
-//! The copy is built anew, of nothing but what playing needs: boxes on a list, picture and
-//! sound tracks, and the samples of those tracks. All else stays behind because it is never
-//! copied: places, devices, dates, comments, covers, chapters, subtitles (drones write their
-//! flight into them), timed metadata, and whatever lies in `mdat` between samples. The index
-//! comes first, so that browsers can play while loading. A fragmented file becomes an
-//! ordinary one.
+//! The file is remuxed from only what playback needs: allowlisted boxes, video and audio tracks,
+//! and the samples of those tracks. Everything else is never copied: locations, devices, dates,
+//! comments, cover art, chapters, subtitles (drones log their flight path in them), timed metadata,
+//! and any bytes between samples in `mdat`. The index comes first (fast start), so browsers can
+//! play while downloading. A fragmented file becomes an unfragmented one.
 
 mod boxes;
 mod entry;

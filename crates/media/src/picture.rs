@@ -1,8 +1,9 @@
-//! Pictures for a feed: upright WebP variants in sRGB, a thumbhash, the bare original.
+//! Image processing for a feed: upright WebP variants in sRGB, a thumbhash, and the original
+//! without metadata.
 //!
-//! The order of work keeps bombs out: the kind by content, the walk over the file without
-//! any decoder ([`crate::strip`]), the header's dimensions and the memory that decoding them
-//! takes, and only then a decoder, one picture at a time in the whole process.
+//! The order of steps guards against decompression bombs: detect the type from the content, parse
+//! the file without a decoder ([`crate::strip`]), check the header's dimensions and the memory
+//! needed to decode them, and only then decode, one image at a time per process.
 
 mod animate;
 mod decode;

@@ -1,8 +1,7 @@
-//! Sound files: MP3, AAC, OGG (Vorbis, Opus, FLAC), FLAC and WAV.
+//! Strips metadata from audio files: MP3, AAC, OGG (Vorbis, Opus, FLAC), FLAC and WAV.
 //!
-//! Each room knows how its format frames coded sound and copies the frames alone, so tags
-//! of whatever kind, before, between or after them, stay behind. M4A is an MP4 file and
-//! lives there.
+//! Each submodule parses its format's framing and copies only the audio frames, which drops tags of
+//! any kind before, between or after them. M4A is an MP4 container and is handled in `mp4`.
 
 pub(crate) mod adts;
 mod comment;

@@ -1,13 +1,12 @@
-//! A picture file without everything that is not picture.
+//! Strips metadata from image files.
 //!
-//! Each format's own walk over its segments, chunks or blocks copies what decides the
-//! pixels, their colours and (as the only thing of EXIF) their orientation; whatever else
-//! the file holds stays behind, known or not, and so does what lies after its end. The
-//! coded pixels are copied byte for byte. The walk needs the format's end marker, so a file
-//! that was cut off is found here, before a decoder would fill the rest with grey.
+//! A parser for each format walks its segments, chunks or blocks and copies those that determine
+//! the pixels, their colours and their orientation (the only EXIF field kept). Everything else,
+//! recognised or not, is dropped, as is trailing data. The coded pixels are copied byte for byte.
+//! The parser requires the format's end marker, so a truncated file is detected here, before a
+//! decoder would fill the rest with grey.
 //!
-//! Decoders are given these bytes only, so that no decoder ever parses a stranger's
-//! metadata.
+//! Decoders receive only the stripped bytes, so no decoder ever parses untrusted metadata.
 
 mod gif;
 mod jpeg;

@@ -1,9 +1,9 @@
-//! WebM: EBML elements (RFC 8794, RFC 9559), copied with everything in its place.
+//! Strips metadata from WebM files (EBML; RFC 8794, RFC 9559) without moving any element.
 //!
-//! Elements that are not needed to play become `Void` elements of the same length, filled
-//! with zeros, so no offset in the file changes and coded blocks stay where they are.
-//! Elements are kept by lists; tags, chapters, attachments, dates, names and tracks other
-//! than pictures and sound are not on them.
+//! Elements that playback does not need become zero-filled `Void` elements of the same length, so
+//! no file offset changes and coded blocks stay in place. Allowlists decide which elements are
+//! kept; they exclude tags, chapters, attachments, dates, names, and tracks other than video and
+//! audio.
 
 mod element;
 mod tracks;

@@ -1,12 +1,14 @@
-//! The store of one home: the feeds that it keeps, as rows of one SQLite database, and
-//! the bytes of their files beside it.
+//! Storage for one home directory: feeds as rows in one SQLite database, and the bytes of their
+//! files next to it.
 //!
-//! Journeys begin at [`Store`]: [`Store::write`] makes a change in one durable
-//! transaction, [`Store::read`] gives a snapshot. [`Feed`] is what `protocol::feed`
-//! computes trees from. Files come in through a [`Stage`] that a change keeps, and are
-//! read as [`KeptFile`]s or block by block. Nothing here judges: what is stored was verified and checked by
-//! `protocol` before, and is verified again when it comes from the disk. Nothing here
-//! reaches for the network or asks the time.
+//! The entry point is [`Store`]: [`Store::write`] runs one durable transaction, and [`Store::read`]
+//! returns a snapshot. [`Feed`] is the input from which `protocol::feed` computes trees. Files are
+//! added through a [`Stage`] that a transaction commits, and are read as [`KeptFile`]s or block by
+//! block.
+//!
+//! This crate has no validation rules of its own: `protocol` verifies and validates data before it
+//! is stored, and it is verified again when read from disk. The crate never uses the network or
+//! reads the clock.
 
 mod blobs;
 mod db;

@@ -1,11 +1,11 @@
-//! The log of changes beside the database: SQLite appends to it, and takes it over into the database
-//! now and then, but leaves what was in it until it is written over.
+//! Checkpoints and truncates the write-ahead log (WAL). SQLite appends to the log and periodically
+//! checkpoints it into the database, but old content stays in the log until it is overwritten.
 
 use std::{sync::PoisonError, time::Duration};
 
 use crate::{error::StoreError, store::Store};
 
-/// How long is waited for those who read.
+/// How long a checkpoint waits for readers to finish.
 const READER_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Store {

@@ -1,6 +1,5 @@
-//! One rich feed, used by the golden files, by the tests with other programs and by the
-//! example that shows what a feed looks like. It has one of everything that a feed can
-//! hold, in several scripts.
+//! Sample feed used by the golden files, the interoperability tests and the example that shows what
+//! a feed looks like. It has one of everything that a feed can hold, in several scripts.
 
 mod tree;
 

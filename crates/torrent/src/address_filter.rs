@@ -1,4 +1,4 @@
-//! Which of the addresses that strangers name are passed on. Pure.
+//! Filters the untrusted peer addresses that DHT lookups return. Pure: no I/O.
 
 use std::{
     collections::HashSet,

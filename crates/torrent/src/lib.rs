@@ -1,17 +1,16 @@
-//! Rendezvous on BitTorrent's Mainline DHT: the only room that names mainline.
+//! Peer discovery on BitTorrent's Mainline DHT: the only crate of the program that uses `mainline`.
 //!
-//! Millions of programs that know nothing of OurSpace keep a table of who can be reached
-//! under which 20 bytes (BEP 5). Under bytes that follow from an account and the week, the
-//! holders of its feed are found; under bytes of the hour, anybody of the network at all.
-//! Nothing that is found is believed: it is dialled, asked and checked by others. So the
-//! worst that strangers can do there is to waste a few dials, or to hide an account from
-//! those who have no other way.
+//! Millions of clients unrelated to OurSpace maintain a table from 20-byte keys to peer addresses
+//! (BEP 5). A key derived from an account and the week finds providers of that account's feed; a
+//! key derived from the hour finds any OurSpace node. Results are untrusted: other crates dial,
+//! query and verify them. At worst, an attacker can waste a few dials or hide an account from nodes
+//! that have no other resolver.
 //!
-//! Whoever announces shows its IP address to anybody who asks. Whoever is to stay unknown
-//! switches this off.
+//! Announcing reveals the node's IP address to anyone who queries the key. Users who need to stay
+//! anonymous should turn this off.
 //!
-//! This room is a client only. It dials nobody of what it finds and knows neither the
-//! store nor the node. Its one socket is the DHT's own (UDP, IPv4).
+//! This crate is a DHT client only. It does not dial the peers it finds and depends on neither the
+//! store nor the node. Its only socket is the DHT's own (UDP, IPv4).
 
 mod address_filter;
 mod counts;

@@ -1,4 +1,4 @@
-//! Chance. None of it protects anything: it only keeps crowds apart.
+//! Random numbers for spreading load across nodes. Nothing relies on them for security.
 
 use mainline::Id;
 

@@ -23,7 +23,7 @@ use crate::{
     running::{Client, Start},
 };
 
-/// How long is counted who else is there, and how long an announcement may take.
+/// Timeout for counting the other peers under a key, and for an announcement.
 const ANNOUNCE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How the DHT is used.

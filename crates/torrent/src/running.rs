@@ -25,9 +25,9 @@ use tokio::{
 const IDLE: Duration = Duration::from_secs(60);
 /// How long it stays at most: before it would serve.
 const LONGEST: Duration = Duration::from_secs(10 * 60);
-/// How long a node of the DHT may take to answer.
+/// Timeout for a request to a DHT node.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(1000);
-/// Timeout of joining through one set of nodes.
+/// Timeout for joining the DHT through one set of bootstrap nodes.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// First and longest pause before joining is tried again.
 const RETRY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(5 * 60));

@@ -1,27 +1,27 @@
-//! The wallet: word lists, keys and the files that keep them.
+//! The wallet: recovery phrases, keys and key files.
 //!
-//! This room makes and holds the secrets of an account and signs with them. What is
-//! signed is not decided here: `ourspace-protocol` says what a grant or a record is and
-//! gives its 32 bytes; a [`SecretKey`] signs them behind the seam
-//! [`Signer`](ourspace_protocol::seams::Signer).
+//! This crate generates and stores an account's secrets and signs with them. It does not decide
+//! what is signed: `ourspace-protocol` defines grants and records and supplies their 32-byte
+//! digests, which a [`SecretKey`] signs through the [`Signer`](ourspace_protocol::seams::Signer)
+//! trait.
 //!
-//! | module | what it keeps or makes |
+//! | module | contents |
 //! |---|---|
-//! | [`mnemonic`] | BIP-39 words and the Ethereum key that they stand for |
-//! | [`key`] | a secp256k1 key that signs |
-//! | [`keystore`] | the account key under a password (Web3 Secret Storage, version 3) |
+//! | [`mnemonic`] | BIP-39 phrases and the Ethereum key derived from them |
+//! | [`key`] | a secp256k1 signing key |
+//! | [`keystore`] | the password-encrypted account key (Web3 Secret Storage, version 3) |
 //! | [`device`] | the device key, without a password, so that restarts publish unattended |
-//! | [`successor`] | who continues the account when its key is lost |
-//! | [`encryption_key`] | the place of the device's encryption key |
-//! | [`backup`] | anything under a password, of any size |
-//! | [`join`] | how a second device gets its grant |
-//! | [`elsewhere`] | signatures of wallets that are not here, in all their spellings |
-//! | [`fingerprint`] | an account in six words |
+//! | [`successor`] | the address that takes over the account if its key is lost |
+//! | [`encryption_key`] | a placeholder for the device's encryption key |
+//! | [`backup`] | password encryption for data of any size |
+//! | [`join`] | the exchange that gives a second device its grant |
+//! | [`elsewhere`] | signatures from external wallets, in all their encodings |
+//! | [`fingerprint`] | a six-word fingerprint of an account |
 //!
-//! It must not open sockets, read the clock, write to the terminal or ask for a
-//! password: callers do. No secret appears in a `Debug` or `Display` text or in an error,
-//! with one exception that [`mnemonic::MnemonicError::UnknownWord`] explains. Secrets are
-//! wiped when dropped, as far as the libraries below let us.
+//! It must not open sockets, read the clock, write to the terminal or prompt for a password:
+//! callers do. No secret appears in `Debug` or `Display` output or in an error, with one exception
+//! that [`mnemonic::MnemonicError::UnknownWord`] explains. Secrets are zeroized on drop, as far as
+//! the underlying libraries allow.
 
 pub mod backup;
 pub mod device;

@@ -1,8 +1,8 @@
-//! Asking web hosts (HTTP/1.1, RFC 9112), as somebody who believes nothing that they say.
+//! HTTP/1.1 client (RFC 9112) for untrusted hosts.
 //!
-//! Whatever a host does, an answer ends: its head, its body, what is unpacked of it and
-//! the time that it takes have limits, and a host that fails or asks for it is left alone
-//! for a while. Redirects are followed by ourselves, each step checked like the first.
+//! Every response terminates, whatever the host does: header size, body size, decompressed size and
+//! duration are all limited. The client backs off from a host that fails or asks it to. It follows
+//! redirects itself and validates each hop like the first request.
 
 mod ask;
 mod backoff;

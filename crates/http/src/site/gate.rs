@@ -1,4 +1,4 @@
-//! Through what hosts are asked, and how far that may lead.
+//! An HTTP client paired with a policy: whether its requests may reach private networks.
 
 use url::Url;
 

@@ -1,8 +1,8 @@
-//! Feeds of OurSpace at any web host (spec, chapter 7), and blocks from IPFS gateways.
+//! Fetches OurSpace feeds from any web host (spec, chapter 7), and blocks from IPFS gateways.
 //!
-//! A host needs to know nothing of us: it gives files. Each block is checked against its
-//! name, wherever in whichever file it lay. A host whose bytes are not the signed ones is
-//! not asked again for that tree, and that is counted.
+//! A host only has to serve static files. Each block is verified against its CID, whichever file
+//! and offset it came from. A host that serves bytes other than the signed ones is not queried
+//! again for that tree, and the mismatch is counted.
 
 mod counts;
 mod gate;

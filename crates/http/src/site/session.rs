@@ -25,7 +25,7 @@ use super::{
     source::{RAW, Source},
 };
 
-/// How long a place may take before another one is asked as well.
+/// How long to wait for a source before sending a hedged request to another one.
 const HEDGE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What a task tells when a block came, or did not.

@@ -1,4 +1,5 @@
-//! What a change does to files, and how that is finished or taken back.
+//! Tracks a transaction's effects on files, and completes them on commit or undoes them on
+//! rollback.
 
 use std::collections::BTreeSet;
 

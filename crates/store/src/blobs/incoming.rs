@@ -1,5 +1,5 @@
-//! A large file that comes block by block, each checked before: it is written as it comes,
-//! and hashed no second time.
+//! Receives a large file as a stream of already verified blocks. Each block is written on arrival
+//! and is not hashed again.
 
 use ourspace_protocol::{
     dag::{Block, Codec},

@@ -1,5 +1,5 @@
-//! Reading kept files and their blocks. Every byte is checked against its CID before
-//! anybody gets it.
+//! Reads stored files and their blocks. Every byte is verified against its CID before it is
+//! returned.
 
 use std::{
     fs::File,

@@ -1,8 +1,8 @@
-//! A piece of a file on its way to the disk, and the file that it goes to.
+//! Write buffer for one chunk of a file, and the file that it is written to.
 //!
-//! Whole pieces are written past the page cache where the system can do that: a large file
-//! is then copied once less, and pushes nothing out of memory that somebody needs. Such
-//! writes ask for addresses, places and lengths that are multiples of a page.
+//! Full chunks bypass the page cache (direct I/O) where the system supports it: this saves one copy
+//! of a large file and evicts no useful pages from memory. Direct I/O requires page-aligned
+//! addresses, offsets and lengths.
 
 use std::{
     fs::File,

@@ -1,4 +1,5 @@
-//! Files before a change keeps them: their bytes are on the disk, and nothing else is.
+//! Staging area for files: their bytes are on disk, but are not part of the store until a
+//! transaction adds them.
 
 use std::{collections::HashSet, io::Read};
 

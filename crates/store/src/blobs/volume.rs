@@ -1,10 +1,9 @@
-//! The folder of volumes: files that hold the bytes of kept files.
+//! The directory of volumes: the files that hold the bytes of stored files.
 //!
-//! A pack (`N.pack`) holds many small files one after another, and grows until it is full;
-//! a larger file has a file of its own (`N.file`). What counts is what the database names:
-//! a volume is written and synced first, the row that names it comes after, and a file
-//! that no row names is nothing but rubbish, which the next open removes. So nothing is
-//! ever renamed, and no number is used twice while it could be mistaken.
+//! A pack (`N.pack`) holds many small files back to back and grows until it is full; a larger file
+//! gets its own volume (`N.file`). The database is the source of truth: a volume is written and
+//! synced before the row that references it, and an unreferenced file is garbage that the next open
+//! removes. So nothing is ever renamed, and no number is reused while that could be ambiguous.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},

@@ -1,5 +1,5 @@
-//! Writing a file that is larger than a block: read and written by one thread, hashed by
-//! others, in pieces of 1 MiB and few of them at a time.
+//! Writes a file larger than one block. One thread reads and writes while others hash, in 1 MiB
+//! chunks with only a few in flight.
 
 use std::{
     fs::File,

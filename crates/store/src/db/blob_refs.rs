@@ -1,7 +1,7 @@
-//! Making staged files part of the store, and dropping those that nobody uses any more.
+//! Adds staged files to the store and deletes files that are no longer referenced.
 //!
-//! The order is what makes it safe: bytes are synced before the rows that name them are
-//! committed, and removed after the rows that named them are gone.
+//! Crash safety depends on ordering: bytes are synced before the rows that reference them are
+//! committed, and are deleted only after those rows are gone.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! Freeing what is dead in packs: the living blocks are copied to another pack, and the
-//! old one is removed with the change that moved them.
+//! Pack compaction: reclaims dead space by copying live blocks to another pack. The old pack is
+//! removed with the transaction that moved them.
 
 use std::fs::File;
 

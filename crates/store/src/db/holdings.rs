@@ -1,4 +1,4 @@
-//! What a snapshot has of kept files, and how large everything is.
+//! Snapshot queries for stored files and storage usage.
 
 use std::{fs, path::Path};
 

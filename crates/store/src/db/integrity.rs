@@ -1,4 +1,4 @@
-//! Whether the database's pages fit each other: tables, indices, and the search index.
+//! Database integrity check of tables, indexes and the search index.
 
 use ourspace_protocol::account::Account;
 

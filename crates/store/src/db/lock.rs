@@ -1,10 +1,10 @@
-//! One writer for each home: a lock that the operating system takes back when its holder
-//! dies, however it dies.
+//! Single-writer lock on a home directory. The operating system releases it when its holder exits,
+//! even after a crash.
 //!
-//! A command takes the lock for as long as it works. A node, which works for weeks, *resides*
-//! in the home: it takes the lock for each change only, so that commands find their turn,
-//! and holds another one, by which they see that it is there and leave its unfinished files
-//! alone.
+//! A command holds the lock for as long as it runs. A node runs for weeks, so it is a *resident*:
+//! it takes the write lock per transaction only, which lets commands write in between. It also
+//! holds a second lock, which tells commands that a node is running and that they must not remove
+//! its unfinished files.
 
 use std::{
     fs::{File, OpenOptions},
@@ -109,7 +109,7 @@ pub(crate) enum Turns {
 const LONG: Duration = Duration::from_millis(20);
 /// and for so long: more than passes between two askings.
 const PAUSE: Duration = Duration::from_millis(8);
-/// How long a resident waits for a command that works.
+/// How long a running node waits for a command to release the write lock.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// A turn of a resident; it ends when this is dropped.

@@ -1,4 +1,4 @@
-//! A snapshot: one consistent state, whatever is written meanwhile.
+//! Read snapshot: one consistent view of the store, isolated from concurrent writes.
 
 use std::sync::{MutexGuard, PoisonError};
 

@@ -1,7 +1,7 @@
-//! Opening the database: its settings, and the migrations that bring an older home to
-//! the layout that this program knows.
+//! Opens and configures the database, and migrates an older home to the current schema.
 //!
-//! Released migrations never change. A home of a newer program is refused as it is.
+//! Released migrations never change. A home written by a newer version is rejected and left
+//! unmodified.
 
 use std::{
     fs::{self, OpenOptions},

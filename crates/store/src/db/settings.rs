@@ -1,4 +1,4 @@
-//! Small typed settings by name.
+//! Typed key-value store for small settings.
 
 use serde::{Serialize, de::DeserializeOwned};
 

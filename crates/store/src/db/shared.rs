@@ -1,4 +1,4 @@
-//! What a store's snapshots and changes have in common.
+//! State shared by a store's snapshots and transactions, including the read connection pool.
 
 use std::{
     path::{Path, PathBuf},

@@ -1,4 +1,4 @@
-//! A change under way: everything in it happens, durably, or nothing does.
+//! Write transaction: atomic and durable.
 
 use std::cell::RefCell;
 

@@ -1,8 +1,8 @@
-//! What was authored on this device: posts, likes, deletions, profile and follows as they were written here, and not
-//! as they came from the account's other devices.
+//! Log of changes authored on this device: posts, likes, deletions, profile and follows. Changes
+//! synced from the account's other devices are not included.
 //!
-//! A revocation says which feed is kept. What this device has added to the older one, and whoever revoked had not
-//! heard of yet, is known from here.
+//! A revocation specifies which version of the feed is kept. This log identifies what this device
+//! added to the older version that the revoker had not yet received.
 
 use std::mem;
 

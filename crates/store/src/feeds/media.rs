@@ -1,4 +1,4 @@
-//! How much media a feed names, and how much of it is kept.
+//! Media statistics of a feed: how much it references and how much of that is stored.
 
 use ourspace_protocol::account::Account;
 use rusqlite::Connection;

@@ -1,5 +1,5 @@
-//! The trees of others: which are here, what was fetched of those that are not whole yet,
-//! and what was shown before its time.
+//! Mirror state of other accounts' trees: which are stored, the blocks fetched for incomplete ones,
+//! and the posts shown before their tree arrived.
 
 use std::collections::{HashMap, HashSet};
 

@@ -1,7 +1,7 @@
-//! Records and grants as they were received, and what is still to be announced.
+//! Stores records and grants as received, and the queue of pending announcements.
 //!
-//! Only what was verified comes in, and it is verified again on its way out: whoever can
-//! write to the disk still cannot forge a record.
+//! Only verified data is written, and it is verified again when read, so write access to the disk
+//! is not enough to forge a record.
 
 use ourspace_protocol::{
     account::Account,

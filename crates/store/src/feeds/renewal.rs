@@ -1,7 +1,8 @@
-//! Feeds that come anew, because a revocation says what is kept of them.
+//! Replaces a whole feed after a revocation specifies which version of it is kept.
 //!
-//! What is here is [outdated](Writer::outdate_feed) then, and stays until all of the kept version is here to
-//! [take its place](Writer::renew_feed). Its files stay until the new tree is whole, for it may have them as well.
+//! The stored version is marked [outdated](Writer::outdate_feed) and remains until the kept version
+//! has fully arrived to [replace it](Writer::renew_feed). Its files remain until the new tree is
+//! complete, because that tree may reference them too.
 
 use std::collections::BTreeSet;
 

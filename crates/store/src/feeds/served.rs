@@ -1,8 +1,8 @@
-//! Which file or post a block of a rendered file may belong to, and whether a block may be
-//! given to others at all.
+//! Maps a block of a rendered file to the files or posts it may belong to, and decides whether a
+//! block may be served to peers.
 //!
-//! Rendered files are not kept, so whoever is asked for one of their blocks must find out
-//! which file it is of. The index gives candidates; whoever renders one compares the CID.
+//! Rendered files are not stored, so serving one of their blocks requires finding its file first.
+//! The index returns candidates; the caller renders each and compares the CID.
 
 use std::collections::HashSet;
 

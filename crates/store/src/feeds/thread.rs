@@ -1,4 +1,4 @@
-//! What is about an item.
+//! Thread queries: the replies and other items that refer to an item.
 
 use ourspace_protocol::{
     account::Account, feed::model::ItemId, machine::mailbox::Key, notice::Reason, time::Millis,

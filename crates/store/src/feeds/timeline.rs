@@ -1,8 +1,8 @@
-//! The posts of everybody whom this home follows, and the own ones, by date.
+//! Home timeline: posts from followed accounts and the user's own, ordered by date.
 //!
-//! A post's label is its date, and the table is in the order of labels; but where posts crowd, some
-//! stand under later labels (see `items`). So two walks are merged: one over the posts at their
-//! own labels, one over those that were moved, by an index that has only these.
+//! A post's label is its date, and the table is ordered by label. Where labels collide, some posts
+//! are moved to later labels (see `tables::items`). The query therefore merges two scans: one over
+//! posts at their own labels, and one over moved posts, using a partial index of only those.
 
 use std::{cmp::Ordering, fmt};
 

@@ -1,10 +1,9 @@
-//! The trees of the feeds: their directory blocks, and nothing else of them.
+//! Stores the directory blocks of feed trees, and no other part of them.
 //!
-//! Rendered files are made again from the items when somebody asks for them, and so is
-//! the small directory of each post (`posts/ID`), which only they determine. What is left
-//! are the directories and shards above. Each is kept as long as a current tree has it:
-//! [`Writer::update_tree`] drops what the old root no longer shares with the new one, in
-//! the same change.
+//! Rendered files are regenerated from the items on demand, as is each post's small directory
+//! (`posts/ID`), which depends only on them. That leaves the directories and shards above. Each is
+//! stored as long as a current tree references it: [`Writer::update_tree`] deletes, in the same
+//! transaction, the blocks that the old root does not share with the new one.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 

@@ -1,4 +1,4 @@
-//! Where a person has said that somebody's feed is: the URLs of web hosts.
+//! User-supplied feed locations: the URLs of web hosts that serve an account's feed.
 
 use std::collections::BTreeMap;
 

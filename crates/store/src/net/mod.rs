@@ -1,4 +1,4 @@
-//! What the node remembers about the network.
+//! Persistent network state of the node.
 
 pub(crate) mod locations;
 pub(crate) mod network;

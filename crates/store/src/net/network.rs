@@ -1,10 +1,8 @@
-//! What a node remembers of the network: rows that it keeps for the DHT, and nodes that it
-//! has met.
+//! Persistent network cache: the DHT entries that this node stores, and known peers.
 //!
-//! It lies in a database of its own, `network.db`: strangers fill it, none of it is a
-//! person's, and whoever deletes it loses nothing but some seconds at the next start. So it
-//! is written without waiting for the disk: a process that is killed loses nothing, a
-//! machine without power the last moments.
+//! It has its own database, `network.db`: untrusted peers fill it, it holds no user content, and
+//! deleting it costs only a few seconds at the next start. Writes therefore do not wait for fsync:
+//! a killed process loses nothing, and a power failure loses the most recent writes.
 
 use std::{
     fs::OpenOptions,

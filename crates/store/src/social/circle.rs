@@ -1,4 +1,4 @@
-//! Who is near to some accounts, asked of many others at once.
+//! Follow-graph proximity: tests many accounts for being within two hops of a set of accounts.
 
 use std::collections::HashSet;
 

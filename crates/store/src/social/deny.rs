@@ -1,4 +1,4 @@
-//! What is neither fetched nor kept nor served.
+//! Denylist of accounts and CIDs that are never fetched, stored or served.
 
 use ourspace_protocol::{account::Account, dag::Cid, hash::sha256};
 use rusqlite::{Connection, params};

@@ -1,4 +1,4 @@
-//! How long notices stay, and how many.
+//! Notice retention: expiry by age and eviction by total size.
 
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::params;

@@ -1,4 +1,4 @@
-//! Whom this home follows.
+//! The accounts that this home follows.
 
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::{Connection, OptionalExtension, Row, params};

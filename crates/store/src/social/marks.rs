@@ -1,5 +1,4 @@
-//! What a person marks for themselves: posts to come back to, and what they do not want to see.
-//! Nothing of it leaves the home.
+//! The user's bookmarks and mutes. They are private and never leave the home directory.
 
 use ourspace_protocol::{
     account::Account,

@@ -1,5 +1,5 @@
-//! Notices that wait for accounts. What is in a mailbox is decided elsewhere
-//! (`protocol::machine::mailbox`); here it is only kept.
+//! Stores the notices queued for accounts. Mailbox policy is in `protocol::machine::mailbox`; this
+//! module only persists the result.
 
 use ourspace_protocol::{
     account::Account,

@@ -1,4 +1,4 @@
-//! What notices say of those who sent them, of whom nothing else may be here.
+//! Sender details taken from notices, which may be the only local data about those accounts.
 
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::{Connection, OptionalExtension as _, params};

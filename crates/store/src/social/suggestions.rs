@@ -1,4 +1,4 @@
-//! Who follows whom in public, as far as the feeds are here: friends of friends, and followers.
+//! Follow suggestions (friends of friends) and followers, from the public follows in stored feeds.
 
 use ourspace_protocol::account::Account;
 use rusqlite::params;

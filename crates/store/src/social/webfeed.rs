@@ -1,5 +1,5 @@
-//! Ordinary feeds of the web that this home follows: each has an account of its own, which
-//! is made up, and is followed quietly, so that nothing of it is ever served.
+//! Subscriptions to ordinary web feeds. Each gets a synthetic account that is followed privately (a
+//! quiet follow), so none of its content is ever served.
 
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::{Connection, OptionalExtension, Row, params};

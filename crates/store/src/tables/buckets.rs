@@ -1,9 +1,9 @@
-//! From the beginning of a digest to numbers, in a few bytes each: the rows of table
-//! `served` as values.
+//! Compact hash index from digest prefixes to numbers, a few bytes per entry: the in-memory form of
+//! the rows of table `served`.
 //!
-//! A digest's first bits choose a bucket; the next ones, up to [`PRECISION`] in all, stand in
-//! the bucket with the number that they lead to. So a look-up gives candidates, of which one
-//! in some hundreds is wrong: whoever asks compares what it finds with the whole digest.
+//! A digest's first bits select a bucket; the following bits, up to [`PRECISION`] in total, are
+//! stored in the bucket with the number they map to. A lookup therefore returns candidates, of
+//! which one in several hundred is a false positive: the caller must compare the full digest.
 
 /// Bits of a digest that are looked at.
 const PRECISION: u32 = 30;

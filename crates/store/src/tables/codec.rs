@@ -1,10 +1,9 @@
-//! How an item's source lies in the database: JSON without what stands in columns and
-//! without what is usual, compressed with a dictionary that is learnt from the first
-//! thousands of posts (zstd, RFC 8878).
+//! Storage encoding of an item's source: JSON without default values or fields that have their own
+//! columns, compressed with a dictionary trained on the first few thousand posts (zstd, RFC 8878).
 //!
-//! A post of 130 bytes takes about 75. The first byte says the form: 0 plain, 255
-//! compressed without a dictionary, else the dictionary's number. Frames are kept without
-//! their magic number.
+//! A 130-byte post takes about 75 bytes. The first byte gives the format: 0 is uncompressed, 255 is
+//! compressed without a dictionary, and any other value is the dictionary's number. Frames are
+//! stored without their magic number.
 
 use std::{
     cell::RefCell,

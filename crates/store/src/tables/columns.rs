@@ -1,4 +1,4 @@
-//! How keys and dates stand in the columns of a row.
+//! Column encoding of item keys and dates.
 
 use ourspace_protocol::{
     feed::model::{ItemId, ItemKey},

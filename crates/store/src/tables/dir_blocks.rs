@@ -1,5 +1,5 @@
-//! Where the directory blocks of a feed lie: those of quiet follows apart from all others,
-//! so that nobody else can ever be given one.
+//! The two tables of directory blocks. Blocks of private (quiet) follows are stored apart from all
+//! others, so they can never be served to a peer.
 
 use rusqlite::{Connection, OptionalExtension};
 

@@ -1,8 +1,8 @@
-//! Directory blocks at rest, without what can be made again: a link of a feed's posts
-//! takes 47 bytes instead of 66 (32 of them its hash).
+//! Compact storage encoding of directory blocks that omits derivable data: a link to a post takes
+//! 47 bytes instead of 66 (32 of them its hash).
 //!
-//! Packing is for dag-pb nodes only and is tried out at once: a block that does not come
-//! back byte for byte is kept as it is. The first byte says which.
+//! Only dag-pb nodes are packed, and the round trip is checked immediately: a block that does not
+//! unpack byte for byte is stored unchanged. The first byte gives the format.
 
 use data_encoding::{BASE32_NOPAD, HEXUPPER};
 use ourspace_protocol::dag::{

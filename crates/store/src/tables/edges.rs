@@ -1,4 +1,4 @@
-//! Who follows whom in public, of the feeds that are here.
+//! Edges of the public follow graph, taken from stored feeds.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! One account's feed in the database: what [`FeedState`] asks for.
+//! Database implementation of [`FeedState`] for one account's feed.
 
 use std::cell::RefCell;
 

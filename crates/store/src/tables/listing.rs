@@ -1,4 +1,4 @@
-//! What the directories of a feed's tree say: which file or post has which CID.
+//! Reads a feed tree's directory listings to map files and posts to their CIDs.
 
 use std::collections::HashSet;
 

@@ -1,5 +1,5 @@
-//! What a change does to the index of what is served: gathered, and written at its end in
-//! the order of the rows.
+//! Buffers a transaction's updates to the index of served blocks, and writes them in row order at
+//! the end of the transaction.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Which items are about which: what threads are put together from.
+//! Index of references between items, from which threads are built.
 
 use ourspace_protocol::{
     account::Account,

@@ -1,7 +1,7 @@
-//! Full-text search over posts: newest first, page by page.
+//! Full-text search over posts, paginated, newest first.
 //!
-//! The index knows which words a post has, not where in it: that halves its size. Words
-//! that must follow each other are checked in the candidates themselves.
+//! The index stores which words a post contains but not their positions, which halves its size.
+//! Phrase queries are checked against the text of each candidate.
 
 use std::cmp::Reverse;
 

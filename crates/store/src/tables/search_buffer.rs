@@ -1,6 +1,6 @@
-//! The words of posts that came with a change, until its end: then they go into the search
-//! index in the order of their labels, whatever the order in which the feeds came. The index
-//! is written anew whenever a label falls.
+//! Write buffer for the search index. It holds the words of new posts until the transaction ends or
+//! the buffer fills, then inserts them in label order, whatever order the feeds arrived in. Order
+//! matters because the index is flushed whenever a label is lower than the previous one.
 
 use std::collections::BTreeMap;
 

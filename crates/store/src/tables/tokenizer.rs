@@ -1,8 +1,8 @@
-//! The words of a post and of a query.
+//! Tokenizer for posts and search queries.
 //!
-//! Words are what SQLite's tokenizer `unicode61` (Unicode 6.1, case and diacritics folded)
-//! makes of a text. Text in scripts without spaces between words (Chinese, Japanese, Thai)
-//! is found by the beginning of a run of characters only.
+//! Words are the tokens of SQLite's `unicode61` tokenizer (Unicode 6.1, case and diacritics
+//! folded). Text in scripts without spaces between words (Chinese, Japanese, Thai) matches only by
+//! a prefix of a run of characters.
 
 use std::fmt::Write;
 

@@ -1,4 +1,4 @@
-//! The table of settings: a value by its name, as JSON.
+//! The settings table: JSON values keyed by name.
 
 use rusqlite::{Connection, OptionalExtension, params};
 use serde::{Serialize, de::DeserializeOwned};

@@ -1,8 +1,8 @@
-//! Records whose signatures this process has checked.
+//! Cache of records whose signatures this process has verified.
 //!
-//! Records are verified whenever they are read, so that whoever can write to the disk still cannot
-//! forge one; a feed that comes in reads those of its account some five times. The bytes decide
-//! whether a record is one that was checked: nothing is believed by where it lies.
+//! Records are verified on every read, so write access to the disk is not enough to forge one, and
+//! importing a feed reads its account's records about five times. A cache hit depends on the
+//! record's bytes: nothing is trusted because of where it is stored.
 
 use std::collections::{HashMap, VecDeque};
 

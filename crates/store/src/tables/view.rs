@@ -1,4 +1,4 @@
-//! What everything that reads items is given.
+//! Read context for item queries: a database connection and the item codec.
 
 use rusqlite::Connection;
 

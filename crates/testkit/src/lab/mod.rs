@@ -1,10 +1,10 @@
-//! A small internet on this machine: hosts and routers in network namespaces, and a link between
-//! them with delay, loss and reordering.
+//! Simulated internet on the local machine: hosts and routers in network namespaces, joined by a
+//! link with delay, loss and reordering.
 //!
-//! Nothing of it reaches further than this machine: its only routes lead to devices whose
-//! packets this process carries. It needs root, iproute2, nftables, ping and Linux, says so
-//! where one is absent, and ends with the values, what runs in it too. What a process left
-//! that was killed is removed by the next one.
+//! No traffic leaves the machine: the only routes lead to devices whose packets this process
+//! forwards. The lab needs root, iproute2, nftables, ping and Linux, and reports which is missing.
+//! Dropping its values tears it down, including the processes in it. Leftovers of a killed process
+//! are removed by the next one.
 
 mod dns;
 mod link;

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::{Host, space::output};
 
-/// So long a packet is waited for, beside the link's own delay: on a busy machine too.
+/// How long to wait for a packet, apart from the link's own delay. Allows for a busy machine.
 const PACKET_TIMEOUT: Duration = Duration::from_millis(400);
 /// A packet is sent so often: some are lost.
 const TRIES: u32 = 5;

@@ -1,8 +1,7 @@
-//! Other people's IPFS nodes, stock and each in a process of its own: Kubo and Helia.
+//! Unmodified third-party IPFS nodes, each in its own process: Kubo and Helia.
 //!
-//! They take orders as lines of JSON and end with the value that stands for them. They
-//! listen on this machine's loopback, or on a host of a [`Lab`](crate::lab::Lab), and know
-//! nobody but whom a test tells them of.
+//! They take commands as JSON lines and exit when their handle is dropped. They listen on loopback
+//! or on a host of a [`Lab`](crate::lab::Lab), and know only the peers that a test gives them.
 
 mod libtorrent;
 mod lines;

@@ -27,7 +27,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-/// Dials at once, and how long each may take.
+/// Maximum number of concurrent dials, and the timeout for each.
 const DIALS: usize = 32;
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 

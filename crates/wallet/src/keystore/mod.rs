@@ -1,12 +1,12 @@
-//! The account key under a password: Web3 Secret Storage, version 3.
+//! Password-encrypted account key: Web3 Secret Storage, version 3.
 //!
-//! The format of Ethereum's wallets (the "Web3 Secret Storage Definition"), so that the
-//! file opens in geth, eth-account, ethers and whatever else reads it, and theirs open
-//! here. New files use scrypt with N 2^18, r 8, p 1 and AES-128-CTR; scrypt and PBKDF2
-//! files of others are read within the limits of [`KdfError`].
+//! This is the Ethereum wallet format (the "Web3 Secret Storage Definition"), so files are
+//! interchangeable with geth, eth-account, ethers and other implementations. New files use scrypt
+//! with N 2^18, r 8, p 1 and AES-128-CTR; scrypt and PBKDF2 files from other programs are read
+//! within the limits of [`KdfError`].
 //!
-//! Passwords are taken as their UTF-8 bytes. Programs that normalise them first (ethers:
-//! NFKC) get the same bytes for ASCII and for text in composed form.
+//! Passwords are used as their UTF-8 bytes. Programs that normalise them first (ethers: NFKC) get
+//! the same bytes for ASCII and for text in composed form.
 
 mod format;
 
