@@ -1,7 +1,16 @@
-//! `ourspace`: a person's place in the network, on their own machine.
+//! The `ourspace` binary: the command line and the daemon that runs a user's node.
 //!
-//! One file for each command lies in `commands`; this one only leads there. The program
-//! alone reads the clock, asks on the terminal and opens sockets.
+//! ```text
+//! cli      argument parsing, commands, prompts and output
+//! daemon   the running node: wiring, bootstrap, control socket, web servers and shutdown
+//! clock    the system clock
+//! failure  error messages and exit codes
+//! log      logging to standard error
+//! net      socket creation
+//! ```
+//!
+//! Each command has a module in `cli::commands`; this file only parses arguments and dispatches.
+//! Only this crate prompts on the terminal, opens sockets and supplies the node with the time.
 
 mod cli;
 mod clock;

@@ -25,7 +25,7 @@ pub(crate) type Listener = tokio::net::TcpListener;
 const ADDRESSES: usize = 6;
 /// How long an address has before the next one is tried beside it (RFC 8305).
 const STAGGER: Duration = Duration::from_millis(250);
-/// How long a name may take to be looked up, and an address to answer.
+/// Timeout for a DNS lookup, and for connecting to an address.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The sockets of this machine's own network.

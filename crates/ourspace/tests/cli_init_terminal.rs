@@ -10,7 +10,7 @@ use crate::support::Place;
 use image::{GrayImage, Luma};
 use rexpect::session::{PtySession, spawn_command};
 
-/// How long an answer may take, in milliseconds: the machine may be busy.
+/// Timeout for expected terminal output, in milliseconds. Long because the machine may be busy.
 const PROMPT_TIMEOUT: u64 = 120_000;
 
 fn terminal(place: &Place, arguments: &[&str]) -> PtySession {

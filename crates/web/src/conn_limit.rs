@@ -1,4 +1,4 @@
-//! How many connections are open, and which of them has been idle for longest.
+//! The connection limit: counts open connections and, when full, evicts the longest idle one.
 
 use std::{
     collections::BTreeMap,
@@ -18,7 +18,7 @@ use tokio::{
     sync::Notify,
 };
 
-/// All seats.
+/// Limits the number of open connections.
 #[derive(Debug)]
 pub(crate) struct ConnLimit {
     most: usize,
@@ -37,7 +37,7 @@ struct Table {
     idle: BTreeMap<u64, Arc<Connection>>,
 }
 
-/// A connection, for those who want it to leave.
+/// Shared state of one connection, with the signal that evicts it.
 #[derive(Debug, Default)]
 struct Connection {
     leave: Notify,
@@ -137,7 +137,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The seat of one connection; free when it is dropped.
+/// One connection's slot under the limit, released on drop.
 #[derive(Debug)]
 pub(crate) struct Slot {
     conn_limit: Arc<ConnLimit>,

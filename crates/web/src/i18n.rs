@@ -1,6 +1,6 @@
-//! The languages of the app: texts lie in `locales`, one file for each language, in Fluent.
+//! Localization of the web app, with one Fluent file per language in `locales`.
 //!
-//! What a language does not have is said in English; a test finds such texts.
+//! Missing translations fall back to English; a test detects them.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -94,7 +94,7 @@ macro_rules! numbers {
 
 numbers!(i32, u64, usize);
 
-/// The words of one language.
+/// The translated messages of one language.
 #[derive(Clone, Copy)]
 pub(crate) struct Locale(&'static Language);
 

@@ -1,4 +1,4 @@
-//! What is packed to be taken along, or taken in from elsewhere, while pages show how far it is.
+//! The state of a background import or export, which pages read to show its progress.
 
 use std::{
     fs::File,
@@ -7,7 +7,7 @@ use std::{
 
 use ourspace_node::import::Report;
 
-/// What is going on, or how it ended.
+/// The progress of the running import or export, or the result of the last one.
 #[derive(Debug, Default)]
 pub(crate) struct ImportExport(Mutex<State>);
 

@@ -1,21 +1,32 @@
-//! What browsers see: the web app of a home, and its own feed as anybody may read it.
+//! The HTTP layer: the web app, the HTTP API and the user's public feed.
 //!
 //! ```text
-//! site    the own feed, and what is kept of others, as their authors signed it: only to be read
-//! door    who may use the app: names of this machine, origins, the key in the cookie
-//! words   the languages of the app
-//! show    people and posts as pages show them
-//! following, lists, moderation, uploads, files   what pages and programs do in the same way
-//! pages   the pages, and what their buttons do
-//! api     the same for other programs: JSON, with tokens
-//! front   the one router that a browser talks to, before and after there is an account
+//! server         the accept loop and shutdown
+//! conn_limit     the connection limit
+//! site           the user's feed and publicly pinned feeds, read-only, as signed by their authors
+//! router         the app's top-level router, before and after an account exists
+//! auth           authentication: host names, origins and the session cookie
+//! state          state shared by the pages and the API
+//! pages          HTML pages and form handlers
+//! api            the JSON API for other programs, with token authentication
+//! view           view models for accounts and posts
+//! i18n           localization
+//! assets         embedded styles, scripts and images
+//! live           live updates for open pages
+//! explain        the connectivity report as text
+//! files          feed files and media streaming, for the pages and the API
+//! uploads        resumable uploads, for the pages and the API
+//! import_export  progress of a background import or export
+//! compat         replaced public items of release 0.1.0
 //! ```
 //!
-//! Site and app never share an origin: what a feed's author wrote as a page is shown by `site`, and
-//! the app shows only what it has made itself of checked posts. Both answer only to requests that
-//! name this machine's own address as their host, so that no web page can reach them under a name
-//! of its own (DNS rebinding). Sockets are handed in; nothing here opens one, and the time comes
-//! from [`Around`].
+//! The site and the app never share an origin: `site` serves pages written by a feed's author,
+//! while the app shows only HTML that it renders itself from verified posts. To prevent DNS
+//! rebinding, both accept only requests whose host is this machine's own address; only the opt-in
+//! public site accepts any host.
+//!
+//! The app and the API call the node through one handle, `ourspace_node::api::Node`, whose `Daemon`
+//! supplies the time. The caller passes in the sockets; this crate opens none.
 
 mod api;
 mod assets;

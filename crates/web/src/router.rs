@@ -1,4 +1,4 @@
-//! The one router that a browser talks to: the first pages while there is no account, then the app.
+//! The top-level router: serves the onboarding pages until an account exists, then the web app.
 
 use std::{
     path::PathBuf,
@@ -26,7 +26,7 @@ use crate::{
     state::AppState,
 };
 
-/// What a browser finds at the address of the app.
+/// The app's top-level router, which switches from onboarding to the app once an account exists.
 #[derive(Clone, Debug)]
 pub struct AppRouter {
     auth: Auth,

@@ -1,4 +1,4 @@
-//! What every command is given: where the home is, how to answer, what time it is.
+//! The context passed to every command: data directory, output format and current time.
 
 use std::{
     env,

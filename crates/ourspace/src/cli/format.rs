@@ -1,5 +1,7 @@
-//! What people read in a terminal: items, dates, sizes; wrapped to its width, and without
-//! anything in a stranger's text that the terminal would obey.
+//! Formats items, dates and sizes for the terminal.
+//!
+//! Text is wrapped to the terminal's width, and control characters are removed from untrusted text
+//! so that it cannot inject escape sequences.
 
 use std::{collections::BTreeMap, fmt::Write as _, path::Path};
 

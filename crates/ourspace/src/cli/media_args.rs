@@ -1,5 +1,6 @@
-//! `--media FILE --alt TEXT`, as often as one likes: each description belongs to the file
-//! before it, so that a file without one does not shift the others.
+//! Parses the repeatable `--media FILE --alt TEXT` options.
+//!
+//! Each alt text belongs to the preceding file, so a file without one does not shift the others.
 
 use std::{fs::File, path::PathBuf};
 

@@ -1,4 +1,4 @@
-//! Answers on standard output, for people or as JSON, and progress on the terminal.
+//! Command output: results on standard output as text or JSON, and progress on the terminal.
 
 use std::{
     fmt::Display,

@@ -1,4 +1,4 @@
-//! Files that a command writes beside its answer: whole under their name, or not there.
+//! Atomic writes of a command's output files: a file is either complete or absent.
 
 use std::{
     fs::Permissions,

@@ -1,4 +1,4 @@
-//! Reading what a person typed as an option; what is wrong ends with exit code 2.
+//! Parsers for option values. Invalid input exits with code 2.
 
 use std::{
     fmt::Display,

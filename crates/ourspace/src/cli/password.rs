@@ -1,5 +1,6 @@
-//! Where the password comes from: a file, the environment, or the person at the terminal;
-//! never the command line, which other programs can read.
+//! Reads the password from a file, the environment or a terminal prompt.
+//!
+//! It is never taken from the command line, which other processes can read.
 
 use std::{
     fs,

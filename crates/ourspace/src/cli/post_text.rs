@@ -1,5 +1,4 @@
-//! The words of a post: from the command line, from standard input, or from the person's
-//! editor.
+//! Reads the text of a post from the command line, standard input or the user's editor.
 
 use std::{
     env, fs,

@@ -1,5 +1,6 @@
-//! Questions to the person at the terminal. They go to standard error, so that standard
-//! output holds answers only.
+//! Interactive terminal prompts.
+//!
+//! They are written to standard error, so that standard output contains only results.
 
 use std::io::{self, BufRead as _, Read as _, Write as _};
 

@@ -1,4 +1,4 @@
-//! QR codes as files: the end of the name says which kind of picture.
+//! Writes QR codes to image files. The file extension selects the format.
 
 use std::path::Path;
 

@@ -1,5 +1,7 @@
-//! The consent of the account's wallet: its key from this home, under the password, or
-//! signatures of a wallet elsewhere.
+//! Authorization by the account's wallet.
+//!
+//! Uses either the password-protected key in the data directory or signatures from an external
+//! wallet.
 
 use clap::Args;
 use ourspace_node::{

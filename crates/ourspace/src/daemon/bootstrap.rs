@@ -1,5 +1,6 @@
-//! Rendezvous on BitTorrent's Mainline DHT: announcing this node there, and searching it for
-//! others. When to search is decided by [`ourspace_node::discovery`].
+//! Bootstrap through BitTorrent's Mainline DHT: announces this node and searches for peers.
+//!
+//! [`ourspace_node::discovery`] decides when to search.
 
 use std::{
     net::SocketAddr,
@@ -40,8 +41,9 @@ const PROBES: Duration = Duration::from_secs(30);
 /// Feeds of others that are announced, and how many of them at each time: all within half an hour.
 const MIRRORS: usize = 18;
 const MIRRORS_AT_ONCE: usize = 3;
-/// Addresses that one search dials, and how long it waits for one of them to answer.
+/// Maximum number of addresses dialled per search.
 const DIALS: usize = 24;
+/// How long a search waits for one of the dialled addresses to connect.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Options for the Mainline DHT.
@@ -69,7 +71,7 @@ impl MainlineOptions {
     }
 }
 
-/// The node's use of the Mainline DHT.
+/// Announces this node on the Mainline DHT and searches it for peers.
 #[derive(Clone)]
 pub(crate) struct Bootstrap {
     node: Node,

@@ -1,5 +1,7 @@
-//! Example neighbours for whoever looks around in the app: this program's own demo, run beside it. It
-//! ends when this program lets go of it, however that happens, and leaves nothing behind.
+//! Runs `ourspace demo` as a child process to provide demo accounts for the web app.
+//!
+//! The child exits when its standard input closes, however the parent drops it or terminates, and
+//! leaves no files behind.
 
 use std::{
     io::{self, BufRead as _, BufReader},
@@ -9,7 +11,7 @@ use std::{
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
-/// The demo, which ends when this is dropped: its standard input is closed then.
+/// Handle to the demo child process. Dropping it closes the child's standard input, which stops it.
 #[derive(Debug)]
 pub(crate) struct DemoAccounts {
     process: Option<Child>,

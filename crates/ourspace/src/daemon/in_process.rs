@@ -1,4 +1,4 @@
-//! What the web app is given of this program: the clock, and the node that runs.
+//! The in-process `Daemon`, which gives the web app access to the clock and the running node.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -30,10 +30,10 @@ use crate::{
     },
 };
 
-/// So long somebody who wants to play something waits for whoever has it.
+/// Timeout for opening a media stream from a provider, and for fetching a link preview.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// A node that runs.
+/// The `Daemon` implementation for a node that runs in this process.
 pub(crate) struct InProcess {
     pub(crate) control: Control,
     pub(crate) happened: EventBus,

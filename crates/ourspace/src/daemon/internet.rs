@@ -1,4 +1,4 @@
-//! The node on the public internet: its directories for peer discovery, and its connectivity report.
+//! Public internet integration: the node's peer discovery directories and connectivity report.
 
 use std::{collections::BTreeSet, sync::Arc};
 

@@ -1,5 +1,7 @@
-//! Links with nodes: which of the own addresses stand in one, and which of a stranger's are
-//! dialled.
+//! Peer addresses in invite links.
+//!
+//! Selects which of this node's addresses go into a link, and which addresses from an untrusted
+//! link are dialled.
 
 use std::net::{IpAddr, Ipv4Addr};
 

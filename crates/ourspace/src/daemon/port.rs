@@ -1,4 +1,4 @@
-//! Ports at which pages are served.
+//! Port selection for the HTTP servers.
 
 use std::{
     io,

@@ -1,5 +1,7 @@
-//! The public side: the own feed, and those that are pinned, for everybody who reaches this machine. It
-//! listens only while its person has it switched on.
+//! The public HTTP server, which serves the user's feed and pinned feeds.
+//!
+//! Any client that can reach this machine may read them. The server listens only while the user has
+//! it enabled.
 
 use std::{
     net::{Ipv4Addr, SocketAddr},
@@ -15,7 +17,7 @@ use crate::daemon::port::Port;
 /// The port that is tried first.
 const PORT: u16 = 7880;
 
-/// A public side that can be switched on and off.
+/// The public HTTP server, which can be enabled and disabled at runtime.
 pub(crate) struct PublicServer {
     site: Arc<Site>,
     runtime: Handle,

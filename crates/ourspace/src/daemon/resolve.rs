@@ -1,5 +1,6 @@
-//! Looking somebody up: by the node that runs, or, where none does, by one that is there for
-//! this question only.
+//! Resolves an account to its latest record.
+//!
+//! Uses the running node or, if there is none, a temporary node started for this lookup.
 
 use std::{path::Path, sync::Arc, time::Duration};
 
@@ -37,7 +38,7 @@ const LONGEST: Duration = Duration::from_secs(20);
 /// So long a visitor waits for the first node that answers.
 const MEETING: Duration = Duration::from_secs(8);
 
-/// A lookup that goes on; dropping it ends it.
+/// A lookup in progress. Dropping it cancels the lookup.
 pub(crate) struct Resolution {
     told: mpsc::Receiver<ResolverKind>,
     until: Instant,

@@ -1,5 +1,7 @@
-//! Leaving: what was published last is handed over before the node ends. Somebody who writes an answer and closes
-//! the lid would else be heard on their return.
+//! Graceful shutdown: delivers recently published items to peers before the node exits.
+//!
+//! Otherwise, a reply written just before the user goes offline would not be delivered until the
+//! node runs again.
 
 use std::time::Duration;
 

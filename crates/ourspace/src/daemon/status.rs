@@ -1,4 +1,4 @@
-//! What the network looks like in JSON.
+//! JSON representations of the network status.
 
 use ourspace_node::{connectivity::Connectivity, network::ResolverKind};
 use ourspace_p2p::Status;

@@ -1,5 +1,4 @@
-//! What browsers find at this machine: the app of a home at one port, and its feed, as anybody may
-//! read it, at another.
+//! The local HTTP servers: the web app on one port, and the user's public feed on another.
 
 use std::{
     net::{Ipv4Addr, SocketAddr},
@@ -30,7 +29,7 @@ use crate::{
     failure::Failure,
 };
 
-/// The pages of a home.
+/// The local HTTP servers for the web app and the user's feed.
 pub(crate) struct WebServer {
     router: AppRouter,
     key: Key,

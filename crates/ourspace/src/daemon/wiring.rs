@@ -1,4 +1,4 @@
-//! Putting a node together: the one place that knows every adapter.
+//! The composition root: assembles a node, and is the only module that knows every adapter.
 
 use std::{
     collections::BTreeSet,

@@ -22,7 +22,7 @@ use crate::{
     support::Place,
 };
 
-/// Longer than a dead connection goes unnoticed plus a search, also on a slow machine.
+/// Long enough to detect a dead connection and then search for peers, even on a slow machine.
 const TIMEOUT: Duration = Duration::from_secs(150);
 
 /// A running node. It is killed with the value.

@@ -1,8 +1,8 @@
-//! The API on which others build: `/api/v1`.
+//! The HTTP API for third-party clients, at `/api/v1`.
 //!
-//! Every route is one row of [`ROUTES`]: the router, the description that programs read
-//! (`openapi.json`) and the rights that a call needs all follow from it. Answers are the documents that
-//! commands give with `--json`, as `spec/schemas` has them.
+//! Every route is one entry in [`ROUTES`]. The router, the OpenAPI description (`openapi.json`) and
+//! the access that each call requires are all derived from that table. Responses are the same
+//! documents that the CLI prints with `--json`, as defined in `spec/schemas`.
 
 mod answer;
 mod describe;

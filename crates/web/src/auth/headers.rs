@@ -1,4 +1,4 @@
-//! The headers of every answer: what keeps a page safe in the browser.
+//! Security headers added to every response.
 
 use axum::{
     http::{

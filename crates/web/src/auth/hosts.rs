@@ -1,7 +1,7 @@
-//! By which names this server may be called.
+//! The allowlist of host names, which prevents DNS rebinding.
 //!
-//! A web page of a stranger can make the browser ask any address under the page's own
-//! name. Such a request carries that name as its host, so it is refused.
+//! A malicious page can make the browser send a request to any address under the page's own domain
+//! name. Such a request carries that name as its host, so it is rejected.
 
 use std::net::SocketAddr;
 

@@ -1,5 +1,7 @@
-//! The key of an app: from it follow the code in the link that the program prints, and the
-//! cookie that a browser gets for it. Neither gives away the other, nor the key.
+//! The app's secret key, from which the sign-in code and the session cookie are derived.
+//!
+//! The code is part of the link that the program prints, and the browser exchanges it for the
+//! cookie. Neither reveals the other, or the key.
 
 use ourspace_node::{
     Home,

@@ -1,9 +1,9 @@
-//! The door: who may use the app.
+//! Authentication and CSRF protection for the web app.
 //!
-//! Other programs and other people of this machine reach its loopback address too, and so does
-//! every web page that its browser shows. So a request must call this server by one of its own
-//! names, whatever changes something must come from one of its own pages, and all but the door
-//! itself must show the key of the home, which a browser gets by the link that the program prints.
+//! The loopback address is also reachable by other programs and users on this machine, and by any
+//! page open in the browser. So every request must use one of this server's own host names, and a
+//! state-changing request must come from one of its own pages. Everything except sign-in itself
+//! also requires the session cookie, which a browser gets from the link that the program prints.
 
 mod headers;
 mod hosts;
@@ -34,7 +34,7 @@ pub(crate) enum Refusal {
     Locked,
 }
 
-/// The door of one app.
+/// Authenticates requests to the app by host, origin and session cookie.
 #[derive(Clone, Debug)]
 pub(crate) struct Auth {
     hosts: Hosts,

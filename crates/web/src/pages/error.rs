@@ -1,5 +1,7 @@
-//! What goes wrong, said to people: what they can mend themselves in their words, what they cannot
-//! without details, which the log has.
+//! Error messages for pages.
+//!
+//! Errors that the user can fix are explained in the user's language. Internal errors get a generic
+//! message, and their details go to the log.
 
 use axum::http::StatusCode;
 use ourspace_media::MediaError;
@@ -22,7 +24,7 @@ use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::Joi
 
 use crate::{i18n::Locale, site::FindError, uploads::UploadError};
 
-/// Why there is no page, or why something was not done.
+/// An error from rendering a page or handling a form, with its HTTP status and message.
 #[derive(Debug)]
 pub(crate) struct PageError {
     status: StatusCode,

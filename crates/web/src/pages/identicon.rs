@@ -1,6 +1,8 @@
-//! What stands in the place of pictures. A face for those who have given none is a pattern that only their
-//! address has, so that two people with one name are told apart at a glance; of a picture that is not here yet
-//! one sees its colours.
+//! Placeholder images: identicons and blurred previews.
+//!
+//! An account without an avatar gets a pattern unique to its address, so that two accounts with the
+//! same name can be told apart at a glance. An image that has not been downloaded yet is shown as a
+//! preview of its colours.
 
 use std::fmt::Write as _;
 

@@ -1,5 +1,6 @@
-//! Taking one's feed along as files, and bringing in what one has elsewhere. Both may take long: they go on
-//! in a thread of their own while the page shows how far they are.
+//! Pages for exporting the user's feed as files and importing content from elsewhere.
+//!
+//! Both can be slow, so they run on a background thread while the page shows their progress.
 
 use std::{ops::ControlFlow, path::Path, sync::Arc, thread};
 

@@ -1,5 +1,7 @@
-//! The pages of the app, and what their buttons do. Every page works without a script; with one,
-//! buttons change only the part of the page that is different.
+//! The web app's pages and form handlers.
+//!
+//! Every page works without JavaScript. With it, buttons update only the part of the page that
+//! changed.
 
 mod act;
 mod backup;

@@ -1,4 +1,4 @@
-//! What others have done that concerns one.
+//! The notifications page: other users' activity that involves this account.
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Response};
@@ -11,7 +11,7 @@ use super::{
 };
 use crate::view::{Person, Post, View};
 
-/// Notifications that are shown, and that are looked through where many are hidden.
+/// Maximum number of notifications on the page.
 const SHOWN: usize = 100;
 
 #[derive(Template)]

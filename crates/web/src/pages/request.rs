@@ -1,4 +1,4 @@
-//! One request to the app, and how it is answered.
+//! The context of a page request, and helpers for building its response.
 
 use std::{
     collections::hash_map::RandomState, convert::Infallible, hash::BuildHasher as _, sync::Arc,
@@ -44,7 +44,7 @@ pub(super) const SWAPS: HeaderName = HeaderName::from_static("x-part");
 /// How a browser has come to ask.
 const MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
 
-/// A request that was let in.
+/// An authenticated request to the web app.
 pub(crate) struct PageRequest {
     pub(super) app: Arc<AppState>,
     pub(super) words: Locale,

@@ -1,5 +1,6 @@
-//! For somebody who has an account already: by its words, by a backup, by the file with its key, or as a
-//! further device of it.
+//! Pages for restoring an existing account or linking this device to it.
+//!
+//! An account can be restored from its recovery phrase, a backup or a keystore file.
 
 use std::{io::Read as _, sync::Arc};
 

@@ -1,11 +1,12 @@
-//! The own feed as files, served to whoever may read it. On this machine never what is kept of others, for
-//! that would tell every program of it whom its person follows. Where a person has switched it on, everybody
-//! may read, also feeds that are pinned in public, and blocks, as from a gateway of IPFS.
+//! Serves the user's feed as a read-only static site.
 //!
-//! What the tree holds is rendered from the store when somebody asks for it, so a new
-//! post is there at once; media come out of the store piece by piece. Beside the tree lie
-//! the record and the blocks, as in an exported site (`spec/07-static-site.md`). Nothing can be
-//! changed through this room: only GET and HEAD are answered.
+//! The local server never serves mirrored feeds, because that would reveal to every program on this
+//! machine whom the user follows. If the user enables the public server, anyone can read the site,
+//! and also publicly pinned feeds and blocks, as from an IPFS gateway.
+//!
+//! The feed's tree is rendered from the store on request, so a new post appears immediately. Media
+//! is streamed from the store in chunks. The record and the blocks are served alongside the tree,
+//! as in an exported site (`spec/07-static-site.md`). Only GET and HEAD are accepted.
 
 mod kinds;
 mod reader;

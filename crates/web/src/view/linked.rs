@@ -1,5 +1,6 @@
-//! Tags and people that a text names lead to what is here of them. The signed pages of a feed show them as
-//! text: this is how the app reads them.
+//! Turns hashtags and mentions into links to their pages in the app.
+//!
+//! A feed's signed pages show them as plain text; only the app links them.
 
 use ourspace_node::compose::opens_mark;
 use ourspace_protocol::{account::Account, feed::text::push_escaped};

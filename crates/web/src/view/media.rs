@@ -1,4 +1,4 @@
-//! Pictures, sound and video of a post, and whether they are here yet.
+//! View models for a post's images, audio and video, including whether they are downloaded yet.
 
 use ourspace_node::{api::Snapshot, read::ReadError};
 use ourspace_protocol::{

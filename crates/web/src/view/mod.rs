@@ -1,5 +1,7 @@
-//! People and posts as pages show them: everything that a template needs, read from one snapshot of
-//! the store. Nothing is fetched, and nothing of an author's own pages is shown.
+//! View models for accounts and posts: all the data that a template needs.
+//!
+//! They are built from one snapshot of the store. Nothing is fetched from the network, and an
+//! author's own pages are never shown.
 
 mod linked;
 mod media;

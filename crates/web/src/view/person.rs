@@ -1,4 +1,4 @@
-//! People: their names, faces and addresses.
+//! The view model for an account: its name, avatar and address.
 
 use ourspace_node::read::ReadError;
 use ourspace_protocol::{account::Account, feed::model::Profile};

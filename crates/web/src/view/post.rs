@@ -1,4 +1,4 @@
-//! Posts.
+//! The view model for a post.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 

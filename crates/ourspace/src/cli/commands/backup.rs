@@ -1,4 +1,4 @@
-//! `ourspace backup` and `ourspace restore`.
+//! `ourspace backup` and `ourspace restore`: create and restore a backup file.
 
 use std::{fs, path::PathBuf, process::ExitCode};
 

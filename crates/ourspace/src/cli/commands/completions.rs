@@ -1,4 +1,4 @@
-//! `ourspace completions SHELL`.
+//! `ourspace completions SHELL`: prints a shell completion script.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `ourspace delete`: takes items back.
+//! `ourspace delete`: deletes items from the user's feed.
 
 use std::process::ExitCode;
 

@@ -1,5 +1,6 @@
-//! `ourspace demo`: five neighbours to look around at, real nodes on this machine in homes that
-//! are thrown away. Nothing of them is announced beyond it.
+//! `ourspace demo`: runs five demo accounts as real nodes on this machine.
+//!
+//! They use temporary data directories, and nothing about them is announced beyond this machine.
 
 mod accounts;
 mod samples;

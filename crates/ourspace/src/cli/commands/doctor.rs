@@ -1,4 +1,4 @@
-//! `ourspace doctor`: what is wrong, and what to do.
+//! `ourspace doctor`: diagnoses problems and suggests fixes.
 
 use std::{
     io::{self, Write as _},

@@ -1,4 +1,4 @@
-//! `ourspace export DIR`.
+//! `ourspace export DIR`: exports the user's feed as a static site.
 
 use std::{ops::ControlFlow, path::PathBuf, process::ExitCode};
 

@@ -1,4 +1,4 @@
-//! `ourspace follow`: keeping somebody's feed.
+//! `ourspace follow`: follows an account or web feed and keeps a local copy of it.
 
 use std::process::ExitCode;
 

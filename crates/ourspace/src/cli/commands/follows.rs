@@ -1,4 +1,4 @@
-//! `ourspace follows`: whom this home follows.
+//! `ourspace follows`: lists followed accounts.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `ourspace import PATH`.
+//! `ourspace import PATH`: imports posts from a feed, export or archive.
 
 use std::{fs, io, path::PathBuf, process::ExitCode};
 

@@ -1,4 +1,4 @@
-//! `ourspace invite`: the link and QR code to give to a friend.
+//! `ourspace invite`: shows the user's invite link and its QR code.
 
 use std::{
     io::{self, IsTerminal as _},

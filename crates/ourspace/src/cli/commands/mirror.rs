@@ -1,4 +1,4 @@
-//! `ourspace mirror`: what is kept of others, and how much.
+//! `ourspace mirror`: shows and configures the mirrors of other feeds and their storage use.
 
 use std::{
     collections::BTreeMap,
@@ -27,7 +27,7 @@ use crate::{
 const LOOK: Duration = Duration::from_millis(200);
 /// Nothing more comes after so long, where the node has tried everything.
 const SETTLED: Duration = Duration::from_secs(3);
-/// Whoever waits is told after so long that nothing comes.
+/// How long to wait without download progress before reporting a failure.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What it takes.

@@ -1,4 +1,4 @@
-//! The commands, one file each, and what clap knows of them.
+//! The subcommands, one module each, and their clap definitions.
 
 use std::process::ExitCode;
 

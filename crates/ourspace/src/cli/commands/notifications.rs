@@ -1,4 +1,4 @@
-//! `ourspace notifications`: what others have done that concerns this account.
+//! `ourspace notifications`: lists other users' activity that involves this account.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `ourspace peers`: the nodes that this one is connected to.
+//! `ourspace peers`: lists connected peers.
 
 use std::{
     collections::BTreeSet,
@@ -23,8 +23,9 @@ use crate::{
     failure::Failure,
 };
 
-/// How often it is looked whether a node has answered, and for how long.
+/// Polling interval while waiting for a dialled peer.
 const LOOK: Duration = Duration::from_millis(50);
+/// How long to wait for a dialled peer to connect.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Peers that are not OurSpace nodes are listed up to this many: a DHT lookup connects to dozens.

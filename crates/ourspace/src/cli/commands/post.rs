@@ -1,4 +1,4 @@
-//! `ourspace post`: publishes something new.
+//! `ourspace post`: publishes a new item.
 
 use std::process::ExitCode;
 

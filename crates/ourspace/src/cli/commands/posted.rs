@@ -1,4 +1,4 @@
-//! What `post` and `edit` answer.
+//! Output shared by `ourspace post` and `ourspace edit`.
 
 use ourspace_node::{compose, view::item_url};
 use ourspace_protocol::{

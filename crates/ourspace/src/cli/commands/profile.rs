@@ -1,4 +1,4 @@
-//! `ourspace profile`: who one says one is.
+//! `ourspace profile`: shows or edits the user's profile.
 
 use std::{
     ffi::{OsStr, OsString},

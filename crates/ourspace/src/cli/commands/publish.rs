@@ -1,4 +1,4 @@
-//! `ourspace publish`: announcing the newest feed again.
+//! `ourspace publish`: announces the latest version of the feed again.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `ourspace purge`: dropping something at once and for good.
+//! `ourspace purge`: erases an account's data or a file immediately, and adds it to the deny-list.
 
 use std::{
     process::ExitCode,
@@ -20,8 +20,9 @@ use crate::{
     failure::Failure,
 };
 
-/// How often it is looked whether the node has dropped the bytes, and for how long.
+/// Polling interval while waiting for the node to erase purged data.
 const LOOK: Duration = Duration::from_millis(50);
+/// How long to wait for the node to erase purged data.
 const ERASE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// What it takes.

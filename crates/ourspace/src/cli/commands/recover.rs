@@ -1,4 +1,4 @@
-//! `ourspace recover`: the successor of a lost account goes on.
+//! `ourspace recover`: continues a lost account under its successor key.
 
 use std::{
     fs,

@@ -1,4 +1,4 @@
-//! `ourspace resolve`: somebody's newest record.
+//! `ourspace resolve`: looks up an account's latest record.
 
 use std::process::ExitCode;
 

@@ -1,5 +1,6 @@
-//! `ourspace` without a command, or `ourspace run`: runs the node of this home, and serves
-//! the app and the own feed to this machine.
+//! `ourspace run`, the default command: runs the node for this data directory.
+//!
+//! It also serves the web app and the user's feed on localhost.
 
 use std::{path::Path, process::ExitCode, sync::Arc};
 

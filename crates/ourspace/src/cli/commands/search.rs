@@ -1,4 +1,4 @@
-//! `ourspace search`: posts by their words.
+//! `ourspace search`: full-text search of posts.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `ourspace show`: items with everything that is known of them.
+//! `ourspace show`: prints items with all known details.
 
 use std::process::ExitCode;
 

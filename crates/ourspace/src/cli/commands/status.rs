@@ -1,4 +1,4 @@
-//! `ourspace status`: how this place is doing.
+//! `ourspace status`: reports the status of this node.
 
 use std::{collections::BTreeMap, process::ExitCode};
 

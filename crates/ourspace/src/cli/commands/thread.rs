@@ -1,4 +1,4 @@
-//! `ourspace thread`: an item with the answers to it that are known here.
+//! `ourspace thread`: shows an item and its locally known replies.
 
 use std::{collections::BTreeMap, process::ExitCode};
 

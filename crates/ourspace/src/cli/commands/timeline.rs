@@ -1,4 +1,4 @@
-//! `ourspace timeline`: what you and those whom you follow have published, newest first.
+//! `ourspace timeline`: lists posts by the user and followed accounts, newest first.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `ourspace unfollow`: forgetting somebody's feed.
+//! `ourspace unfollow`: unfollows an account or web feed and drops the local copy.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `ourspace verify [PATH]`.
+//! `ourspace verify [PATH]`: verifies a feed against its signed record.
 
 use std::{fmt::Write as _, path::PathBuf, process::ExitCode};
 

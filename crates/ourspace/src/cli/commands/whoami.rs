@@ -1,4 +1,4 @@
-//! `ourspace whoami`.
+//! `ourspace whoami`: shows the user's account address and device.
 
 use std::{
     fmt::Write as _,

@@ -1,4 +1,4 @@
-//! The side of the commands.
+//! The control socket client, used by CLI commands.
 
 use std::{
     io::{self, BufRead as _, BufReader, Write as _},
@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::{Line, Request, socket_path};
 use crate::{daemon::status::NetworkView, failure::Failure, net::connect_local};
 
-/// How long a node may be silent before it is taken for stuck.
+/// How long to wait for a response before treating the node as unresponsive.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A connection to the node of a home.

@@ -1,8 +1,9 @@
-//! Talking to the node that runs: commands ask it over a socket in the home.
+//! The control socket: IPC between CLI commands and the running node.
 //!
-//! A request is one line of JSON, its answers are lines of JSON, the last one says so. Only
-//! whoever may read the home can reach the socket. What a command writes, it writes itself;
-//! the node is only told that there is something new, or asked what it alone knows.
+//! It is a Unix socket in the data directory, so only users who can read that directory can
+//! connect. A request is one line of JSON. The response is a sequence of JSON lines, the last of
+//! which marks the end. Commands write to the store themselves; they use the socket only to notify
+//! the node of a change or to query state that only the node has.
 
 mod client;
 mod remote;

@@ -1,4 +1,4 @@
-//! The daemon of another process, as a command's [`Node`](ourspace_node::api::Node) sees it.
+//! The `Daemon` of a command's [`Node`](ourspace_node::api::Node): a proxy for another process.
 
 use std::{
     path::Path,

@@ -1,4 +1,4 @@
-//! The side of the node.
+//! The control socket server, run by the node.
 
 use std::{
     fs,

@@ -1,4 +1,4 @@
-//! A neighbour: a node on loopback, and the page of its home.
+//! Runs one demo account: a node on loopback, and its web app.
 
 use std::sync::Arc;
 

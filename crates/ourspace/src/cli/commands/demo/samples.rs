@@ -1,4 +1,4 @@
-//! The neighbours' homes: made by this program's own commands, as a person would make them.
+//! Sample data for the demo accounts, created with the same CLI commands that a user would run.
 
 use std::{
     fs,

@@ -1,4 +1,4 @@
-//! `ourspace device add` and `renew`: the wallet signs a grant.
+//! `ourspace device add` and `renew`: authorize a device with a grant signed by the wallet.
 
 use std::{
     io::{self, IsTerminal as _},

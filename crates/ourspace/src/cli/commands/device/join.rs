@@ -1,4 +1,4 @@
-//! `ourspace device join`: this machine becomes a device of an account.
+//! `ourspace device join`: links this machine to an existing account as a device.
 
 use std::{
     io::{self, IsTerminal as _},

@@ -1,4 +1,4 @@
-//! `ourspace device`: which devices may publish for the account.
+//! `ourspace device`: manages the devices that may publish for the account.
 
 mod add;
 mod join;

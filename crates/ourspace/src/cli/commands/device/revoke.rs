@@ -1,4 +1,4 @@
-//! `ourspace device revoke`: the wallet ends the epoch of a device.
+//! `ourspace device revoke`: revokes a device by having the wallet end its epoch.
 
 use std::{fmt::Write as _, process::ExitCode};
 

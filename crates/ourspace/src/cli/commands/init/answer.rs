@@ -1,4 +1,4 @@
-//! What `init` answers.
+//! Text and JSON output of `ourspace init`.
 
 use std::{fmt::Write as _, process::ExitCode};
 

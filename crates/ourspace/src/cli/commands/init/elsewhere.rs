@@ -1,5 +1,6 @@
-//! `ourspace init --wallet`: the account's key is in another program, which signs the
-//! grant of this device once.
+//! `ourspace init --wallet`: sets up an account whose key is in an external wallet.
+//!
+//! The wallet signs this device's grant once.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `ourspace init`: makes an account, or uses one that a wallet holds.
+//! `ourspace init`: creates an account, or uses an existing one from a wallet.
 
 mod answer;
 mod elsewhere;

@@ -1,4 +1,4 @@
-//! Word lists: made, shown once, confirmed, read.
+//! Recovery and successor phrases: generation, one-time display, confirmation and input.
 
 use std::io::{self, Write as _};
 

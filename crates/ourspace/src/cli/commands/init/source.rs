@@ -1,4 +1,4 @@
-//! Where the account's key comes from when it is not made anew.
+//! Imports an existing account key from a recovery phrase or a keystore file.
 
 use std::{
     convert::Infallible,
