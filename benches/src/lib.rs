@@ -1,8 +1,8 @@
-//! Measuring: CPU and wall time, memory, and figures beside a peer or a limit.
+//! Benchmark helpers: CPU time, wall time, memory, and comparison with a baseline or a limit.
 //!
-//! Every bench is a program of its own (`src/bin`), which `cargo xtask bench` builds in
-//! release and runs one after the other. It measures ours and what it is compared with in
-//! the same run and prints the ratio: machines differ, ratios hardly do.
+//! Each benchmark is a separate binary (`src/bin`); `cargo xtask bench` builds them in release mode
+//! and runs them in sequence. Each measures OurSpace and its baseline in the same run and prints
+//! the ratio, which varies far less between machines than absolute figures do.
 
 pub mod orders;
 pub mod place;

@@ -1,10 +1,9 @@
-//! What strangers' bytes are fed to: one function for each parser.
+//! Fuzz targets: one function for each parser of untrusted input.
 //!
-//! A target takes any bytes. It panics when a rule is broken that must hold for all bytes
-//! (what was read is written again as the same bytes, what was accepted passes the checks),
-//! and the parser itself must neither panic nor hang nor take memory by a stranger's word.
-//! The corpus of each target is replayed, whole and broken in thousands of ways, by this
-//! crate's tests; `cargo xtask fuzz` searches on with coverage.
+//! A target accepts arbitrary bytes and panics if an invariant is violated (parsed values re-encode
+//! to the same bytes; accepted values pass validation). The parser itself must not panic, hang or
+//! allocate based on an untrusted length. This crate's tests replay each target's corpus, intact
+//! and with thousands of mutations; `cargo xtask fuzz` runs coverage-guided fuzzing.
 
 pub mod dag;
 pub mod feed;

@@ -1,14 +1,14 @@
-//! The network at a size that no machine holds: thousands of nodes on a virtual clock, each
-//! with the state machines of `protocol` as they are.
+//! Network simulator for sizes that one machine cannot run: thousands of nodes on a virtual clock,
+//! each with the real state machines of `protocol`.
 //!
-//! What is ours runs unchanged: [`Push`](ourspace_protocol::machine::push::Push),
+//! OurSpace code runs unchanged: [`Push`](ourspace_protocol::machine::push::Push),
 //! [`Rows`](ourspace_protocol::machine::rows::Rows),
 //! [`Lookup`](ourspace_protocol::machine::lookup::Lookup),
 //! [`Upkeep`](ourspace_protocol::machine::upkeep::Upkeep) and
-//! [`Density`](ourspace_protocol::machine::density::Density), with real records and real
-//! signatures. What is libp2p's is a model: routing tables ([`table`]), lookups over disjoint
-//! paths ([`query`]), connections and delays ([`world`]). The model is held against real
-//! nodes in the same run ([`real`]). Nothing here is part of the program.
+//! [`Density`](ourspace_protocol::machine::density::Density), with real records and signatures.
+//! libp2p is modeled: routing tables ([`table`]), disjoint-path lookups ([`query`]), and
+//! connections and latency ([`world`]). The model is validated against real nodes in the same run
+//! ([`real`]). This crate is not shipped.
 
 pub mod accounts;
 pub mod churn;

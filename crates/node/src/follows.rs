@@ -57,18 +57,18 @@ impl From<ourspace_protocol::feed::state::StateError> for FollowError {
     }
 }
 
-/// What is asked of a follow.
+/// Options for following an account.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AccountOptions<'w> {
-    /// Tell nobody.
+    /// Follow quietly: the follow is neither published nor served.
     pub quiet: bool,
     /// Fetch no media.
     pub text_only: bool,
-    /// Never evict anything of it.
+    /// Never evict the account's data.
     pub pinned: bool,
-    /// Bytes of media at most; what the home allows when `None`.
+    /// Media quota in bytes; `None` uses the node's default.
     pub quota: Option<u64>,
-    /// What the follower calls it, in the public list; as before when `None`.
+    /// Title in the public follow list; `None` leaves it unchanged.
     pub title: Option<&'w str>,
 }
 
@@ -137,10 +137,10 @@ pub fn follow(
     })
 }
 
-/// How an account is followed now; none when it is not.
+/// Returns an account's current follow options, or `None` if it is not followed.
 ///
 /// # Errors
-/// [`FollowError`] of the store.
+/// [`FollowError`] if the store cannot be read.
 pub fn options_of(
     home: &Home,
     account: Account,

@@ -25,7 +25,7 @@ const ACCOUNT: &str = "node.account";
 /// The file by which a home is known.
 pub(crate) const DATABASE: &str = "store.db";
 
-/// How long one command waits for another that writes to the same home.
+/// Timeout for the write lock while another command writes to the same data directory.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A home could not be opened.

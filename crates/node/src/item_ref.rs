@@ -1,5 +1,5 @@
-//! Which item a person means: by its id, the beginning of its id, its name in every feed,
-//! or the address of its page.
+//! Resolves a user-supplied item reference: an ID, an ID prefix, a globally unique name, or the URL
+//! of the item's page.
 
 use data_encoding::BASE32_NOPAD;
 use ourspace_protocol::{

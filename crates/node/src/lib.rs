@@ -1,10 +1,21 @@
-//! The orchestrator: what a person does with their place, as functions over the store, the
-//! wallet and the pure rules of the protocol.
+//! Application logic of an OurSpace node, on top of the store, the wallet and the pure protocol.
 //!
-//! Straight-line work is a plain function that takes a [`Home`] and the time: nothing here
-//! asks the clock, the terminal or the network, and nothing here keeps state of its own;
-//! it lies in the store. What is signed goes through [`publish`](publish::publish), the one
-//! way by which a feed changes.
+//! `api` is the entry point: the CLI, the HTTP API and the web app use its `Node` handle.
+//!
+//! | area | modules |
+//! |---|---|
+//! | data directory | `home`, `status`, `verify`, `backup`, `restore_guard` |
+//! | account | `account`, `identity`, `devices`, `recover`, `orphaned_posts` |
+//! | writing | `compose`, `attach`, `import`, `publish`, `site` |
+//! | reading | `read`, `view`, `item_ref`, `sources`, `moderation` |
+//! | following | `follows`, `mirror`, `reservation`, `webfeeds` |
+//! | notifications | `notices`, `mailbox` |
+//! | daemon | `running`, `network`, `discovery`, `connectivity`, `replication_status` |
+//!
+//! Below `api`, sequential operations are plain functions that take a [`Home`] and the current
+//! time. They do not access the clock, the terminal or the network, and keep all their state in the
+//! store. Everything signed goes through [`publish`](publish::publish), the single write path of a
+//! feed.
 
 pub mod account;
 pub mod api;

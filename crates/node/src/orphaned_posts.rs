@@ -1,7 +1,8 @@
-//! Posts that a revocation has not kept, in folders beside the database: the person says whether they come back.
+//! Posts dropped by a revocation, saved in directories next to the database for the user to review.
 //!
-//! Which of them are theirs and which a thief's nobody else can tell. A folder is an exported feed without a record, so
-//! that `import` takes the posts as they were, with their pictures.
+//! Only the user can tell their own posts from a thief's and decide which to restore. Each
+//! directory is an exported feed without a record, so `import` restores the posts unchanged, with
+//! their images.
 
 use std::{
     fs::{self, File},

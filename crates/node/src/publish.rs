@@ -1,8 +1,8 @@
-//! Publishing: the one way by which the own feed changes.
+//! Publishing: the single write path of the user's feed.
 //!
-//! A change to the set of items, the tree that follows from it, the record that names the
-//! tree, the outbox row that will announce it and the kept files it needs are one durable
-//! transaction: after a crash there is all of it or nothing.
+//! The change to the item set, the resulting tree, the record that names the tree, the outbox entry
+//! that will announce it and the stored files it needs are committed in one durable, atomic
+//! transaction: a crash leaves all of it or none.
 
 mod before;
 

@@ -1,7 +1,8 @@
-//! Up to when somebody else has what was published here.
+//! Tracks the time up to which the user's posts are replicated on another node.
 //!
-//! A node that is connected to somebody who keeps the own feed gives them each new version at once. So what was signed
-//! some time before such a moment is elsewhere, too; what was signed after it waits. Who reads without saying so is not known.
+//! A node pushes each new version immediately to connected mirrors of the user's feed. Anything
+//! signed some time before such a connection was observed therefore counts as replicated; anything
+//! signed later is pending. Readers that do not identify themselves are not counted.
 
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Reader, StoreError, Writer};

@@ -1,5 +1,4 @@
-//! Room: bytes of files that are on their way into a home, and for which room was promised there; and what has
-//! come in vain.
+//! Tracks the quota reserved for downloads in progress, and the downloads that could not be stored.
 
 use std::{
     collections::BTreeMap,
@@ -11,11 +10,11 @@ use ourspace_protocol::{account::Account, feed::model::ItemId};
 /// Files that came in vain, which are remembered.
 const VAIN: usize = 4_096;
 
-/// Bytes of files that are on their way into a home.
+/// The total quota, in bytes, reserved for downloads in progress.
 #[derive(Debug, Default)]
 pub(crate) struct Reservations {
     promised: Mutex<u64>,
-    /// For each, how many bytes there was room for.
+    /// Posts whose downloaded file could not be stored, with the bytes available at the time.
     vain: Mutex<BTreeMap<(Account, ItemId), u64>>,
 }
 

@@ -1,8 +1,8 @@
-//! Whether there may be newer posts of the own account than here, because the home was restored from a backup.
+//! Tracks whether a data directory restored from a backup may be missing the user's newer posts.
 //!
-//! Two things must not be signed before it was looked for them: a revocation, which says what is kept, and anything at all
-//! with the device key of the backup. For of each device readers keep the newest record only, and what that key signs now
-//! would take the place of what nobody here knows.
+//! Until the node has searched for them, it must not sign a revocation, which fixes the set of
+//! retained posts, or anything with the backup's device key. Readers keep only the newest record of
+//! each device, so a new record from that key would supersede posts that this node has not seen.
 
 use ourspace_protocol::account::Account;
 use ourspace_store::{StoreError, Writer};

@@ -1,12 +1,11 @@
-//! Which addresses are dialled at all.
+//! Filters the addresses that the node may dial.
 //!
-//! Every home has a 192.168.1.2, and every machine a 127.0.0.1: what a stranger's node says of
-//! such addresses of its own leads to somebody else here, often to this node itself. Libp2p
-//! gives up a peer at whose address somebody else answers, also where another address of it
-//! would have worked. So once a node has spoken with anybody on the public internet, it dials
-//! a private address only where it is known that this very peer is there. The same goes for this
-//! machine, unless the node listens on it alone: what runs here is nobody else's business. Such a
-//! node, for its part, dials nothing beyond this machine.
+//! Private and loopback addresses (192.168.1.2, 127.0.0.1) advertised by a remote peer lead to a
+//! different host here, often this node itself. libp2p abandons a dial when the wrong peer answers,
+//! even if another address would have worked. So once the node has talked to any peer on the public
+//! internet, it dials a private address only if that specific peer is known to be there. The same
+//! rule protects local services on loopback, unless the node listens only on loopback, in which
+//! case it dials nothing beyond this machine.
 
 use std::{
     collections::{BTreeSet, HashMap},

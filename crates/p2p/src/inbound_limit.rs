@@ -1,8 +1,8 @@
-//! The entrance: how many connections somebody may begin here. Each costs some curves before it is
-//! known who it is, so that is decided by where it comes from.
+//! Rate limiting of inbound connections. A handshake costs elliptic-curve work before the peer is
+//! authenticated, so the limit applies to the source IP prefix.
 //!
-//! Who comes too often waits before the door, and is let in or sent away a few seconds later:
-//! whoever is sent away at once comes again at once, and that alone is work.
+//! Connections over the limit are queued, then accepted or rejected a few seconds later. A client
+//! that is rejected immediately retries immediately, which is itself load.
 
 use std::{
     collections::VecDeque,
@@ -31,20 +31,20 @@ const PART: Rate = Rate {
 };
 /// Connections that wait; more are sent away.
 const WAITING: usize = 256;
-/// How long one waits at most. Handshakes are given up after eight seconds.
+/// Maximum time that a connection stays queued. Handshakes time out after eight seconds.
 const QUEUE_TIMEOUT: Millis = 3_000;
 /// How often it is looked who may come in now.
 const LOOK: Duration = Duration::from_millis(250);
 /// Connections that are taken in a turn and not let in at once: others have work too.
 const TURN: usize = 32;
 
-/// A transport that lets connections in, or not.
+/// A transport wrapper that rate-limits inbound connections per IP prefix.
 pub(crate) struct InboundLimit<T: Transport> {
     inner: T,
     clock: Clock,
     parts: Left<Part>,
     waiting: VecDeque<Waiting<T>>,
-    /// When it is looked again, while anybody waits.
+    /// Timer for the next queue check, set while connections are queued.
     look: Option<Pin<Box<Sleep>>>,
 }
 

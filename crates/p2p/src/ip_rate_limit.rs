@@ -1,7 +1,7 @@
-//! How fast a part of the network may make us work over its connections, whatever it sends:
-//! what is too much waits in the connection, and then at the sender.
+//! Rate limiting of connection traffic per IP prefix, regardless of content. Excess traffic waits
+//! in the connection, which applies backpressure to the sender.
 //!
-//! All connections from one part share what it may, so that nobody gets more by coming often.
+//! All connections from a prefix share one budget, so opening more of them gains nothing.
 
 use std::{
     collections::HashMap,

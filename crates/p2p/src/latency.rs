@@ -1,5 +1,5 @@
-//! Connections over memory that take their time, so that many nodes in one process can be
-//! measured as if they were far from each other, and other people's nodes beside them.
+//! Simulated latency for in-memory connections, so that many nodes in one process, including
+//! third-party implementations, can be benchmarked as if they were far apart.
 
 use std::{
     collections::VecDeque,

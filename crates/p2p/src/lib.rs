@@ -1,10 +1,19 @@
-//! The network between nodes: the only room that names libp2p.
+//! Peer-to-peer networking: the only crate that uses libp2p directly.
 //!
-//! [`Task::new`] makes a node, [`Task::run`] runs it, and [`Node`] is what everybody else
-//! holds of it. It finds the newest records of accounts (a DHT, and peers that follow the
-//! same accounts), spreads news of them, and stays reachable behind routers. It keeps no
-//! feed and draws no conclusions: what it tells is verified, and what is done with it,
-//! others decide.
+//! [`Task::new`] creates a node, [`Task::run`] runs it, and [`Node`] is the handle that other
+//! crates hold. The node finds the newest records of accounts (through a DHT, and peers that follow
+//! the same accounts), gossips announcements, and stays reachable behind NAT. It stores no feeds
+//! and sets no policy: it emits verified events, and the caller decides what to do with them.
+//!
+//! | area | modules |
+//! |---|---|
+//! | interface | `config`, `handle`, `status`, `internet`, `error` |
+//! | event loop (bootstrap, gossip, providers, reconnect backoff) | `task`, `behaviour` |
+//! | protocols | `dht`, `peer_protocol`, `bitswap`, `ranges`, `range_session` |
+//! | transports | `transport`, `dns`, `lingering`, `latency`, `metering` |
+//! | addresses | `address`, `address_book`, `dial_filter` |
+//! | NAT traversal | `autonat`, `relay_client`, `relay_server`, `circuits` |
+//! | rate limiting | `inbound_limit`, `ip_rate_limit`, `request_rate_limit`, `token_bucket` |
 
 mod address;
 mod address_book;

@@ -1,4 +1,4 @@
-//! Counting what goes through relays, and over memory.
+//! Bandwidth metering for relayed and in-memory connections.
 
 use std::{
     io,

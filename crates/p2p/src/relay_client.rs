@@ -1,8 +1,8 @@
-//! Asking others to pass on connections, with libp2p's relay client.
+//! Circuit relay client: a wrapper around libp2p's that contains a panic.
 //!
-//! libp2p 0.57's client panics when a relay's answer comes after this node no longer listens
-//! through it, which a relay can bring about by answering late. The answer is then for nobody:
-//! the panic, which comes before anything was changed, ends there.
+//! The libp2p 0.57 client panics if a relay's response arrives after this node has stopped
+//! listening through it, which a relay can trigger by responding late. The response is no longer
+//! needed and the panic precedes any state change, so it is caught here.
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
@@ -19,7 +19,7 @@ use libp2p::{
     },
 };
 
-/// The client, which outlives answers for nobody.
+/// libp2p's relay client, guarded against its panic on late responses.
 pub(crate) struct RelayClient(relay::client::Behaviour);
 
 impl RelayClient {

@@ -1,8 +1,8 @@
-//! Passing on connections of others, with libp2p's relay.
+//! Circuit relay server: a wrapper around libp2p's that hides relayed connections from it.
 //!
-//! libp2p 0.57's relay tells all connections when it is switched on or off, relayed ones too,
-//! whose end here cannot be told anything: the whole node would panic, and whoever connects
-//! through a relay at the right moment could bring that about. So it does not hear of them.
+//! When enabled or disabled, the libp2p 0.57 relay notifies every connection, including relayed
+//! ones, whose handlers cannot receive events. That would panic the whole node, and a peer could
+//! trigger it by connecting through a relay at the right moment.
 
 use std::task::{Context, Poll};
 
@@ -16,7 +16,7 @@ use libp2p::{
     },
 };
 
-/// The relay, which knows of direct connections only.
+/// libp2p's relay server, told about direct connections only.
 pub(crate) struct RelayServer(relay::Behaviour);
 
 impl RelayServer {

@@ -1,8 +1,8 @@
-//! A connection's handler that hands over so many questions in a time and no more: what comes
-//! beyond waits in the connection, and then at the sender.
+//! Rate limiting of inbound requests in a connection handler. Excess requests wait in the
+//! connection, which applies backpressure to the sender.
 //!
-//! What a handler hands over are questions and answers, which are not told apart from outside;
-//! but for each of its own questions it opens a stream, so one answer for each of these is free.
+//! The wrapper cannot tell the inner handler's requests from its responses. But each outbound
+//! request opens a stream, so one event per outbound stream is exempt from the limit.
 
 use std::task::{Context, Poll};
 

@@ -1,5 +1,5 @@
-//! How much of something a sender may have: so many at once, and so many a second. What a
-//! sender has left is remembered also when they go, so that nobody gets more by coming again.
+//! Per-sender token buckets for rate limiting: a burst size and a rate per second. Buckets outlive
+//! disconnects, so reconnecting does not refill them.
 
 use std::{collections::HashMap, hash::Hash, net::IpAddr};
 

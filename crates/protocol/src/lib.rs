@@ -1,13 +1,12 @@
-//! The pure protocol of OurSpace: what an account, a grant, a record and a feed are,
-//! and how anybody checks them.
+//! The pure OurSpace protocol: accounts, grants, records and feeds, and their verification.
 //!
-//! This room has no clock, no randomness, no files and no sockets: time and bytes come
-//! in as arguments and results go out as values, so every rule can be tested, fuzzed and
-//! simulated as it stands. Whoever needs the outside world lives in another crate.
+//! This crate is sans-I/O, with no clock, randomness, files or sockets. Time and bytes are
+//! arguments and results are values, so every rule can be tested, fuzzed and simulated unchanged.
+//! Code that needs I/O belongs in other crates.
 //!
-//! Where to start reading: [`record`] is the signed row that everything turns on,
-//! [`verify`] is the only door from strangers' bytes to [`verify::Verified`], and
-//! [`feed`] is the tree of ordinary files that a record names.
+//! Start with [`record`], the signed record at the center of the protocol; [`verify`], the only
+//! path from untrusted bytes to [`verify::Verified`]; and [`feed`], the tree of ordinary files that
+//! a record names.
 
 pub mod account;
 pub mod announcement;

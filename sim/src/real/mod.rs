@@ -1,4 +1,4 @@
-//! Real nodes in this process, over memory with a delay: what the model is held against.
+//! Real in-process nodes on a memory transport with latency, used to validate the model.
 
 mod net;
 

@@ -1,9 +1,9 @@
-//! Other people's programs that the tests compare with, at pinned versions.
+//! Third-party programs for interoperability tests, at pinned versions.
 //!
-//! They lie in one folder outside the clone: `venv/` and `venv-kubo/` (Python), `node/node_modules`,
-//! `node22/bin/node`, `feeds/` and `photos/` (real feeds and photos out of source
-//! packages). Tests find it in `OURSPACE_PEERS`. What comes from Debian lies where Debian puts it. The pins are the
-//! files in `peers/` of the repository and the table in [`debian`].
+//! They are installed in one directory outside the clone: `venv/` and `venv-kubo/` (Python),
+//! `node/node_modules`, `node22/bin/node`, and `feeds/` and `photos/` (real feeds and photos from
+//! source packages). Tests locate it through `OURSPACE_PEERS`. Debian packages stay in their system
+//! locations. The pins are the files in the repository's `peers/` and the table in [`debian`].
 
 pub(crate) mod beside;
 mod conda;

@@ -1,7 +1,7 @@
 //! `cargo xtask tidy`: project rules that the compiler does not check.
 //!
-//! Each rule is a function from what it looks at to complaints, in a module with a test
-//! that shows it a bad example. The same rules run on the whole tree as a test.
+//! Each rule is a function from its input to a list of violations, in a module that tests it on a
+//! bad example. The same rules also run on the whole tree as a test.
 
 mod cycles;
 mod docs;

@@ -1,11 +1,10 @@
-//! Bitswap between two nodes on this machine, ours and stock Kubo 0.22, in all pairings: one
-//! file of 512 MiB, and 10,000 files of 4 KiB.
+//! Benchmarks Bitswap between two local nodes, OurSpace and stock Kubo 0.22, in all pairings: one
+//! 512 MiB file, and 10,000 files of 4 KiB.
 //!
-//! Every node is a process of its own. Providers stay; each fetch is done by a new node,
-//! and the pairings take turns. Ours writes the blocks to one file and flushes it to the
-//! disk at the end; Kubo runs without flushing (nosync) and also writes the files, which are
-//! compared with those that were given, byte by byte, off the clock. (Ours has hashed every
-//! block that it wrote.)
+//! Each node is a separate process. Providers keep running, each fetch uses a new node, and the
+//! pairings alternate. OurSpace hashes every block, writes the blocks to one file and syncs it at
+//! the end. Kubo runs without syncing (nosync) and also writes the files, which are compared byte
+//! by byte with the originals outside the timed section.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod node;

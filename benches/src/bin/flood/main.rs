@@ -1,10 +1,10 @@
-//! What an honest peer still gets while strangers flood the node that serves it.
+//! Benchmarks the service an honest peer gets while attackers flood the node that serves it.
 //!
-//! The program and its honest peer share one core; the flood is made on the other one, so that
-//! what it takes from them is only what the program spends on it. It comes from another address,
-//! all of it from one: whoever floods from a thousand is not tried here. The peer fetches a feed
-//! over and over, and asks for its newest record. Rounds with and without the flood take turns.
-//! All of it happens on a host of its own; needs root, as the lab does. `flood KIND…` tries some only.
+//! The node and the honest peer share one core. The flood is generated on the other, so it costs
+//! them only the work that the node spends on it. All flood traffic comes from one separate
+//! address; a distributed flood is not tested. The peer repeatedly fetches a feed and requests its
+//! newest record. Rounds with and without the flood alternate. Everything runs on a dedicated lab
+//! host and needs root. `flood KIND…` runs only the given kinds.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod hostile;

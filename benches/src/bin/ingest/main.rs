@@ -1,6 +1,6 @@
-//! What it costs to take in the feeds of others, 100,000 posts by 1,000 accounts: verified,
-//! checked, indexed and durable; and what the timeline of 500 of them costs then. The same posts
-//! through nostr-sdk and ssb-db2. With the argument `alone`, ours only.
+//! Benchmarks ingesting 100,000 posts by 1,000 accounts (verified, validated, indexed and durable),
+//! then reading the timeline of 500 of them. The same posts go through nostr-sdk and ssb-db2 for
+//! comparison; the argument `alone` runs OurSpace only.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod peers;

@@ -1,5 +1,6 @@
-//! How news spreads: from an author to a follower over a link of 50 ms one way, and in a swarm
-//! of 200 real nodes, beside libp2p's gossipsub with as many nodes over the same transport.
+//! Benchmarks gossip propagation: from an author to a follower over a link with 50 ms one-way
+//! latency, and in a swarm of 200 real nodes, against libp2p gossipsub with the same node count and
+//! transport.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod gossip;

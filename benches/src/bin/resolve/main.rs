@@ -1,11 +1,11 @@
-//! How long it takes to find somebody's newest record in a DHT, and to put one there: ours
-//! (k = 8, 50 nodes) and IPNS (Helia, through stock Kubo 0.22 nodes), in the same run, over
-//! loopback and over a link of 50 ms one way.
+//! Benchmarks DHT get and put latency for an account's newest record: OurSpace (k = 8, 50 nodes)
+//! against IPNS (Helia, through stock Kubo 0.22 nodes), in the same run, over loopback and over a
+//! link with 50 ms one-way latency.
 //!
-//! Over the link, the DHT stands on one host and whoever puts or asks on another. Whoever has
-//! put the records is gone before they are looked for. There our asking node is asked twice: as
-//! it is (after half a minute such a small DHT knows it), and for other records after it has hung
-//! up on nearly everybody, so that it has to dial while it looks, as in a large one.
+//! Over the link, the DHT runs on one host and the publishing or querying node on another. The
+//! publisher exits before the lookups start. Our querying node is measured twice there: warm (a DHT
+//! this small knows it after 30 seconds), and for other records after it has disconnected from
+//! nearly all peers, so that it must dial during the lookup, as in a large DHT.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod ipns;

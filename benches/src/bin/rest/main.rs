@@ -1,14 +1,14 @@
-//! What a home of 500 follows costs: at rest, and after others have published while it was
-//! away.
+//! Benchmarks a node with 500 follows: idle, and catching up on posts published while it was
+//! offline.
 //!
-//! The program runs as people run it, on a host of a small internet of its own. The authors live
-//! on 49 other nodes (the same code, several accounts each, in one process on another host), so
-//! every byte between the two hosts is the program's: it is counted on the link, with IP headers.
-//! Nobody but its author and the program follows an account, so that the program has to look
-//! after each. Needs root, as the lab does.
+//! The program runs as users run it, on a host in a small private network. The authors are on 49
+//! other nodes (the same code, several accounts each, in one process on another host), so all
+//! traffic between the two hosts is the program's. It is counted on the link, IP headers included.
+//! Only its author and the program follow each account, so the program must maintain every one.
+//! Needs root, like the lab.
 //!
-//! `rest --away` leaves out the 24 minutes at rest: the program is away half a minute after
-//! the first fetch. That is for whoever works on catching up.
+//! `rest --away` skips the 24 idle minutes: the program goes offline 30 seconds after the first
+//! fetch. Use it when working on catch-up.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod feeds;

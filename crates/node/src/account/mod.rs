@@ -1,9 +1,7 @@
-//! The account of a home: how it comes to be there, who may sign for it, and what a person
-//! is told about it.
+//! The local account: its creation, its authorized signers, and the summary shown to the user.
 //!
-//! Keys are made and kept by `ourspace-wallet`; what is decided here is which grants there
-//! are and in which order things are written. This room asks nobody: words, passwords and
-//! signatures are handed in.
+//! `ourspace-wallet` generates and stores keys; this module decides which grants exist and the
+//! order of writes. It never prompts: callers pass in recovery phrases, passwords and signatures.
 
 mod error;
 mod init;

@@ -32,9 +32,9 @@ use crate::{
     site::{BLOCKS, RECORD, RECORD_JSON, SUCCESSION, record::record_json},
 };
 
-/// The prefix of a block's CID (<https://specs.ipfs.tech/http-gateways/trustless-gateway/>).
+/// Path prefix for a block by CID (<https://specs.ipfs.tech/http-gateways/trustless-gateway/>).
 const GATEWAY: &str = "ipfs/";
-/// The prefix of a mirrored feed's account.
+/// Path prefix for a mirrored feed by account.
 const FEEDS: &str = "feeds/";
 
 /// A file exists but cannot be served.
@@ -77,7 +77,7 @@ pub enum Found {
 }
 
 impl Found {
-    /// A file in memory, whose path may have other content later.
+    /// An in-memory file whose path is mutable.
     #[must_use]
     pub fn in_memory(path: &str, bytes: Bytes) -> Self {
         Self::File(Resource {
@@ -130,10 +130,10 @@ pub struct PublicFiles {
 }
 
 impl PublicFiles {
-    /// The files of `home`, which may be open for reading only.
+    /// Serves the files of `home`, which may be read-only.
     ///
     /// # Errors
-    /// [`HomeError::NoAccount`].
+    /// [`HomeError::NoAccount`] if the data directory has no account.
     pub fn new(home: Arc<Home>, served: Arc<Served>) -> Result<Self, HomeError> {
         Ok(Self {
             account: home.account()?,
@@ -159,7 +159,7 @@ impl PublicFiles {
     /// and mirrored feeds: on loopback they would tell every local program who the user follows.
     ///
     /// # Errors
-    /// [`FindError`].
+    /// [`FindError`] if the store cannot be read or the file cannot be rendered.
     pub fn find(&self, path: &str, public: bool) -> Result<Found, FindError> {
         if let (true, Some(name)) = (public, path.strip_prefix(GATEWAY)) {
             return match name.parse() {
@@ -210,7 +210,7 @@ impl PublicFiles {
         Ok(public && follow.is_some_and(|follow| follow.pinned && !follow.quiet))
     }
 
-    /// A block that this node gives to the network of IPFS, too.
+    /// Looks up any block that this node also serves over IPFS.
     fn any_block(&self, cid: Cid, path: &str) -> Result<Found, FindError> {
         let bytes = self.served.get(&cid)?;
         Ok(bytes.map_or(Found::Nothing, |bytes| {
@@ -223,10 +223,10 @@ impl PublicFiles {
         }))
     }
 
-    /// A media file of any stored feed, for the signed-in user.
+    /// Looks up a media file of any stored feed, for the signed-in user.
     ///
     /// # Errors
-    /// [`FindError`].
+    /// [`FindError`] if the store or the feed's tree cannot be read.
     pub fn media(&self, account: Account, path: &str) -> Result<Found, FindError> {
         let reader = self.home.store().read()?;
         let Some(root) = reader.root(account)? else {
@@ -241,7 +241,7 @@ impl PublicFiles {
     }
 }
 
-/// A file of a feed of the ordinary web: such a feed has no tree, and its files are here or nowhere.
+/// Looks up a media file of a web feed. Web feeds have no tree, so only stored files are found.
 fn web_media(reader: &Reader<'_>, account: Account, path: &str) -> Result<Found, FindError> {
     if reader.web_feed(account)?.is_none() || forms::media_path(path).is_err() {
         return Ok(Found::Nothing);
@@ -326,7 +326,7 @@ impl Find<'_> {
         Ok(item.is_some_and(|item| item.kind.is_post()))
     }
 
-    /// A kept file, if it is one of the feed's.
+    /// Looks up a media file, if it belongs to the feed.
     fn media(&self, root: Link, path: &str) -> Result<Found, FindError> {
         if forms::media_path(path).is_err() {
             return Ok(Found::Nothing);
@@ -343,7 +343,7 @@ impl Find<'_> {
         })
     }
 
-    /// The record and the blocks.
+    /// Serves `.well-known/ourspace`: the record, the succession statement and the blocks.
     fn beside(&self, root: Cid, path: &str) -> Result<Found, FindError> {
         if let Some(name) = path.strip_prefix(BLOCKS) {
             let cid = name.strip_prefix('/').and_then(|name| name.parse().ok());
@@ -390,8 +390,8 @@ impl Find<'_> {
         })
     }
 
-    /// A directory, or an inner node of a large file: never one that belongs only to a feed
-    /// that is followed quietly.
+    /// Returns a directory block or an inner node of a large file, unless it belongs only to a
+    /// quietly followed feed.
     fn node(&self, cid: &Cid) -> Result<Option<Vec<u8>>, FindError> {
         if let Some(bytes) = self.reader.open_node(cid)? {
             return Ok(Some(bytes));
@@ -402,7 +402,8 @@ impl Find<'_> {
         }
     }
 
-    /// The directory of a post. Nobody keeps it, but the index says which posts' it may be.
+    /// Rebuilds a post's directory block, which is not stored, from the candidate posts in the
+    /// index.
     fn post_block(&self, cid: &Cid) -> Result<Option<Vec<u8>>, FindError> {
         let candidates = self.reader.candidates(cid)?.into_iter();
         let own = candidates.filter(|(account, _)| *account == self.account);
@@ -417,7 +418,7 @@ impl Find<'_> {
         Ok(None)
     }
 
-    /// The directory of one post, made of its files.
+    /// Builds the directory block of one post from its rendered files.
     fn post(&self, id: ItemId) -> Result<Option<Vec<u8>>, FindError> {
         let feed = self.reader.feed(self.account)?;
         let mut files = Vec::new();
@@ -437,7 +438,7 @@ impl Find<'_> {
         Ok(made)
     }
 
-    /// The only piece of a file at the top of the tree.
+    /// Finds the chunk with this CID among the rendered top-level files.
     fn live_block(&self, root: Cid, cid: Cid) -> Result<Option<Vec<u8>>, FindError> {
         self.live(root, "index.html")?;
         let live = self
@@ -454,7 +455,7 @@ impl Find<'_> {
     }
 }
 
-/// How large a file of this cumulative size is: that follows from its size alone.
+/// Derives a file's size from its cumulative DAG size (`tsize`), which depends only on that size.
 fn size_by(tsize: u64) -> Option<u64> {
     let (mut least, mut most) = (0, tsize);
     while least < most {

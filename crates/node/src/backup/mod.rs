@@ -1,15 +1,15 @@
-//! Backups: everything of a home in one file under a password.
+//! Backups: a whole data directory in one password-encrypted file.
 //!
 //! ```text
-//! sealed by ourspace_wallet::backup, a tar archive with these entries and no others:
-//! manifest.json          version, account, instant, and name and size of every entry below
-//! store.db               one consistent state of the database
-//! keys/device.json …     the keys that are there
-//! files/N.pack, N.file   kept media, unless they were left out
+//! encrypted by ourspace_wallet::backup, a tar archive with exactly these entries:
+//! manifest.json          version, account, timestamp, and name and size of every entry below
+//! store.db               a consistent snapshot of the database
+//! keys/device.json …     the keys that are present
+//! files/N.pack, N.file   stored media, unless excluded
 //! ```
-//! A backup is made into a temporary file and gets its name when it is whole and on the
-//! disk; a home is restored into a folder of another name and moved into place when all of
-//! it was checked. So neither is ever half there.
+//! Both directions are atomic. A backup is written to a temporary file and renamed once it is
+//! complete and synced; a restore goes to a staging directory, which is moved into place once it is
+//! fully verified.
 
 mod pipe;
 mod republish;

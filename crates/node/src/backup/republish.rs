@@ -1,9 +1,10 @@
-//! A restored home publishes again, and nothing is lost by that.
+//! Resumes publishing after a restore, without losing posts.
 //!
-//! Of each device readers keep the newest record only. A home that goes on with the device key of its backup would sign
-//! over all that this key has signed since, and nobody new would ever see that. So it gets a device key of its own
-//! where it has the account's key to allow it: then both feeds are shown, and united when they meet. Elsewhere it keeps
-//! the old one, and is [behind] until it was looked for what that has signed.
+//! Readers keep only the newest record of each device. Reusing the backup's device key would
+//! supersede everything that key has signed since, and new readers would never see it. If the
+//! account key is available to grant one, the restored node therefore gets a new device key; both
+//! feeds are then shown, and merged when they meet. Otherwise it keeps the old key and is marked as
+//! behind until it has searched for what that key signed.
 
 use std::fs;
 

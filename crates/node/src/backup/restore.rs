@@ -1,4 +1,4 @@
-//! Restoring: into a folder of another name, checked, then moved into place.
+//! Restores a backup into a staging directory, verifies it, then moves it into place.
 
 use std::{
     collections::BTreeSet,

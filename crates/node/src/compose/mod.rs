@@ -1,8 +1,8 @@
-//! Composing: what a person writes, changes and takes back, as changes of the feed.
+//! Turns the user's posts, edits and deletions into changes to the feed.
 //!
-//! Text is mended where that is harmless (line ends, spaces around it), never shortened:
-//! what does not fit is refused with a sentence that says so. What is written here still
-//! passes the checks of every feed in [`publish`](crate::publish).
+//! Text is normalized where that is harmless (line endings, surrounding whitespace) but never
+//! truncated: text over a limit is rejected with an explanatory error. The result still goes
+//! through normal feed validation in [`publish`](crate::publish).
 
 mod delete;
 mod draft;

@@ -1,7 +1,7 @@
-//! The devices of an account: which may publish, allowing another one, taking it back.
+//! Device management: listing, authorizing and revoking the devices that may publish.
 //!
-//! A device cannot grant: every change here needs the account's wallet, which is either a
-//! key in this home or somewhere else, where it signs what it is shown ([`Consent`]).
+//! A device cannot issue grants. Every change needs the account's wallet: either a local key, or an
+//! external wallet that signs the request shown to it ([`Consent`]).
 
 mod join;
 mod revoke;

@@ -32,7 +32,7 @@ use crate::{
     home::Home,
 };
 
-/// Takes files for posts.
+/// Imports media files as attachments of posts.
 #[derive(Debug)]
 pub(super) struct MediaImporter<'h, 'v> {
     vault: &'v Vault,

@@ -1,7 +1,7 @@
-//! HTML as strangers write it, as Markdown.
+//! Converts untrusted HTML to Markdown.
 //!
-//! The conversion is htmd's; here are the elements that a post treats otherwise, relative
-//! addresses, and the limits within which a parser of HTML is safe to use.
+//! htmd does the conversion. This module handles the elements that posts treat differently,
+//! relative URLs, and the limits that make the HTML parser safe to use.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 

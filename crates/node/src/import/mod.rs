@@ -1,15 +1,14 @@
-//! Importing: the posts that a person has elsewhere become items of their feed, with
-//! their dates, links, files and threads.
+//! Imports the user's posts from other platforms as feed items, with their dates, links,
+//! attachments and threads.
 //!
 //! ```text
-//! a file, a folder, an archive → source (which format) → xml, jsonfeed, mastodon, site
-//!   → drafts → convert (HTML to Markdown, limits) → merge (what is new) → publish
+//! file, directory or archive → source (detect format) → xml, jsonfeed, mastodon, site
+//!   → drafts → convert (HTML to Markdown, limits) → merge (new items only) → publish
 //! ```
 //!
-//! Everything read here was written by strangers, or by programs in their name: each
-//! reader has limits, nothing is fetched, nothing that a source names is opened but files
-//! that lie in it. All of a source is read before anything is changed, and all of it is
-//! taken in by one change; what stops on the way leaves the home as it was.
+//! All input is untrusted: every parser has limits, nothing is fetched, and a referenced file is
+//! opened only if it is inside the source. The whole source is read before anything is modified and
+//! is committed as one change, so an interrupted import leaves the data directory as it was.
 
 mod basket;
 mod chapters;

@@ -1,9 +1,8 @@
-//! RSS of every version and Atom, read one post at a time.
+//! Streaming parser for Atom and all RSS versions, one post at a time.
 //!
-//! The source is never held whole, nothing that it declares is expanded, and what is
-//! open at once is bounded. Feeds in the wild are often not quite XML, so what no reader
-//! minds is forgiven: wrong case, undeclared prefixes, HTML entities, elements that are
-//! never closed. A file that ends in its middle is not.
+//! The source is never fully buffered, declared entities are not expanded, and nesting is bounded.
+//! Real feeds are often malformed XML, so the parser tolerates what feed readers tolerate: wrong
+//! case, undeclared prefixes, HTML entities and unclosed elements. A truncated file is an error.
 
 mod entry;
 mod names;

@@ -1,8 +1,8 @@
-//! What waits for accounts here: taking notices in, and reading the items that they bring.
+//! Mailboxes: stores incoming notices and reads the items that they carry.
 //!
-//! For the own account, and for those that are followed in public, this home is a mailbox.
-//! What comes is verified and bounded; what this home publishes about others is noted in the
-//! same change. How notices travel, the room `notices` knows.
+//! This node holds a mailbox for the user's account and for each publicly followed account.
+//! Incoming notices are verified and bounded. The user's own items about other accounts are
+//! recorded in the transaction that publishes them. The `notices` module handles delivery.
 
 mod book;
 mod items;

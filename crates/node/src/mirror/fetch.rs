@@ -1,9 +1,9 @@
-//! Fetching what is new of a feed's tree.
+//! Fetches the new parts of a feed's tree.
 //!
-//! The newest items come first and are taken at once; then older pages, then what was
-//! deleted, liked and followed, and at last the directories, with which the tree is whole.
-//! The pages of single posts, RSS and HTML are not fetched at all: they follow from the
-//! items, and their CIDs stand in the directories that the author signed.
+//! The newest items are fetched first and stored immediately; then older pages; then deletions,
+//! likes and follows; and last the directories, which complete the tree. Single-post pages, RSS and
+//! HTML are never fetched: they are derived from the items, and their CIDs are in the directories
+//! that the author signed.
 
 mod beside;
 mod reading;

@@ -167,11 +167,11 @@ impl<'h> Come<'h> {
 struct MediaFetcher<'h, 'w> {
     home: &'h Home,
     account: Account,
-    /// Bytes that may be kept of the account, and in all.
+    /// Quotas in bytes: for this account, and global.
     quotas: (u64, u64),
-    /// Those that are left of the first.
+    /// Bytes left in the account's quota.
     left: u64,
-    /// Bytes that come at the cost of older files.
+    /// Bytes that will be freed by evicting older files.
     over: u64,
     space: Option<Space>,
     reservation: Reservation<'h>,

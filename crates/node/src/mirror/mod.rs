@@ -1,17 +1,17 @@
-//! Following is mirroring: the feeds of others, kept as their authors signed them.
+//! Mirrors followed feeds, storing them exactly as their authors signed them.
 //!
 //! ```text
-//! take   records of a followed account among its heads; says which trees are to be fetched
-//! apply  a record with its delta: computes the new tree and compares roots, fetches nothing
-//! fetch  what is new of a tree, over whatever session brings blocks: newest items first
-//! media  pictures, sound and video of the feed, newest first, within the quota
-//! merge  another device's feed of the own account into the own one
+//! take   adds records to a followed account's heads; reports which trees to fetch
+//! apply  applies a record's delta: computes the new tree and compares roots, fetches nothing
+//! fetch  downloads the new parts of a tree over any block session, newest items first
+//! media  downloads the feed's images, audio and video, newest first, within the quota
+//! merge  merges another device's feed of the user's account into the local one
 //! ```
 //!
-//! Nothing of a stranger is believed: records come verified, every block is checked against
-//! its CID, every value against the rules of the format, all sizes and counts are bounded.
-//! What was taken is durable; whoever is stopped goes on from there. No socket, clock or task
-//! is here: whoever runs this gives sessions and the time, and is told how far it has come.
+//! Remote data is untrusted: records arrive verified, every block is checked against its CID and
+//! every value against the format rules, and all sizes and counts are bounded. Progress is durable,
+//! so an interrupted sync resumes. This module has no sockets, clock or tasks: the caller supplies
+//! sessions and the time, and receives progress reports.
 
 mod apply;
 mod batch;

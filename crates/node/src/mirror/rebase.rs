@@ -1,8 +1,10 @@
-//! The own feed after a revocation: what that keeps, and what this device can add.
+//! Rebases the user's feed after a revocation: the posts it retains, plus those this device may
+//! add.
 //!
-//! Whoever revoked may not have heard of the newest posts of a device that stays. These are added where the permission
-//! came with the revocation. A device that was allowed anew later may be the lost one, found again: what
-//! was written on it, and all else that is not kept, is put [aside](crate::orphaned_posts).
+//! The revoking device may have missed the newest posts of a device that stays authorized. Those
+//! are added again if that device's grant was issued with the revocation. A device that was
+//! reauthorized later may be the lost one, recovered: its posts, and all others that are not
+//! retained, are set [aside](crate::orphaned_posts).
 
 use std::collections::BTreeMap;
 

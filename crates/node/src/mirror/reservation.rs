@@ -1,13 +1,13 @@
-//! Promises: room for what may be kept in all is promised before it is fetched. Several feeds are fetched at
-//! once, and none of them may count on what another one fills.
+//! Reserves space in the global quota before a download starts. Feeds are fetched concurrently, so
+//! none may count on space that another is about to fill.
 
 use ourspace_store::StoreError;
 
 use super::{quotas::Quotas, space::for_all};
 use crate::home::Home;
 
-/// Room for some files that are fetched. It ends with the value: by then they are kept, or do
-/// not come.
+/// Quota reserved for downloads in progress. Released on drop, when the files have been stored or
+/// abandoned.
 #[derive(Debug)]
 pub(crate) struct Reservation<'h> {
     home: &'h Home,

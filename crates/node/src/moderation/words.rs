@@ -15,8 +15,8 @@ pub(super) fn has(text: &str, word: &str) -> bool {
     })
 }
 
-/// Whether it is a letter or digit of a script that puts spaces between words. Chinese, Japanese, Thai and some more
-/// put none, and Korean writes small words behind others.
+/// Whether `c` is a letter or digit of a script that separates words with spaces. Chinese,
+/// Japanese, Thai and some others do not, and Korean attaches particles to the preceding word.
 fn is_spaced(c: char) -> bool {
     let without = [
         '\u{e00}'..='\u{eff}',
@@ -31,7 +31,7 @@ fn is_spaced(c: char) -> bool {
     c.is_alphanumeric() && !without.iter().any(|range| range.contains(&c))
 }
 
-/// Whether a text ends with what Arabic writes before a word without a space: "the", "and", "for".
+/// Whether `text` ends with an Arabic prefix that attaches to the next word: "the", "and", "for".
 fn is_article(text: &str) -> bool {
     const ARTICLES: [&str; 9] = ["ال", "و", "وال", "ب", "بال", "ل", "لل", "ف", "ك"];
     let mut parts = text.rsplit(|c: char| !c.is_alphanumeric());

@@ -1,4 +1,4 @@
-//! What a node is built of, what comes to it, and what it tells.
+//! The node runtime's dependencies (adapters), its inputs, and the event bus that it publishes to.
 
 use std::{
     collections::hash_map::RandomState,
@@ -22,24 +22,24 @@ use crate::home::Home;
 /// Gives the time.
 pub type Clock = Arc<dyn Fn() -> Millis + Send + Sync>;
 
-/// What a node is built of.
+/// The dependencies of the node runtime.
 #[derive(Clone)]
 pub struct Adapters {
-    /// Its home, [resident](Home::open_resident).
+    /// The data directory, opened as [resident](Home::open_resident).
     pub home: Arc<Home>,
-    /// What tells followers.
+    /// Sends announcements to followers.
     pub push: Arc<dyn Push>,
-    /// What brings blocks, in the order in which they are asked.
+    /// Block transports, in order of preference.
     pub transports: Vec<Arc<dyn Transport>>,
-    /// What finds the newest records.
+    /// Resolvers that find the newest records.
     pub ways: Vec<Arc<dyn Resolver>>,
-    /// What asks the ordinary web.
+    /// The HTTP client.
     pub web: Arc<dyn Web>,
-    /// How many others are known to mirror an account; asked in a thread that may wait.
+    /// Counts the other known mirrors of an account. Called on a thread that may block.
     pub mirrors: Arc<dyn Fn(Account) -> u32 + Send + Sync>,
-    /// How many others this node is connected to; asked in the same way.
+    /// Counts connected peers. Called on a thread that may block.
     pub peers: Arc<dyn Fn() -> usize + Send + Sync>,
-    /// The time.
+    /// The clock.
     pub clock: Clock,
 }
 
@@ -66,25 +66,25 @@ pub enum Input {
     Find(Account, Vec<String>),
 }
 
-/// What happened in a node, for open pages and progress bars.
+/// A node event, used to update open pages and progress bars.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeEvent {
-    /// An account's feed is different.
+    /// An account's feed changed.
     Feed(Account),
-    /// Something waits for an account that was not there before, or is different.
+    /// A notice for an account was added or changed.
     Notices(Account),
-    /// Nothing more can be had of an account for now; it is tried again later.
+    /// No more of an account's feed is available for now; the fetch is retried later.
     Waiting(Account),
 }
 
 /// Of so many that nobody has heard yet, the oldest are forgotten.
 const KEPT: usize = 256;
 
-/// Where it is told what happens in a node.
+/// Broadcasts node events to subscribers.
 #[derive(Clone, Debug)]
 pub struct EventBus {
     told: broadcast::Sender<NodeEvent>,
-    /// Which run of the program this is, and how much has changed in it.
+    /// Random ID of this process run; `changes` counts the changes within it.
     run: u64,
     changes: Arc<AtomicU64>,
 }

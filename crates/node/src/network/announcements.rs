@@ -1,4 +1,4 @@
-//! News into the home.
+//! Applies incoming gossip announcements to the store and measures their cost for rate limiting.
 
 use std::{sync::Arc, time::Duration};
 

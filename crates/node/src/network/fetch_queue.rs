@@ -1,5 +1,4 @@
-//! Who is fetched, and when: words and media each have places of their own, so that nobody's films keep anybody's
-//! words away.
+//! Schedules feed fetches. Text and media have separate queues, so videos cannot starve text.
 
 use std::{collections::BTreeMap, future::pending, sync::Arc};
 

@@ -1,5 +1,5 @@
-//! Several transports as one. The one that brought the last block is asked first; what it does not
-//! have, or does not bring while nothing else comes, the others are asked for.
+//! Hedged block requests across several transports. The transport that delivered the last block is
+//! tried first; the others are tried if it lacks a block or stalls while nothing else arrives.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -12,10 +12,10 @@ use ourspace_protocol::{
 /// two DHTs, which takes seconds where nobody does, while a web host may have it.
 const SILENCE: Duration = Duration::from_millis(750);
 
-/// Sessions of several transports.
+/// A block session that hedges requests across several transports.
 pub(super) struct HedgedSession {
     sessions: Vec<Box<dyn Session>>,
-    /// Which of them brought the last block.
+    /// Index of the session that delivered the last block.
     best: usize,
     wanted: HashMap<Cid, Wanted>,
 }

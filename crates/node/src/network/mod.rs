@@ -1,11 +1,10 @@
-//! The life of a node: what it does by itself while it runs.
+//! The node runtime: the background work of a running node.
 //!
-//! News of followed accounts comes in and is applied; what cannot be applied is fetched;
-//! what this person has published is announced; whom they follow by a command is followed
-//! at once. Everything here is driven by the store: what is to be done can be read from it,
-//! so a node that is killed goes on where it was.
+//! It applies announcements from followed accounts, fetches what cannot be applied, announces the
+//! user's posts, and acts immediately on follows added by a command. All pending work is derived
+//! from the store, so a killed node resumes where it stopped.
 //!
-//! This room opens no socket: peers, transports and the DHT are behind the seams.
+//! This module opens no sockets: peers, transports and the DHT are behind the `seams` traits.
 
 mod adapters;
 mod announcements;

@@ -18,7 +18,7 @@ use crate::home::Home;
 
 /// What the way by mirrors is called.
 const SWARM: &str = "swarm";
-/// So long they are listened to, and for so many records.
+/// Timeout for responses from mirrors; `HEARD` limits the number of records.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 const HEARD: usize = 64;
 

@@ -1,8 +1,7 @@
-//! Rounds: what is asked for now and then, because nobody will tell.
+//! Periodic polling for feeds that do not push updates.
 //!
-//! Who is followed in secret is never asked about all at once, and nobody is told of it: each
-//! is looked for by itself, at a time of its own. Feeds of the ordinary web are asked when
-//! they are due.
+//! Quiet follows are never queried in a batch or disclosed to peers: each is looked up separately,
+//! on its own schedule. Web feeds are polled when they are due.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

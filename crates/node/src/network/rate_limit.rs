@@ -1,11 +1,11 @@
-//! Shares: how much of a node's time the news of one account may take.
+//! Per-account rate limiting of the CPU time spent on announcements.
 //!
-//! Whoever is followed can sign news without end, each piece as costly as a delta may be. News is
-//! applied one piece after the other, so everybody else's would wait behind it. Beyond its share an
-//! account's deltas are not looked at: its newest records are held for some seconds, and their trees
-//! fetched then. Nobody who passed them on is at fault.
+//! A followed account can sign unlimited announcements, each with a worst-case delta. They are
+//! applied sequentially, so one account could starve all others. Over its limit, an account's
+//! deltas are ignored: its newest records are held for a few seconds, and their trees are then
+//! fetched. Peers that forwarded them are not penalized.
 //!
-//! No clock is asked here, and nothing is read or written.
+//! This module does no I/O and does not read the clock.
 
 use std::{collections::BTreeMap, time::Duration};
 

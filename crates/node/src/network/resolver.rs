@@ -1,5 +1,5 @@
-//! Resolving: all ways at once, the first valid record shown at once, newer ones in place of
-//! it.
+//! Resolves an account by querying all resolvers concurrently, each with a timeout. The first valid
+//! record is reported immediately, and newer ones replace it.
 
 use std::{
     sync::Arc,
@@ -16,7 +16,7 @@ use ourspace_protocol::{
 };
 use tokio::{sync::mpsc, task::JoinSet};
 
-/// A way that says nothing for so long is given up.
+/// A resolver that is silent for this long is abandoned.
 const RESOLVER_TIMEOUT: Duration = Duration::from_secs(20);
 /// Records that wait for whoever asked.
 const WAITING: usize = 64;
@@ -34,29 +34,29 @@ pub struct Found {
     pub elapsed: Duration,
 }
 
-/// What a lookup tells.
+/// A progress event of a lookup.
 #[derive(Clone, Debug)]
 pub enum ResolverKind {
-    /// A record that was not known.
+    /// A previously unknown record.
     Found(Box<Found>),
-    /// Something that is no valid record of the account.
+    /// A response that is not a valid record of the account.
     Refused {
-        /// By which way it came.
+        /// The resolver that returned it.
         source: &'static str,
-        /// From whom.
+        /// The sender.
         from: String,
-        /// Why it is not believed.
+        /// The reason for rejecting it.
         why: String,
-        /// After how long.
+        /// Time since the lookup started.
         elapsed: Duration,
     },
-    /// A way has nothing more to say.
+    /// A resolver finished.
     Ended {
-        /// Which.
+        /// The resolver's name.
         source: &'static str,
-        /// What was wrong, where something was.
+        /// The error, if it failed.
         why: Option<String>,
-        /// After how long.
+        /// Time since the lookup started.
         elapsed: Duration,
     },
 }

@@ -1,4 +1,5 @@
-//! A node on a home that was restored [and is behind](crate::restore_guard) looks for what was published after the backup.
+//! Searches for posts published after the backup, when the data directory was restored
+//! [and is behind](crate::restore_guard).
 
 use std::{
     sync::Arc,

@@ -1,5 +1,5 @@
-//! Playing what is not here yet: the pieces of a file come in the order in which somebody listens or watches,
-//! before anything else, and are not kept. The mirror keeps the whole file when it comes to it.
+//! Streams media that is not downloaded yet. Chunks are fetched in playback order, at top priority,
+//! and are not stored. The mirror stores the whole file when its turn comes.
 
 use std::{
     collections::{HashMap, HashSet},

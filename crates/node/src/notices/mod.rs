@@ -1,10 +1,10 @@
-//! Notices: telling people elsewhere that an item is about them, and being told.
+//! Sends and receives notices, which tell an account that an item refers to it.
 //!
-//! What this home has published about others is handed to mirrors of theirs until some have
-//! it, what others send is taken into mailboxes, and these are compared with those of other
-//! mirrors (`room`). What a person sees of it is in `view` and `thread`.
+//! The `service` module delivers the user's notices to the recipient's mirrors until some hold
+//! them, stores incoming notices in mailboxes, and reconciles mailboxes with other mirrors. `view`
+//! and `thread` present the results to the user.
 //!
-//! Nothing is ever fetched because of a notice.
+//! A notice never triggers a fetch.
 
 mod compare;
 mod echo;

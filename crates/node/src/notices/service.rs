@@ -1,7 +1,7 @@
-//! The mailroom: the task that hands notices over, takes them in, and compares mailboxes.
+//! The notice service: the task that delivers notices, receives them and reconciles mailboxes.
 //!
-//! What is to be handed over stands in the store, so whoever is killed goes on where they
-//! were. Whatever else is remembered here may be lost: mailboxes are compared again.
+//! The delivery queue is in the store, so delivery resumes after a crash. All other state here is
+//! safe to lose, because mailboxes are reconciled again.
 
 mod outgoing;
 mod owing;
@@ -58,7 +58,7 @@ pub enum Letter {
     },
 }
 
-/// A mailroom.
+/// The task that delivers and receives notices and reconciles mailboxes.
 pub struct NoticeService {
     home: Arc<Home>,
     mailer: Arc<dyn Mailer>,

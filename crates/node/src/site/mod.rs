@@ -1,9 +1,8 @@
-//! The feed as files for any web host: [`export()`].
+//! Exports the feed as a static site for any web host: [`export()`].
 //!
-//! A site is the feed's tree and, in [`FOLDER`], what shows that it is the author's: the
-//! newest record, the same for Ethereum tools, and the blocks that are no files. Chapter
-//! `spec/07-static-site.md` says what lies where and in which order it is written, so
-//! that a site is never wrong while it is being written.
+//! A site is the feed's tree plus proof of authorship in [`FOLDER`]: the newest record, the same
+//! record for Ethereum tools, and the blocks that are not files. `spec/07-static-site.md` defines
+//! the layout and the write order, which keeps a site consistent while it is being written.
 
 mod archive;
 pub mod blocks;

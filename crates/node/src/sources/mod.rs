@@ -1,10 +1,9 @@
-//! The sources of a feed: the JSON files of its tree from which the set of items, the
-//! profile, the follows and the tombstones are read back.
+//! Reads a feed's sources: the JSON files in its tree that hold the item set, profile, follows and
+//! tombstones.
 //!
-//! Whoever has a feed's files in some form (a folder, an archive, blocks under a root)
-//! offers them as [`Files`], and reads them here, so that there is one way to read a feed.
-//! What to do about a file that cannot be read is for the reader to say: whoever checks
-//! ends at it, whoever rescues goes on with the next. Nothing is stored here.
+//! Callers expose a directory, an archive or the blocks under a root as [`Files`], so all feeds are
+//! read by the same code. The caller decides how to handle an unreadable file: verification stops,
+//! recovery skips to the next one. This module stores nothing.
 
 mod tree;
 

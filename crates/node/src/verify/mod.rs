@@ -1,5 +1,5 @@
-//! Checking without believing anybody and without a network: [`site()`] a folder that
-//! claims to be somebody's feed, [`home()`] the own store, [`kept()`] only some of its files.
+//! Offline, trustless verification: [`site()`] checks a directory that claims to be an account's
+//! feed, [`home()`] the local store, and [`kept()`] only some of its files.
 
 mod faults;
 mod home;

@@ -11,19 +11,18 @@ use serde::Serialize;
 use super::{address, error::WebFeedError};
 use crate::{compose, home::Home};
 
-/// What is asked of a follow of a web feed.
+/// Options for following a web feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WebFeedOptions<'w> {
-    /// Tell nobody. Addresses of paid podcasts and the like hold a secret: those must not
-    /// be followed otherwise.
+    /// Follow quietly. Required for URLs that contain a secret, such as those of paid podcasts.
     pub quiet: bool,
     /// Fetch no episodes.
     pub text_only: bool,
-    /// Bytes of episodes at most; what the home allows when `None`.
+    /// Episode quota in bytes; `None` uses the node's default.
     pub quota: Option<u64>,
     /// Whether its host may be in a private network.
     pub private: bool,
-    /// What the follower calls it, in the public list; as before when `None`.
+    /// Title in the public follow list; `None` leaves it unchanged.
     pub title: Option<&'w str>,
 }
 
@@ -95,10 +94,10 @@ pub fn follow(
     Ok(account)
 }
 
-/// How a web feed is followed now; none when it is not.
+/// Returns a web feed's current follow options, or `None` if it is not followed.
 ///
 /// # Errors
-/// [`WebFeedError`] of the store.
+/// [`WebFeedError`] if the store cannot be read.
 pub fn options_of(home: &Home, url: &str) -> Result<Option<WebFeedOptions<'static>>, WebFeedError> {
     let Some(url) = address::canonical(url) else {
         return Ok(None);

@@ -1,13 +1,12 @@
-//! Ordinary feeds of the web in the same timeline: RSS, Atom, JSON Feed, podcasts.
+//! Web feeds in the timeline: RSS, Atom, JSON Feed and podcasts.
 //!
-//! Each is followed under an account that is made up of its address: nobody has its key, so
-//! it is never resolved, never signed, and, as a quiet follow, never served. Its posts are
-//! converted as an import converts them, and shown and searched like all others. The
-//! newest episodes of a podcast are fetched, as far as the quota allows; older ones stay
-//! links.
+//! Each is followed under a synthetic account derived from its URL. That account has no key, so it
+//! is never resolved or signed and, as a quiet follow, never served. Its posts are converted like
+//! imports, then shown and searched like any others. The newest podcast episodes are downloaded
+//! within the quota; older ones remain links.
 //!
-//! Nothing here asks the clock or opens a connection: whoever runs this gives the time and
-//! the [`Web`](ourspace_protocol::seams::Web).
+//! This module neither reads the clock nor opens connections: the caller supplies the time and the
+//! [`Web`](ourspace_protocol::seams::Web).
 
 mod address;
 mod card;

@@ -1,11 +1,10 @@
-//! Whether others reach this node: the client of AutoNAT v2 (libp2p specs, autonat-v2). Peers
-//! say at which address they see this node; others of them are asked to dial it there, and say
-//! what came of it.
+//! AutoNAT v2 client (libp2p specs, autonat-v2), which tests whether this node is reachable. Peers
+//! report the address they observe; other peers are asked to dial it back and report the result.
 //!
-//! libp2p 0.57 has a client, which tries each address once in a node's life, though a lost
-//! packet or a busy server may be all that was wrong, and waits for ever where the connection
-//! to the server ends first. Here each is tried again, later and later; and what works, now and
-//! then, and when the machine has moved. The server is libp2p's.
+//! The libp2p 0.57 client probes each address only once per run, although the failure may be just a
+//! lost packet or a busy server, and it waits forever if the connection to the server closes first.
+//! This client retries with backoff, and rechecks working addresses periodically and after a
+//! network change. The server is libp2p's.
 
 mod candidates;
 mod dial_back;

@@ -1,5 +1,5 @@
-//! Bitswap in a swarm: carries what the server and the client decide to the connections,
-//! reads blocks in other threads, and tells the time.
+//! The Bitswap `NetworkBehaviour`: routes the server's and client's actions to connections, reads
+//! blocks on worker threads, and supplies the time.
 
 mod swarm;
 

@@ -1,5 +1,5 @@
-//! All sessions together: what they ask goes to the peers in one message each, and what
-//! the peers send goes to whoever wants it.
+//! The Bitswap client: batches the wants of all sessions into one message per peer, and routes
+//! responses to the sessions that want them.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},

@@ -1,14 +1,12 @@
-//! Bitswap 1.2.0 (IPFS): blocks by their CIDs, from and to other nodes, ours, Kubo's and
-//! Helia's.
+//! Bitswap 1.2.0 (IPFS): exchanges blocks by CID with OurSpace, Kubo and Helia nodes.
 //!
-//! What decides is pure and knows no clock and no socket: [`message`] reads strangers'
-//! bytes, `ledger` and `server` say what a peer is answered next, `session` and `client`
-//! what is asked of whom. `handler` and `behaviour` carry it: files are read and blocks
-//! hashed on a pool of threads of their own, so that a large transfer does not hold up
-//! what else the connection or the swarm does.
+//! The logic is pure, with no clock or sockets: [`message`] parses untrusted bytes, `ledger` and
+//! `server` choose the next response to a peer, and `session` and `client` choose what to request
+//! from which peer. `handler` and `behaviour` do the I/O. Files are read and blocks hashed on a
+//! dedicated thread pool, so a large transfer does not block the connection or the swarm.
 //!
-//! This room fetches what it is told to and serves what its block source gives. It never
-//! decides what may be served, keeps nothing on disk, and looks nobody up: it says when a
+//! This module fetches what it is told to and serves what its block source returns. It has no
+//! serving policy, stores nothing on disk and does no provider lookups: it only reports when a
 //! session needs more providers.
 
 mod asked;

@@ -1,9 +1,8 @@
-//! Whom of those who want something we serve next, and with how much.
+//! The Bitswap server: schedules which peer to serve next, and how much to send.
 //!
-//! Peers take turns. Each has bounded wants, bounded bytes under way and few reads at a
-//! time, so one that floods, wants without end or reads slowly costs a bounded amount and
-//! holds up nobody else. The bytes of a block are not hashed before they are sent: whoever
-//! receives them does that.
+//! Peers are served round-robin. Each has limits on wants, bytes in flight and concurrent reads, so
+//! a peer that floods, sends endless wants or reads slowly has a bounded cost and cannot block
+//! others. Blocks are not hashed before sending; the receiver verifies them.
 
 use std::{
     collections::{HashMap, HashSet, VecDeque},

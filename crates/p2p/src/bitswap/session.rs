@@ -1,9 +1,9 @@
-//! One session: which blocks are wanted in which order, and what is asked of whom.
+//! A Bitswap session: an ordered wantlist, and the assignment of wants to providers.
 //!
-//! Pure: `handle` takes what happened and the time, and says what is to be done. Each want
-//! is asked of one provider at a time, first wanted first asked; fast providers get more of
-//! them. A want whose provider is silent, slow or has not got it goes to another one, with
-//! what was asked before taken back; asking twice has a budget, so that duplicates stay few.
+//! A pure state machine: `handle` takes an event and the time, and returns actions. Each want goes
+//! to one provider at a time, in FIFO order, and faster providers get more. If a provider is
+//! unresponsive, slow or lacks the block, the request is cancelled and sent to another. Duplicate
+//! requests have a budget, which keeps duplicate blocks rare.
 
 mod assign;
 mod provider;

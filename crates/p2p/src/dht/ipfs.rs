@@ -26,7 +26,7 @@ const REFRESH: Duration = Duration::from_secs(30 * 60);
 /// Timeout of a query. An announcement whose walk times out is stored nowhere, and walks of the
 /// public DHT often take 20 seconds.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(120);
-/// A search for providers is ended after this.
+/// Timeout of a provider lookup.
 pub(crate) const LOOKUP_TIMEOUT: Duration = Duration::from_secs(30);
 /// Requests of one query in flight, as in Kubo.
 const PARALLELISM: NonZeroUsize = NonZeroUsize::MIN.saturating_add(9);

@@ -1,8 +1,8 @@
-//! The DHT of rows: libp2p's Kademlia with a store of ours.
+//! The OurSpace DHT: libp2p Kademlia with a custom record store.
 //!
-//! [`store`] is what Kademlia keeps rows and providers in: it verifies and merges in `put`,
-//! so nothing is acknowledged that was not believed. [`Guarded`] tells the store whose
-//! request is being handled, which Kademlia itself does not. [`ipfs`] is the other DHT.
+//! [`store`] holds DHT entries and provider records. It verifies and merges in `put`, so nothing
+//! invalid is acknowledged. [`Guarded`] tells the store which peer's request is being handled,
+//! which Kademlia does not. [`ipfs`] is the separate IPFS DHT.
 
 mod guarded;
 pub(crate) mod ipfs;

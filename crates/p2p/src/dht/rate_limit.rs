@@ -1,5 +1,5 @@
-//! How many rows a peer, and a part of the network, may have verified here: a signature
-//! costs some fifty microseconds, whoever asks for it.
+//! Rate limiting of DHT entry verification, per peer and per IP prefix. Each signature check costs
+//! about 50 microseconds, and any peer can trigger one.
 
 use std::collections::HashMap;
 

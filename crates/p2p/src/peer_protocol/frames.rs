@@ -1,5 +1,4 @@
-//! Frames on a stream: an unsigned varint that gives the length (at most three bytes), and so
-//! many bytes.
+//! Length-prefixed framing: an unsigned varint length (at most three bytes), then the payload.
 
 use std::{
     io,

@@ -1,4 +1,4 @@
-//! One connection's end of the lines.
+//! The connection handler of the peer protocol.
 
 use std::{
     collections::VecDeque,

@@ -1,7 +1,8 @@
-//! Lines: the streams on which nodes tell each other about records (`/ourspace/peer/1`).
+//! The peer protocol (`/ourspace/peer/1`): the streams on which nodes gossip about records.
 //!
-//! One long stream each way and connection; frames in order. This room knows no message:
-//! it carries frames, bounds what waits, and says who speaks the protocol.
+//! Each connection has one long-lived stream per direction, carrying ordered frames. This module
+//! does not parse messages: it carries frames, bounds the queues, and reports which peers support
+//! the protocol.
 
 mod frames;
 mod handler;

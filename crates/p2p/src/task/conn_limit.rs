@@ -1,6 +1,7 @@
-//! Which connections stay where there are too many (decisions 0036 and 0039).
+//! Connection limit: chooses which connections to keep when over budget (decisions 0036 and 0039).
 //!
-//! In a large network that is so all the time: each lookup leaves a hundred behind.
+//! In a large network the node is always over budget: each lookup leaves about 100 connections
+//! open.
 
 use std::{
     cmp::Reverse,

@@ -1,8 +1,7 @@
-//! Talk: what this node says to peers about records, and what it makes of what they say.
+//! Gossip: sends and handles peer messages about records.
 //!
-//! It holds the push machine, the newest records of the accounts that the node follows in
-//! public, and the questions that wait for answers. It knows no sockets: frames come in,
-//! and what is to be done comes out.
+//! Holds the push state machine, the newest records of publicly followed accounts, and pending
+//! requests. It does no I/O: frames go in and actions come out.
 
 mod answers;
 
@@ -66,21 +65,21 @@ struct Question {
     found: Option<mpsc::Sender<Candidate>>,
 }
 
-/// The machine, and what it needs.
+/// Gossip state: the push state machine and the data that it needs.
 #[derive(Debug)]
 pub(super) struct Gossip {
     push: Push<PeerId>,
     pub(super) heads: BTreeMap<Account, Heads>,
-    /// Records of trees that are here in place of those of the heads.
+    /// Records of older, locally stored trees, for accounts whose head trees are not stored.
     older: BTreeMap<Account, Verified<SignedRecord>>,
-    /// Accounts that are followed, and those whose members are looked for.
+    /// Followed accounts, and accounts whose topic members are being looked up.
     watched: BTreeMap<Topic, Account>,
     known: KnownGrants,
     questions: BTreeMap<u64, Question>,
     next: u64,
-    /// Which run of its program each peer is.
+    /// Each peer's run ID, which changes when it restarts.
     runs: BTreeMap<PeerId, u64>,
-    /// And which one this is.
+    /// This node's run ID.
     run: u64,
 }
 

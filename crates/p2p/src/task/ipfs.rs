@@ -1,5 +1,5 @@
-//! The IPFS DHT: joining it, announcing the feeds that are here, and finding providers, both
-//! OurSpace nodes and stock ones that only speak bitswap.
+//! The IPFS DHT: bootstrap, announcing locally stored feeds, and finding providers, both OurSpace
+//! nodes and stock IPFS nodes that only speak Bitswap.
 
 mod announce;
 mod bootstrap;

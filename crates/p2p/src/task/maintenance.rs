@@ -1,4 +1,5 @@
-//! What is done now and then.
+//! Timers and periodic maintenance: DHT republishing and expiry, reachability checks, and
+//! connection pruning.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
-//! The task of a node: one loop that owns the swarm and everything that changes with it.
+//! The node's event loop, which owns the swarm and all related state.
 //!
-//! Commands and the network's events go in, answers and [`Event`]s come out. What is
-//! decided, the machines of the protocol decide; here it is only carried out.
+//! Commands and network events go in; responses and [`Event`]s come out. The protocol's state
+//! machines make the decisions, and this loop executes them.
 
 mod backoff;
 mod conn_limit;

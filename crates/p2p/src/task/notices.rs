@@ -1,4 +1,4 @@
-//! Notices: only carried here. Who keeps them and why is decided by the rest of the program.
+//! Transport for notices. The rest of the program decides which nodes store them and why.
 
 use libp2p::{PeerId, kad::RecordKey, multiaddr::Protocol};
 use ourspace_protocol::{

@@ -1,13 +1,12 @@
-//! Offers: of which trees this node says in the DHT of IPFS that it has them, and when.
+//! Schedules provider records (provide and reprovide) for feed roots in the IPFS DHT.
 //!
-//! Of each account that is followed in public, the newest root: whoever has that finds all
-//! that is below it with the same node. What is said is forgotten after two days, so it is said
-//! again before; of roots that are not the newest any more it is not. Each time costs a
-//! lookup and some twenty messages, so there is a pace for all and a rest for each, and
-//! followers, who are many, take their time.
+//! Only the newest root of each publicly followed account is provided: its provider also has every
+//! block below it. Provider records expire after two days, so current roots are reprovided before
+//! then and superseded ones are not. Each provide costs a lookup and about 20 messages, so there is
+//! a global rate limit and a per-account cooldown, and followers, being many, use longer delays.
 //!
-//! Nothing is sent here: [`Offers::due`] says what to look for, [`Offers::held`] whether to
-//! say it.
+//! This module sends nothing: [`Offers::due`] returns the roots to check for, and [`Offers::held`]
+//! decides whether to provide them.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Queries of the DHT that go on: lookups of rows, and rows being put.
+//! DHT queries in progress: lookups and puts of DHT entries.
 
 mod crowds;
 mod puts;

@@ -1,10 +1,10 @@
-//! Connecting again: nodes that were lost are dialled again, sooner at first and then later.
+//! Reconnects to lost peers with exponential backoff.
 //!
-//! A cut cable, a router that starts anew or a laptop that wakes up ends all connections at
-//! once. Whom this node spoke with, and whom a person named, it does not forget for that.
+//! A network outage, a router restart or a laptop waking from sleep drops all connections at once.
+//! The node remembers its previous peers and the user's bootstrap peers across that.
 //!
-//! A node that has peers enough comes back only for news. In a large network everybody hangs up on
-//! somebody for want of room, and whoever came back would push out the next, for ever.
+//! A node with enough peers reconnects only to receive announcements. In a large network every node
+//! drops connections at its limit, and each reconnect would evict another peer, endlessly.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,13 +41,13 @@ const FEW: usize = 8;
 /// Whoever has no room for a connection has ended it before this.
 const LASTING: Millis = 60 * 1000;
 
-/// Nodes that were lost.
+/// Disconnected peers and their reconnect backoff state.
 #[derive(Debug, Default)]
 pub(super) struct Reconnect {
     lost: BTreeMap<PeerId, Lost>,
-    /// Those that a person named.
+    /// Bootstrap peers that the user configured.
     named: BTreeMap<PeerId, Multiaddr>,
-    /// Those that a person had dialled later: they are not dialled again for that.
+    /// Peers that the user dialled later; that alone does not trigger a reconnect.
     dialled: BTreeSet<PeerId>,
 }
 

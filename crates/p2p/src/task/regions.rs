@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use super::Task;
 use crate::dht;
 
-/// So long is waited for a node of a region to speak.
+/// How long to wait for a node in a region to speak the peer protocol.
 const PEER_TIMEOUT: Millis = 10_000;
 /// Nodes that are waited for at once.
 const UNASKED: usize = 1_024;

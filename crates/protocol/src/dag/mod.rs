@@ -1,12 +1,12 @@
-//! Blocks, CIDs and UnixFS: how the feed's files become one root that anybody can check.
+//! Blocks, CIDs and UnixFS: turns a feed's files into a Merkle DAG with one verifiable root.
 //!
-//! Everything follows the profile `unixfs-v1-2025` (IPIP-499), so the same files give the
-//! same root with any tool that follows it; the chapter `spec/05-tree-dag.md` says the
-//! rules. [`mod@file`] turns bytes into a DAG, [`dir`] turns changes of paths into a new root,
-//! [`read`], [`entries`] and [`walk`] read what strangers give, believing nothing.
+//! Everything follows the `unixfs-v1-2025` profile (IPIP-499), so any conforming tool derives the
+//! same root from the same files; `spec/05-tree-dag.md` gives the rules. [`mod@file`] turns bytes
+//! into a DAG, [`dir`] turns path changes into a new root, and [`read`], [`entries`] and [`walk`]
+//! read and validate untrusted DAGs.
 //!
-//! Blocks come from a [`BlockSource`] and go to a [`BlockSink`] or a closure; this room
-//! neither stores nor fetches any.
+//! Blocks come from a [`BlockSource`] and go to a [`BlockSink`] or a closure; this module neither
+//! stores nor fetches them.
 
 pub mod block;
 pub mod cid;

@@ -1,7 +1,7 @@
-//! The files that are the same in every feed: style, script, transformation.
+//! Static assets shared by every feed: stylesheet, script and transformation.
 //!
-//! They are part of the renderer version and so never change for it. A later version's
-//! replace them at the same place, and must style the pages of the earlier ones too.
+//! They are part of the renderer version, so they never change within one. A later version's assets
+//! replace them at the same paths and must also style the pages of earlier versions.
 
 /// The files of renderer 1 by their path from the root of the tree.
 pub const V1: [(&str, &[u8]); 3] = [

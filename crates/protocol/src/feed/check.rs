@@ -1,9 +1,8 @@
-//! Which values a feed may hold: every limit and every form, each refusal by its name.
+//! Feed validation: every limit and format rule, each with a named error.
 //!
-//! What is written and what comes from strangers passes the same functions, so that what
-//! one program publishes every other accepts. [`forms`] knows single strings; this file
-//! knows which string stands where. The rules are part of the format (`spec/04-feed.md`)
-//! and the limits are those of [`limits`].
+//! Local and remote data go through the same functions, so every implementation accepts what
+//! another publishes. [`forms`] validates individual strings; this file maps fields to those rules.
+//! The rules are part of the format (`spec/04-feed.md`), and the limits come from [`limits`].
 
 mod error;
 pub mod forms;

@@ -1,11 +1,10 @@
-//! The feed as pages: `index.html`, `archive/KEY.html`, `posts/ID/index.html`.
+//! Renders the feed as HTML: `index.html`, `archive/KEY.html`, `posts/ID/index.html`.
 //!
-//! Complete documents that need no script and nothing from elsewhere, fit for the
-//! strictest content security policy (no inline style, no inline script). They are
-//! marked up with microformats (h-card, h-entry), so that other people's programs can
-//! read them as well. Closed pages and item pages name their author by address alone,
-//! because they must not change when a profile does; `feed.js` puts name and picture
-//! there from `profile.json`.
+//! Pages are complete documents that need no script or external resource and work under the
+//! strictest content security policy (no inline style or script). They carry microformats (h-card,
+//! h-entry) for third-party software. Closed pages and item pages identify the author by address
+//! only, because they must not change when the profile does; `feed.js` fills in the name and avatar
+//! from `profile.json`.
 
 mod media;
 mod person;

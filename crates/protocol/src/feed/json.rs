@@ -1,16 +1,14 @@
-//! The feed as JSON Feed 1.1, and back: the source that everything else is made of.
+//! Writes and parses the feed as JSON Feed 1.1, the source of all other formats.
 //!
-//! An item of a feed holds every field of its source, so reading a page gives exactly
-//! the items that it was written from. What is derived besides (`content_html`, `image`,
-//! absolute ids) is written for other readers and never believed when read: a page is
-//! genuine when it equals what its items render to, byte for byte, and that is for the
-//! tree to check.
+//! A feed item holds every field of its source, so parsing a page returns exactly the items it was
+//! written from. Derived fields (`content_html`, `image`, absolute IDs) are written for other
+//! readers and never trusted on input. A page is authentic if it equals the rendering of its items
+//! byte for byte, which the tree checks.
 //!
-//! All bytes are canonical JSON (RFC 8785). Files of renderer 1 hold no key that is not
-//! in `wire`; an unknown key anywhere, of JSON Feed or of `_ourspace`, is refused. A
-//! page of a renderer that is not known is still shown: [`read_page`] takes from it what
-//! it understands and says so in [`Page::exact`]; such a page must never be merged or
-//! written again.
+//! All output is canonical JSON (RFC 8785). Renderer 1 files contain only the keys in `wire`; an
+//! unknown key anywhere, in JSON Feed or in `_ourspace`, is rejected. A page from an unknown
+//! renderer is still shown: [`read_page`] extracts what it understands and reports that in
+//! [`Page::exact`]. Such a page must never be merged or rewritten.
 
 mod files;
 mod item;

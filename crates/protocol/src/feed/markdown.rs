@@ -1,15 +1,14 @@
-//! An item's Markdown as HTML that is harmless by construction.
+//! Renders an item's Markdown as HTML that is safe by construction.
 //!
-//! CommonMark with tables, strikethrough, bare links, task lists and emphasis that works
-//! beside Chinese and Japanese punctuation; a line break in the text is a line break on
-//! the page. Only the elements and attributes that `write` names can come out: raw HTML
-//! is shown as text, a link leads only to the schemes of [`is_safe_link`], a picture is
-//! only ever a file that the item has attached.
+//! The dialect is CommonMark with tables, strikethrough, autolinks, task lists and emphasis that
+//! works next to Chinese and Japanese punctuation; every line break is a hard break. The output
+//! contains only the elements and attributes listed in `write`: raw HTML is escaped, links are
+//! limited to the schemes of [`is_safe_link`], and images must be attachments of the item.
 //!
-//! What this makes is hashed and signed as a part of every page, so it never changes for
-//! a renderer version: the parser is pinned to the exact version, golden files hold the
-//! output. Text that would take it too long or nest too deep is shown as it was typed;
-//! that decision counts steps and bytes, never time.
+//! The output is hashed and signed as part of every page, so it never changes within a renderer
+//! version: the parser version is pinned exactly, and golden files record the output. Text that is
+//! too expensive to parse or too deeply nested is shown verbatim; that decision counts steps and
+//! bytes, never time.
 
 mod plain;
 mod write;

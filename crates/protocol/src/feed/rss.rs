@@ -1,12 +1,11 @@
-//! The feed as RSS 2.0.
+//! Renders the feed as RSS 2.0.
 //!
-//! Everything that readers have long agreed on is said in their words (Atom links, RFC
-//! 5005 archives, RFC 4685 replies, Media RSS, the content, iTunes and Source modules);
-//! what has no words yet stands in our namespace, `urn:ourspace:feed:1`. The first
-//! element of the channel loads `feed.js`, which makes a page of the feed in any browser;
-//! without scripts `feed.css` does what it can.
+//! Established extensions are used where they exist (Atom links, RFC 5005 archives, RFC 4685
+//! replies, Media RSS, and the content, iTunes and Source modules); everything else is in our
+//! namespace, `urn:ourspace:feed:1`. The channel's first element loads `feed.js`, which displays
+//! the feed as a page in any browser; `feed.css` is the fallback without scripts.
 //!
-//! RSS is derived: nothing is ever read back from it.
+//! RSS is derived output and is never read back.
 
 mod item;
 

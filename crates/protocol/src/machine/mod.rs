@@ -1,8 +1,8 @@
-//! State machines: what a node does where there is racing, time or retry.
+//! State machines for node behavior that involves races, timeouts or retries.
 //!
-//! Each takes an input and the time and gives back effects; none does any I/O, asks a
-//! clock or rolls dice but by the seed that it was given. So the same code runs in the
-//! program, in tests on virtual time, and in a simulation of ten thousand nodes.
+//! Each takes an input and the time, and returns effects. None does I/O or reads a clock, and all
+//! randomness comes from a supplied seed. The same code therefore runs in production, in tests on
+//! virtual time, and in a simulation of 10,000 nodes.
 
 pub mod density;
 pub mod leases;

@@ -1,6 +1,6 @@
-//! Choices that need to be spread, not secret: which of several peers is taken.
+//! A non-cryptographic random number generator, for spreading choices such as peer selection.
 
-/// A small generator (xorshift64*, Vigna 2016), the same for the same seed.
+/// A small, deterministic, seeded random number generator (xorshift64*, Vigna 2016).
 #[derive(Clone, Debug)]
 pub struct Rng(u64);
 

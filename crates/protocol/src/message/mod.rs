@@ -1,9 +1,9 @@
-//! What nodes say to each other about records: the messages of `/ourspace/peer/1`.
+//! Wire messages of `/ourspace/peer/1`, which nodes use to gossip about records.
 //!
-//! Each is one deterministic CBOR array that begins with the number of its kind, in a
-//! frame of at most [`limits::FRAME_BYTES`]. Nothing in a message is believed: records are
-//! verified, deltas hashed, peers' addresses only tried. A kind that is not known is
-//! ignored, so that later versions can say more. Blocks do not travel here but by bitswap.
+//! Each is one deterministic CBOR array that starts with its type number, in a frame of at most
+//! [`limits::FRAME_BYTES`]. All content is untrusted: records are verified, deltas are hashed, and
+//! peer addresses are only dial hints. Unknown types are ignored for forward compatibility. Blocks
+//! are transferred by Bitswap instead.
 
 mod decode;
 mod encode;

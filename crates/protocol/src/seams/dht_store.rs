@@ -1,14 +1,14 @@
-//! Where rows of the DHT stay while a node is stopped.
+//! Persistent storage for DHT entries across restarts.
 
-/// Keeps rows. What it gives back is verified again by whoever asked.
+/// Persists DHT entries. Callers verify loaded entries again.
 pub trait DhtStore: Send + Sync {
-    /// Keeps a row in place of the one with the same key. When this returns, the row
-    /// outlives the process, however it ends.
+    /// Stores an entry, replacing any with the same key. Once this returns, the entry survives any
+    /// exit or crash of the process.
     fn put(&self, key: &[u8; 32], value: &[u8]);
 
-    /// Forgets a row.
+    /// Removes an entry.
     fn remove(&self, key: &[u8; 32]);
 
-    /// All of them.
+    /// Loads all entries.
     fn load(&self) -> Vec<([u8; 32], Vec<u8>)>;
 }

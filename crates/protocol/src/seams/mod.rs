@@ -1,7 +1,7 @@
-//! The seams: the traits through which the pure rules meet the outside world.
+//! I/O traits (seams) that connect the pure protocol to the outside world.
 //!
-//! A trait stands here only when there are real implementations on its other side. None
-//! of them is believed: what comes through is checked by whoever asked.
+//! A trait belongs here only if it has real implementations. None of them is trusted: the caller
+//! verifies whatever they return.
 
 mod dht_store;
 mod mailer;

@@ -1,4 +1,5 @@
-//! How much a peer is sent: no more than it takes, and never so much that its line is full.
+//! Per-peer rate limiting of outgoing notices, to stay within the peer's inbound limit and never
+//! fill its send queue.
 
 use std::collections::BTreeMap;
 

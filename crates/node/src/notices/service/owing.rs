@@ -1,4 +1,4 @@
-//! What this home has published about others, on its way to their mirrors.
+//! Delivers the user's pending notices to the recipients' mirrors.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,5 @@
-//! What is compared and looked for now and then.
+//! Periodic notice work: mailbox reconciliation, lookups of providers with pending notices, and
+//! expiry.
 
 use std::collections::{BTreeMap, BTreeSet};
 

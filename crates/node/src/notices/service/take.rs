@@ -1,4 +1,4 @@
-//! What peers send.
+//! Handles incoming notice messages from peers.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

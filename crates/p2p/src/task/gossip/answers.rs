@@ -1,4 +1,4 @@
-//! What this node answers when it is asked for records.
+//! Responds to peers' requests for records.
 
 use libp2p::PeerId;
 use ourspace_protocol::{

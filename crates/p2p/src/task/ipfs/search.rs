@@ -23,7 +23,7 @@ use crate::{dht, internet::Searched};
 
 /// How often a running search is advanced.
 const TICK: Millis = 100;
-/// A search is ended after this, whatever is still being dialled.
+/// Timeout of a whole search, including pending dials.
 const TIMEOUT: Millis = 50_000;
 /// Providers of one search, their addresses, and the dials to one of them.
 const PROVIDERS: usize = 24;

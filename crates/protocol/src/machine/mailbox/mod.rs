@@ -1,15 +1,15 @@
-//! A mailbox: the notices that wait for one account at one of its mirrors.
+//! A mailbox: the notices held for one account at one of its mirrors.
 //!
-//! It holds what is known of each notice, not its bytes, and decides which ones stay: one for
-//! each item of a sender, a bounded number in all. People near the account (within two hops
-//! of its public follows) share seven eighths of it, and whoever of them has sent most gives
-//! way first, but for some of this home's own, which others may not have yet. Strangers share the rest by where their notices come from: the group that fills
-//! most of it loses one, so a flood drowns itself. Which one, a secret number of this home
-//! decides and not the order of arrival: what was refused is refused again, and two full
-//! mailboxes do not swap strangers for ever.
+//! It holds the metadata of each notice, not its bytes, and decides which to keep: one per sender
+//! and item, up to a fixed total. Senders within two hops of the account's public follows share
+//! seven eighths of the capacity. The heaviest of them is evicted first, except for some of this
+//! node's own notices, which other nodes may not have yet. All other senders share the rest,
+//! grouped by the origin of their notices. The largest group loses a notice, so a flood evicts
+//! itself. A local secret picks which one, not arrival order: a rejected notice is rejected again,
+//! and two full mailboxes do not swap such notices forever.
 //!
-//! Two mirrors compare their mailboxes part by part ([`Mailbox::sums`]) and exchange what
-//! either misses.
+//! Two mirrors reconcile their mailboxes by hash bucket ([`Mailbox::sums`]) and exchange what
+//! either lacks.
 
 mod share;
 

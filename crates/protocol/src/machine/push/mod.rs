@@ -1,21 +1,21 @@
-//! Push: how an announcement reaches every follower who is online, at once and about once.
+//! Push gossip (Plumtree): delivers an announcement to every online follower, immediately and about
+//! once.
 //!
-//! For each account that this node follows publicly, the connected peers that follow it
-//! too are links. News goes at once over *eager* links; whoever gets it twice answers with
-//! a prune, and that link becomes *lazy*: so the eager links of a topic become a tree, along
-//! the ways that were fastest. Over a few lazy links goes, some moments later, only word
-//! that there is something; who does not have it by then grafts the link back. (Epidemic
-//! broadcast trees: Leitão, Pereira, Rodrigues, 2007.) The author sends to all links at
-//! once, so the tree is mostly one hop deep.
+//! For each publicly followed account, the connected peers that also follow it are links.
+//! Announcements are forwarded immediately over *eager* links. A node that receives a duplicate
+//! replies with PRUNE, which makes that link *lazy*, so a topic's eager links converge to a tree
+//! along the fastest paths. A few lazy links get only a delayed IHAVE; a node that still lacks the
+//! announcement sends GRAFT to make the link eager again. (Epidemic broadcast trees: Leitão,
+//! Pereira, Rodrigues, 2007.) The author sends to all links at once, so the tree is mostly one hop
+//! deep.
 //!
-//! A link costs nothing while nothing is said: what a node spends grows with the news of
-//! those it follows, not with the size of the network. What a link that fails in silence
-//! has hidden, a node finds out within minutes: now and then it tells some peer the sum of
-//! what it knows of all that both follow, and where that peer knows something else it says
-//! what.
+//! An idle link costs nothing: a node's load grows with the activity of the accounts it follows,
+//! not with the size of the network. Anti-entropy finds what a silently failed link has lost within
+//! minutes: a node periodically sends a peer a digest of the accounts that both follow, and the
+//! peer replies with its own state where that differs.
 //!
-//! Of an account that publishes faster than any person, only word of the newest is passed on:
-//! else its followers would flood each other, and hang up on each other for it.
+//! For an account that publishes faster than a person could, only an IHAVE for the newest
+//! announcement is forwarded. Otherwise its followers would flood, and then disconnect, each other.
 
 mod events;
 mod links;
@@ -52,7 +52,7 @@ const LAZY_AFTER_GRAFT: usize = 8;
 const FAN: usize = 32;
 /// So long is word of news gathered before it is sent.
 const GATHER: Millis = 200;
-/// So long is waited for news that somebody has told of before it is asked for.
+/// How long to wait after an IHAVE before sending GRAFT.
 const GRAFT_TIMEOUT: Millis = 300;
 /// How often a piece of news is asked for.
 const TRIES: usize = 4;
