@@ -204,7 +204,7 @@ fn what_is_no_post_is_refused_and_changes_nothing() {
     let quote = about(Relation::Quote(page.clone()), "");
     assert!(try_post(quote).contains("repost"));
     let repost = about(Relation::Repost(page), "words");
-    assert!(try_post(repost).contains("a repost has no text"));
+    assert!(try_post(repost).contains("a repost must have no text"));
     let long = "ä".repeat(limits::TEXT_BYTES / 2 + 1);
     assert!(try_post(text(&long)).contains("131072"));
     let title = Draft {

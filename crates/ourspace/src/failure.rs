@@ -7,7 +7,7 @@ use std::{
 };
 
 use clap::error::ErrorKind;
-use ourspace_node::{item_ref::WhichError, webfeeds::WebFeedError};
+use ourspace_node::{api::FollowsError, item_ref::WhichError, webfeeds::WebFeedError};
 use serde_json::json;
 
 /// The person used the command wrongly.
@@ -99,7 +99,11 @@ fn chain(error: &anyhow::Error) -> String {
 
 impl<E: Into<anyhow::Error>> From<E> for Failure {
     fn from(error: E) -> Self {
-        let error = error.into();
+        let error = match error.into().downcast::<FollowsError>() {
+            Ok(FollowsError::Web(error)) => error.into(),
+            Ok(error) => error.into(),
+            Err(error) => error,
+        };
         // A value of a wrong form, whichever option it was given to.
         if let Some(form @ WhichError::Form(_)) = error.downcast_ref() {
             return Self::Usage(form.to_string());

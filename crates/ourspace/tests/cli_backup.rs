@@ -2,8 +2,10 @@
 
 use std::{fs, os::unix::fs::PermissionsExt as _};
 
-use crate::schema;
-use crate::support::{Done, PASSWORD, Place};
+use crate::{
+    schema,
+    support::{Done, PASSWORD, Place},
+};
 use ourspace_store::Store;
 use serde_json::Value;
 
@@ -199,7 +201,10 @@ fn keeps_its_statement(place: &Place, lost: &Place, account: &str, statement: &[
     let verified = place.json(&["verify", "site"]);
     assert_eq!(verified["valid"], true);
     let notes = verified["notes"].to_string();
-    assert!(notes.contains(&format!("continues {account}")), "{notes}");
+    assert!(
+        notes.contains(&format!("successor of {account}")),
+        "{notes}"
+    );
     // One that nobody signed, and one of another account.
     let mut forged = statement.to_vec();
     *forged.last_mut().unwrap() ^= 1;

@@ -2,8 +2,10 @@
 
 use std::fs;
 
-use crate::schema;
-use crate::support::{Done, Place};
+use crate::{
+    schema,
+    support::{Done, Place},
+};
 use serde_json::Value;
 
 const LIST: &str = "legal winner thank year wave sausage worth useful legal winner thank yellow";
@@ -167,7 +169,7 @@ fn errors_of_the_arguments_are_json_too() {
         (&["post", "--json", "--alt", "x"], "--media"),
         (&["device", "--json"], "requires a subcommand"),
         (&["--json", "device"], "missing command"),
-        (&["show", "--json"], "<ITEMS>"),
+        (&["show", "--json"], "<POST>"),
     ];
     for (arguments, part) in wrong {
         let done = place.run(arguments);

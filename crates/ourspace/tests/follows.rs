@@ -45,6 +45,9 @@ fn what_is_not_named_stays_as_it_is() {
     ] {
         place.run(&[&["follow", WHOM], wrong].concat()).refused(2);
     }
+    for url in ["ftp://example.org/", "http://192.168.0.1/feed.xml"] {
+        place.run(&["follow", url]).refused(2);
+    }
     let said = place.run(&["follow", "Ada Lovelace"]);
     assert!(said.refused(2).contains("isn't an address"), "{}", said.err);
 }

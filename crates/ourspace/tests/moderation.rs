@@ -41,7 +41,7 @@ fn mutes_apply_to_timelines_searches_threads_and_notifications() {
     });
     let guest = Guest::enter(&user.app);
     let api = Program::new(&guest, &[("name", "test"), ("writes", "on")]);
-    let get = |path: &str| api.json(&format!("GET {path}"), "", "");
+    let get = |path: &str| api.json(&format!("GET /api/v1{path}"), "", "");
     let cli = |words: &str| user.place.json(&words.split(' ').collect::<Vec<_>>());
     let assert_shown = |replies: &[&str]| {
         let all = [&["film night"], replies].concat();
@@ -61,7 +61,7 @@ fn mutes_apply_to_timelines_searches_threads_and_notifications() {
 
     send(
         &api,
-        "POST /muted",
+        "POST /api/v1/muted",
         &json!({"kind": "word", "what": "spoiler"}),
     );
     assert_shown(&["film was good"]);
@@ -76,7 +76,7 @@ fn mutes_apply_to_timelines_searches_threads_and_notifications() {
 
     send(
         &api,
-        "POST /muted",
+        "POST /api/v1/muted",
         &json!({"kind": "account", "what": friend.account}),
     );
     assert_shown(&[]);
@@ -96,12 +96,18 @@ fn a_subscribed_block_list_applies_to_the_cli() {
     let moderate = |node: &Node, account: &str, change: Value| {
         let guest = Guest::enter(&node.app);
         let api = Program::new(&guest, &[("name", "test"), ("writes", "on")]);
-        send(&api, &format!("PATCH /moderation/{account}"), &change);
+        send(
+            &api,
+            &format!("PATCH /api/v1/moderation/{account}"),
+            &change,
+        );
     };
     moderate(&curator, &spammer.account, json!({"advice": "Spam"}));
     moderate(&user, &curator.account, json!({"subscribed": true}));
     until("the block list", || user.answers(&uri).is_empty());
-    assert_eq!(texts(&user.place.json(&["timeline"])), ["Hello"]);
+    // Programs get the list's entry as a post; pages leave it out.
+    assert_eq!(texts(&user.place.json(&["timeline"])), ["Hello", "Spam"]);
+    assert!(!Guest::enter(&user.app).page("/").contains("Spam"));
     moderate(&user, &spammer.account, json!({"exempt": true}));
     assert_eq!(user.answers(&uri), ["Buy now"]);
 }
@@ -137,4 +143,16 @@ fn the_cli_names_each_kind_of_notification() {
         .iter()
         .all(|words| said.contains(words))
     });
+}
+
+#[test]
+fn saving_the_follow_form_keeps_a_limit_that_it_cannot_show() {
+    const ADA: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
+    let user = Node::new();
+    user.place.run(&["follow", ADA, "--quota", "100MB"]).ok();
+    let guest = Guest::enter(&user.app);
+    for (gigabytes, bytes) in [("1", json!(100_000_000)), ("0", Value::Null)] {
+        guest.send("/follows/how", &[("account", ADA), ("quota", gigabytes)]);
+        assert_eq!(user.followed(ADA)["quota"], bytes);
+    }
 }

@@ -257,7 +257,7 @@ mod tests {
     fn what_pages_say_is_there() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         let (mut named, mut all) = (BTreeSet::new(), String::new());
-        for folder in ["templates", "src", "src/pages", "src/show", "src/door"] {
+        for folder in ["templates", "src", "src/pages", "src/view", "src/auth"] {
             for file in fs::read_dir(root.join(folder)).unwrap() {
                 let path = file.unwrap().path();
                 let Ok(text) = fs::read_to_string(&path) else {

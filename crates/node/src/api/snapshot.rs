@@ -57,6 +57,14 @@ impl<'n> Snapshot<'n> {
         })
     }
 
+    /// Also leaves out the posts that make up block lists. Programs need them, but they are not
+    /// meant to be read.
+    #[must_use]
+    pub fn without_block_list_entries(mut self) -> Self {
+        self.filter.hides_entries = true;
+        self
+    }
+
     /// An item from a stored feed, or one that arrived as a notification.
     pub fn item(&self, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
         notices::known(&self.reader, account, id)

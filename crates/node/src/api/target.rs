@@ -28,6 +28,9 @@ pub enum TargetError {
     /// It is a link to a post by this account.
     #[error("that is a link to a post; to follow its author, use {0}")]
     Post(Account),
+    /// It is an ENS name, which would otherwise be taken for a website.
+    #[error("ENS names are not supported yet: use the address (0x…) or an invite link")]
+    Ens,
     /// A malformed address.
     #[error(transparent)]
     Account(#[from] AccountError),
@@ -61,6 +64,7 @@ impl FromStr for FollowTarget {
         let address = text.trim_start_matches('@');
         match address.parse() {
             Ok(account) => Ok(Self::Account(account)),
+            Err(_) if is_site && host.to_lowercase().ends_with(".eth") => Err(TargetError::Ens),
             Err(_) if is_site => Ok(Self::WebFeed(format!("https://{text}"))),
             Err(error) if address.starts_with("0x") => Err(TargetError::Account(error)),
             Err(_) => Err(TargetError::Unrecognized),
@@ -102,6 +106,7 @@ mod tests {
                 "{text}"
             );
         }
+        assert!(matches!(parse("Ada.ETH"), Err(TargetError::Ens)));
         assert!(matches!(parse("0x5290"), Err(TargetError::Account(_))));
         assert!(matches!(parse("ourspace:0x52"), Err(TargetError::Link(_))));
         let post = parse("ourspace:ADA/k3qxw2plmna4tz7c");

@@ -19,6 +19,8 @@ pub(crate) struct Filter {
     own: Account,
     muted: Vec<Muted>,
     pub(crate) block_lists: BlockLists,
+    /// Whether posts that are block list entries count as muted, even the user's own.
+    pub(crate) hides_entries: bool,
 }
 
 impl Filter {
@@ -33,6 +35,7 @@ impl Filter {
             own,
             muted: muted.map(|(muted, _)| muted).collect(),
             block_lists: cache.load(reader)?,
+            hides_entries: false,
         })
     }
 
@@ -56,7 +59,7 @@ impl Filter {
     }
 
     /// Whether its author's profile leaves out a post: the post or its thread is muted, it reposts
-    /// something muted, or it is a block list entry.
+    /// something muted, or it is a hidden block list entry.
     pub(crate) fn hides_on_profile(
         &self,
         reader: &Reader<'_>,
@@ -68,14 +71,18 @@ impl Filter {
         let muted = account != self.own && specific.any(|muted| matches(muted, account, item));
         let original = reposted(reader, item)?;
         Ok(muted
-            || block_lists::is_entry(item)
+            || self.is_hidden_entry(item)
             || original.is_some_and(|(by, item)| self.mutes(by, &item)))
     }
 
-    /// Whether a post is muted. Block list entries count as muted, even the user's own.
+    /// Whether a post is muted.
     pub(crate) fn mutes(&self, account: Account, item: &Item) -> bool {
         let muted = || self.muted.iter().any(|muted| matches(muted, account, item));
-        block_lists::is_entry(item) || account != self.own && muted()
+        self.is_hidden_entry(item) || account != self.own && muted()
+    }
+
+    fn is_hidden_entry(&self, item: &Item) -> bool {
+        self.hides_entries && block_lists::is_entry(item)
     }
 
     pub(crate) fn mutes_account(&self, account: Account) -> bool {

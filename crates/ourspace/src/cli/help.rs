@@ -56,11 +56,11 @@ pub(crate) fn of_program(program: Command, arguments: &[OsString]) -> Option<Sty
     let program = program
         .help_template(template)
         .disable_help_subcommand(true);
-    Some(
-        program
-            .mut_subcommands(|command| command.hide(true))
-            .render_help(),
-    )
+    let mut program = program.mut_subcommands(|command| command.hide(true));
+    Some(match arguments.iter().any(|word| word == "-h") {
+        true => program.render_help(),
+        false => program.render_long_help(),
+    })
 }
 
 #[cfg(test)]

@@ -89,7 +89,7 @@ pub(super) async fn act(
             }
             "delete" if !request.swaps && sent.sure.is_none() => {
                 let (account, id) = item(&sent.item)?;
-                let snapshot = request.node().snapshot()?;
+                let snapshot = request.snapshot()?;
                 let view = request.view(&snapshot)?;
                 let post = snapshot.item(account, id)?.ok_or_else(PageError::absent)?;
                 html(&Sure {
@@ -181,7 +181,7 @@ fn again(
     (account, id): (Account, ItemId),
     by: Option<Account>,
 ) -> Result<Response, PageError> {
-    let snapshot = request.node().snapshot()?;
+    let snapshot = request.snapshot()?;
     let item = snapshot.item(account, id)?.ok_or_else(PageError::absent)?;
     let view = request.view(&snapshot)?;
     let mut post = view.post(account, &item)?;
@@ -202,9 +202,7 @@ pub(super) struct Row {
 pub(super) async fn advise(request: PageRequest, Form(row): Form<Row>) -> Response {
     request
         .answer(move |request| {
-            let whom = request
-                .view(&request.node().snapshot()?)?
-                .person(row.account)?;
+            let whom = request.view(&request.snapshot()?)?.person(row.account)?;
             let title = request.words.x("advised-title", &whom.name);
             request
                 .node()
@@ -229,12 +227,16 @@ pub(super) struct Manner {
 pub(super) async fn how(request: PageRequest, Form(wanted): Form<Manner>) -> Response {
     request
         .answer(move |request| {
+            // The form shows whole gigabytes: a finer limit stays unless the number was changed.
+            let follow = request.snapshot()?.follow(wanted.account)?;
+            let before = follow.and_then(|follow| follow.quota).unwrap_or_default();
+            let changed = before.div_ceil(GIGABYTE) != wanted.quota;
             let quota = Some(wanted.quota.saturating_mul(GIGABYTE)).filter(|quota| *quota > 0);
             let options = FollowOptions {
                 quiet: Some(wanted.quiet.is_some()),
                 text_only: Some(wanted.text_only.is_some()),
                 pinned: Some(wanted.pinned.is_some()),
-                quota: Some(quota),
+                quota: changed.then_some(quota),
                 ..FollowOptions::default()
             };
             let account = request

@@ -28,7 +28,7 @@ struct Page {
 pub(super) async fn bookmarks(request: PageRequest, Query(place): Query<Where>) -> Response {
     request
         .answer(move |request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let marks = snapshot.bookmarks(place.before, POSTS)?;
             let last = marks.last().filter(|_| marks.len() == POSTS);

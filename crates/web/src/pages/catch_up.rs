@@ -40,7 +40,7 @@ struct New {
 pub(super) async fn catch_up(request: PageRequest) -> Response {
     request
         .answer(|request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let Visit { newest, seen, .. } = snapshot.visit()?;
             let since = newest.unwrap_or(view.now.saturating_sub(DAY));

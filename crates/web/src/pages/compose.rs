@@ -64,7 +64,7 @@ fn sheet(
     request: &PageRequest,
     relation: Option<(&'static str, String)>,
 ) -> Result<Page, PageError> {
-    let snapshot = request.node().snapshot()?;
+    let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     let mut post = None;
     if let Some((_, name)) = &relation {

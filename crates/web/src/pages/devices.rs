@@ -90,7 +90,7 @@ impl Page {
 pub(super) async fn devices(request: PageRequest, Query(read): Query<Read>) -> Response {
     request
         .answer(|request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             html(&Page {
                 shell: request.shell(&view, "settings", request.words.t("devices"))?,
@@ -156,7 +156,7 @@ pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Respo
                     elsewhere(request, draft, |draft| vec![draft.typed_data()])?
                 }
             };
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             html(&Asked {
                 shell: request.shell(&view, "settings", request.words.t("devices"))?,
@@ -241,7 +241,7 @@ pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> R
             if answers.is_empty() {
                 return Ok(go("/devices"));
             }
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             html(&Answers {
                 shell: request.shell(&view, "settings", request.words.t("devices"))?,

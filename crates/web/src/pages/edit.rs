@@ -52,7 +52,7 @@ pub(super) async fn edit(request: PageRequest, Path(id): Path<String>) -> Respon
     request
         .answer(move |request| {
             let id: ItemId = id.parse().map_err(|_| PageError::absent())?;
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let item = snapshot
                 .item(request.own(), id)?
                 .ok_or_else(PageError::absent)?;
@@ -110,7 +110,7 @@ fn again(
     sent: &Fields,
     error: PageError,
 ) -> Result<Response, PageError> {
-    let snapshot = request.node().snapshot()?;
+    let snapshot = request.snapshot()?;
     let mut item = snapshot
         .item(request.own(), id)?
         .ok_or_else(PageError::absent)?;
@@ -136,7 +136,7 @@ fn again(
 fn change(request: &PageRequest, id: ItemId, sent: &Fields) -> Result<Response, PageError> {
     let edit = wanted(sent);
     let bare = |text: &Option<String>| text.as_ref().is_none_or(|text| text.trim().is_empty());
-    let item = request.node().snapshot()?.item(request.own(), id)?;
+    let item = request.snapshot()?.item(request.own(), id)?;
     if item.is_none() {
         return Err(PageError::known("edit-gone"));
     }
@@ -163,7 +163,7 @@ pub(super) async fn history(
     request
         .answer(move |request| {
             let (account, id) = item(&format!("{account}/{id}"))?;
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let mut versions = Vec::new();
             for version in snapshot.versions(account, id)? {

@@ -36,7 +36,7 @@ pub(super) async fn page(request: PageRequest) -> Response {
         .answer(|request| {
             let state = request.app.import_export.state().clone();
             let going = matches!(state, State::Going { .. });
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let page = html(&Page {
                 shell: request.shell(&view, "settings", request.words.t("moving"))?,

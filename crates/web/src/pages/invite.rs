@@ -26,7 +26,7 @@ pub(super) async fn invite(request: PageRequest) -> Response {
     let invite = request.node().invite().await;
     request
         .answer(move |request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             html(&Page {
                 shell: request.shell(&view, "people", request.words.t("invite"))?,

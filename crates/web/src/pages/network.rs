@@ -180,7 +180,7 @@ pub(super) async fn network(request: PageRequest) -> Response {
     let connectivity = request.node().daemon().connectivity().await;
     request
         .answer(move |request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let transfers = network.as_ref().map(|network| &network.transfers);
             let kept = Kept::new(request, &view, transfers, &connectivity.media_waiting)?;

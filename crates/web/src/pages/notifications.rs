@@ -46,7 +46,7 @@ struct Alert {
 pub(super) async fn alerts(request: PageRequest) -> Response {
     request
         .answer(|request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let (mut alerts, mut strangers) = (Vec::new(), Vec::new());
             for one in &snapshot.notifications(None, SHOWN)? {
@@ -107,7 +107,7 @@ fn alert(view: &View<'_>, one: &NotificationView) -> Result<Alert, PageError> {
 pub(super) async fn count(request: PageRequest) -> Response {
     request
         .answer(|request| {
-            let unread = request.node().snapshot()?.unread_count(UNREAD)?;
+            let unread = request.snapshot()?.unread_count(UNREAD)?;
             Ok(unread.to_string().into_response())
         })
         .await

@@ -61,7 +61,7 @@ pub(super) struct Whom {
 pub(super) async fn people(request: PageRequest) -> Response {
     request
         .answer(move |request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let mut people = Vec::new();
             for follow in snapshot.follows()? {

@@ -176,7 +176,7 @@ pub(super) async fn profile(
         .answer(move |request| {
             let account: Account = account.parse().map_err(|_| PageError::absent())?;
             let tab = Tab::of(place.tab.as_deref());
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let posts = posts(&view, account, (tab, &place))?;
             if request.swaps && place.before.is_some() {

@@ -168,7 +168,7 @@ impl PageRequest {
     }
 
     fn trouble_page(&self, text: String) -> Option<String> {
-        let snapshot = self.node().snapshot().ok()?;
+        let snapshot = self.snapshot().ok()?;
         let title = self.words.t("trouble-title");
         let shell = self.shell(&self.view(&snapshot).ok()?, "", title).ok()?;
         let back = self.from.clone().filter(|from| from != "/");
@@ -177,6 +177,11 @@ impl PageRequest {
 
     fn chosen_words(&self) -> Option<Locale> {
         Locale::of(&LANGUAGE.get(self.home()).ok()?)
+    }
+
+    /// The store as pages show it.
+    pub(super) fn snapshot(&self) -> Result<Snapshot<'_>, PageError> {
+        Ok(self.node().snapshot()?.without_block_list_entries())
     }
 
     pub(super) fn node(&self) -> &Node {

@@ -46,7 +46,7 @@ pub(super) async fn search(request: PageRequest, Query(asked): Query<Asked>) -> 
             if let Ok(Target::Item(account, id)) = asked.q.trim().parse() {
                 return Ok(go(&format!("/at/{account}/{id}")));
             }
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let posts = posts(&view, &asked)?;
             if request.swaps && asked.from.is_some() {
@@ -86,7 +86,7 @@ struct Names {
 pub(super) async fn names(request: PageRequest, Query(asked): Query<Asked>) -> Response {
     request
         .answer(move |request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let mut people = people(&request.view(&snapshot)?, &asked.q)?;
             people.truncate(NAMES);
             html(&Names { people })

@@ -91,7 +91,7 @@ pub(super) async fn settings(request: PageRequest) -> Response {
         .answer(|request| {
             let status = status::status(request.home(), request.node().now());
             let kept = mirror::mirrors(request.home())?;
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let profile = snapshot.profile(request.own())?;
             let quiet = snapshot.setting(&HIDDEN_NOTIFICATIONS)?;
@@ -296,7 +296,7 @@ pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>)
                 None => Scope::Read,
             };
             let token = api::make_token(&request.app, sent.name.trim(), scope)?;
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             html(&Made {
                 shell: request.shell(&view, "settings", request.words.t("token-made"))?,

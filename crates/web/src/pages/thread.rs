@@ -100,7 +100,7 @@ pub(super) async fn thread(
     request
         .answer(move |request| {
             let asked = item(&format!("{account}/{id}"))?;
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let outline = snapshot.thread_outline(asked.0, asked.1)?;
             // What passes on something that is not here stands by itself.

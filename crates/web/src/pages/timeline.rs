@@ -117,7 +117,7 @@ struct Fresh {
 pub(super) async fn timeline(request: PageRequest, Query(place): Query<Where>) -> Response {
     request
         .answer(move |request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             if let (true, Some(posted)) = (request.swaps, request.posted(&view)?) {
                 let item = snapshot.item(request.own(), posted.id)?;
@@ -253,7 +253,7 @@ impl Posts {
 pub(super) async fn newest(request: PageRequest, Query(place): Query<Where>) -> Response {
     request
         .answer(move |request| {
-            let snapshot = request.node().snapshot()?;
+            let snapshot = request.snapshot()?;
             html(&posts(request, &request.view(&snapshot)?, &place)?)
         })
         .await

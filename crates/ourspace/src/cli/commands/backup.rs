@@ -35,7 +35,7 @@ pub(crate) struct Arguments {
   ourspace restore ourspace.backup
   ourspace restore --home /srv/ourspace ourspace.backup
 
-The data directory must not exist yet. If your account key is in an external wallet, this
+The data directory must be new or empty. If your account key is in an external wallet, this
 computer reuses the backup's device key: don't keep using the computer that made the backup.
 To use two computers, link the second one with `ourspace device join`.")]
 pub(crate) struct RestoreArguments {

@@ -69,7 +69,7 @@ struct Manner {
     /// Allow a web feed on this computer or a private network (follows quietly)
     #[arg(long, help_heading = "Source options")]
     private: bool,
-    /// Don't download images, audio or video
+    /// Store no images, audio or video (deletes those already stored)
     #[arg(long, conflicts_with = "with_media", help_heading = "Storage options")]
     text_only: bool,
     /// Download media again after --text-only

@@ -54,13 +54,13 @@ pub(crate) struct Arguments {
     /// Allow their media to be evicted again
     #[arg(long, requires = "whom", help_heading = "Options for one account")]
     unpin: bool,
-    /// Don't download their images, audio or video
+    /// Delete their stored images, audio and video, and download no more
     #[arg(long, requires = "whom", help_heading = "Options for one account")]
     text_only: bool,
     /// Download their images, audio and video
     #[arg(long, requires = "whom", help_heading = "Options for one account")]
     with_media: bool,
-    /// Storage limit for their media, e.g. 500MB or 2GiB
+    /// Storage limit for their media, e.g. 500MB or 2GiB; media over it is deleted
     #[arg(long, value_name = "SIZE", requires = "whom", value_parser = parse::size)]
     #[arg(help_heading = "Options for one account")]
     quota: Option<u64>,

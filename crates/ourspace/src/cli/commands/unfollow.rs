@@ -15,7 +15,7 @@ use crate::cli::{context::Context, parse};
 #[command(after_help = "Examples:
   ourspace unfollow 0x52908400098527886E0F7030069857D2E4169EE7")]
 pub(crate) struct Arguments {
-    /// Account address or web feed URL
+    /// Account address, invite link or web feed URL
     #[arg(value_name = "ADDRESS|URL", value_parser = parse::followee)]
     whom: Followee,
 }
