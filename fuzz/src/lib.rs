@@ -11,6 +11,7 @@ pub mod import;
 pub mod media;
 pub mod mirror;
 pub mod network;
+pub mod payments;
 pub mod signed;
 pub mod web;
 
@@ -132,6 +133,30 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "webpage",
         run: web::page,
+    },
+    Target {
+        name: "amount",
+        run: payments::amount,
+    },
+    Target {
+        name: "request",
+        run: payments::request,
+    },
+    Target {
+        name: "tip",
+        run: payments::tip,
+    },
+    Target {
+        name: "name",
+        run: payments::name,
+    },
+    Target {
+        name: "homepage",
+        run: payments::homepage,
+    },
+    Target {
+        name: "rpc",
+        run: payments::rpc,
     },
 ];
 

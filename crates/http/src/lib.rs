@@ -8,6 +8,7 @@
 
 pub mod client;
 mod error;
+mod json;
 pub mod site;
 mod web;
 

@@ -80,7 +80,7 @@ fn charset(kind: &str) -> Option<String> {
     Some(name.trim().trim_matches('"').to_owned())
 }
 
-fn told(error: &HttpError) -> WebError {
+pub(crate) fn told(error: &HttpError) -> WebError {
     WebError {
         text: error.to_string(),
         wait: match error {

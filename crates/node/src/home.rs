@@ -123,6 +123,26 @@ impl Home {
         }
     }
 
+    /// Runs a job that writes. If the data directory is open for reading only, the write lock is
+    /// held for just this job, so a command can wait for the network without blocking the daemon.
+    pub(crate) fn writable<T, E: From<HomeError>>(
+        &self,
+        job: impl FnOnce(&Self) -> Result<T, E>,
+    ) -> Result<T, E> {
+        match self.store.is_writable() {
+            true => job(self),
+            false => job(&Self::open_or_make(self.path())?),
+        }
+    }
+
+    /// One transaction, with [`writable`](Self::writable)'s locking.
+    pub(crate) fn write<T, E: From<HomeError> + From<StoreError>>(
+        &self,
+        change: impl FnOnce(&ourspace_store::Writer<'_>) -> Result<T, E>,
+    ) -> Result<T, E> {
+        self.writable(|home| home.store.write(change))
+    }
+
     /// What is on its way into it.
     pub(crate) fn room(&self) -> &Reservations {
         &self.room

@@ -5,22 +5,24 @@
 //! | area | modules |
 //! |---|---|
 //! | data directory | `home`, `status`, `verify`, `backup`, `restore_guard` |
-//! | account | `account`, `identity`, `devices`, `recover`, `orphaned_posts` |
+//! | account | `account`, `identity`, `devices`, `recover`, `successors`, `orphaned_posts` |
 //! | writing | `compose`, `attach`, `import`, `publish`, `site` |
 //! | reading | `read`, `view`, `item_ref`, `sources`, `moderation` |
 //! | following | `follows`, `mirror`, `reservation`, `webfeeds` |
 //! | notifications | `notices`, `mailbox` |
+//! | payments and names | `payments`, `chains`, `names`, `warning`, `services` |
 //! | daemon | `running`, `network`, `discovery`, `connectivity`, `replication_status` |
 //!
 //! Below `api`, sequential operations are plain functions that take a [`Home`] and the current
-//! time. They do not access the clock, the terminal or the network, and keep all their state in the
-//! store. Everything signed goes through [`publish`](publish::publish), the single write path of a
+//! time. They do not access the clock or the terminal, reach the network only through adapters that
+//! they are given, and keep all their state in the store. Everything signed goes through [`publish`](publish::publish), the single write path of a
 //! feed.
 
 pub mod account;
 pub mod api;
 pub mod attach;
 pub mod backup;
+pub mod chains;
 mod compat;
 pub mod compose;
 pub mod connectivity;
@@ -34,9 +36,11 @@ pub mod item_ref;
 mod mailbox;
 pub mod mirror;
 mod moderation;
+pub mod names;
 pub mod network;
 pub mod notices;
 pub mod orphaned_posts;
+pub mod payments;
 pub mod publish;
 pub mod read;
 pub mod recover;
@@ -44,11 +48,14 @@ pub mod replication_status;
 mod reservation;
 pub mod restore_guard;
 pub mod running;
+pub mod services;
 pub mod site;
 pub mod sources;
 pub mod status;
+mod successors;
 pub mod verify;
 pub mod view;
+pub mod warning;
 pub mod webfeeds;
 
 pub use home::{Home, HomeError};

@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 
+use ourspace_dns::Resolver;
 use ourspace_protocol::seams::{self, BoxFuture, Dial, Stream};
 use tokio::{
     net::{TcpStream, UnixListener},
@@ -27,6 +28,25 @@ const ADDRESSES: usize = 6;
 const STAGGER: Duration = Duration::from_millis(250);
 /// Timeout for a DNS lookup, and for connecting to an address.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The name server in `OURSPACE_DNS`, which replaces the system's for names and websites.
+///
+/// # Errors
+/// If the variable is malformed.
+pub(crate) fn name_server() -> io::Result<Option<SocketAddr>> {
+    let text = std::env::var_os("OURSPACE_DNS").unwrap_or_default();
+    let text = text.to_string_lossy();
+    match text.trim() {
+        "" => Ok(None),
+        text => {
+            let address = text
+                .parse()
+                .or_else(|_| text.parse().map(|ip| SocketAddr::new(ip, 53)));
+            let malformed = "OURSPACE_DNS must be IP:PORT, such as 127.0.0.1:53";
+            address.map(Some).map_err(|_| io::Error::other(malformed))
+        }
+    }
+}
 
 /// The sockets of this machine's own network.
 #[derive(Debug, Clone, Copy, Default)]
@@ -69,7 +89,8 @@ impl seams::Net for Net {
 impl seams::Net for ThisMachine {
     fn dial<'a>(&'a self, to: Dial<'a>) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         Box::pin(async move {
-            let found = match to.private && is_here(to.host) {
+            let has_local_dns = name_server()?.is_some_and(|server| server.ip().is_loopback());
+            let found = match to.private && (has_local_dns || is_here(to.host)) {
                 true => look_up(to).await?,
                 false => Vec::new(),
             };
@@ -123,6 +144,17 @@ async fn look_up(to: Dial<'_>) -> io::Result<Vec<SocketAddr>> {
     // To ask for an onion's address would tell the name server of it (RFC 7686).
     if name.is_empty() || name == "onion" || name.ends_with(".onion") {
         return Err(not_found(to.host));
+    }
+    if let Some(server) = name_server()?.filter(|_| !is_here(to.host)) {
+        let found = Resolver::Server(server).addresses(to.host).await;
+        let found = found.map_err(io::Error::other)?;
+        return match found.is_empty() {
+            true => Err(not_found(to.host)),
+            false => Ok(found
+                .into_iter()
+                .map(|ip| SocketAddr::new(ip, to.port))
+                .collect()),
+        };
     }
     let asked = tokio::net::lookup_host((to.host, to.port));
     let found = time::timeout(CONNECT_TIMEOUT, asked).await;

@@ -9,8 +9,10 @@ use std::{
     time::Duration,
 };
 
-use crate::nodes::{Node, until};
-use crate::served::{Guest, Program, after, sound};
+use crate::{
+    nodes::{Node, until},
+    served::{Guest, Program, after, sound},
+};
 use ourspace_testkit::web_host::WebHost;
 use serde_json::json;
 
@@ -283,4 +285,27 @@ fn a_slow_host_holds_up_no_other() {
     let url = format!("{}feed.xml", host.url);
     reader.place.run(&["follow", &url, "--private"]).ok();
     until("the other feed", || guest.page("/").contains("At once"));
+}
+
+#[test]
+fn handles_are_edited_in_settings_and_shown_as_links() {
+    let node = crate::nodes::Node::new();
+    node.place
+        .run(&["profile", "--pay", "monero=4<b>", "--pay", "paypal=old"])
+        .ok();
+    let guest = Guest::enter(&node.app);
+    let fields = [
+        ("venmo", "@ada-l"),
+        ("cashapp", "https://cash.app/$ada"),
+        ("paypal", ""),
+    ];
+    assert_eq!(guest.send("/settings/handles", &fields).status, 303);
+    let wrong = guest.send("/settings/handles", &[("bitcoin", "javascript:alert(1)")]);
+    assert!(wrong.status == 422 && wrong.text().contains("Bitcoin"));
+    let page = guest.page(&format!("/at/{}", node.account));
+    assert!(
+        page.contains("href=\"https://venmo.com/u/ada-l\"")
+            && page.contains("href=\"https://cash.app/$ada\"")
+    );
+    assert!(page.contains("monero") && !page.contains("4<b>") && !page.contains("paypal"));
 }

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
 
 // Shared fixtures.
+mod chain;
 mod homes;
 mod nodes;
 mod schema;
@@ -48,7 +49,11 @@ mod peers_init;
 mod peers_internet;
 mod peers_ipfs_program;
 mod peers_lab;
+mod peers_names;
+mod peers_payments;
+mod peers_payments_app;
 mod peers_schemas;
 mod peers_site;
+mod peers_tips;
 mod returning;
 mod serve;

@@ -10,10 +10,12 @@ use std::{
     process::{Child, ChildStdout, Command, Stdio},
 };
 
-use crate::nodes::{Node, until};
-use crate::served;
-use crate::served::Guest;
-use crate::support::Place;
+use crate::{
+    nodes::{Node, until},
+    served,
+    served::Guest,
+    support::{Place, browse, peers},
+};
 use serde_json::{Value, json};
 
 /// A program, and what it says, which is heard to the end; it ends with the test, also where that
@@ -27,10 +29,6 @@ impl Drop for App {
     }
 }
 
-fn peers() -> PathBuf {
-    std::env::var_os("OURSPACE_PEERS").unwrap().into()
-}
-
 /// A program that waits for a person to begin, and the link to it.
 fn beginning(place: &Place) -> (App, Value) {
     let words = "run --local --json --port 0 --feed-port 0 --node-port 0".split(' ');
@@ -42,18 +40,6 @@ fn beginning(place: &Place) -> (App, Value) {
     app.1.read_line(&mut line).unwrap();
     let said: Value = serde_json::from_str(&line).unwrap();
     (app, said["app"].clone())
-}
-
-/// Runs a script in Node.js with a job, and gives what it says.
-fn browse(script: &str, job: &Value) -> Value {
-    let done = Command::new(peers().join("node22/bin/node"))
-        .args(["--input-type=module", "--eval"])
-        .args([script, "--", &job.to_string()])
-        .output()
-        .unwrap();
-    let wrong = String::from_utf8_lossy(&done.stderr);
-    assert!(done.status.success(), "{wrong}");
-    serde_json::from_slice(&done.stdout).unwrap()
 }
 
 #[test]

@@ -237,6 +237,12 @@ impl Store {
         Ok(store)
     }
 
+    /// Whether it was opened for writing.
+    #[must_use]
+    pub fn is_writable(&self) -> bool {
+        self.writing.is_some()
+    }
+
     /// Where it is.
     #[must_use]
     pub fn home(&self) -> &Path {

@@ -3,6 +3,7 @@
 
 pub mod internet;
 pub mod lab;
+pub mod loopback;
 pub mod mainline;
 pub mod peers;
 pub mod prepared;

@@ -19,7 +19,7 @@ const JS: &str = "text/javascript; charset=utf-8";
 const SVG: &str = "image/svg+xml";
 
 /// Each by its name, with its type.
-static FILES: [(&str, &str, &[u8]); 9] = [
+static FILES: [(&str, &str, &[u8]); 11] = [
     ("app.css", CSS, include_bytes!("../assets/app.css")),
     ("app.js", JS, include_bytes!("../assets/app.js")),
     ("live.js", JS, include_bytes!("../assets/live.js")),
@@ -27,6 +27,12 @@ static FILES: [(&str, &str, &[u8]); 9] = [
     ("edit.js", JS, include_bytes!("../assets/edit.js")),
     ("scan.js", JS, include_bytes!("../assets/scan.js")),
     ("wallet.js", JS, include_bytes!("../assets/wallet.js")),
+    ("pay.js", JS, include_bytes!("../assets/pay.js")),
+    (
+        "reader/ethereum.js",
+        JS,
+        include_bytes!("../assets/reader/ethereum.js"),
+    ),
     ("icons.svg", SVG, include_bytes!("../assets/icons.svg")),
     ("mark.svg", SVG, include_bytes!("../assets/mark.svg")),
 ];

@@ -44,7 +44,7 @@ static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
 
 /// What the page says that checks a feed in anybody's browser. It lies at hosts that know no languages, so it has
 /// all of them with it.
-const READER: [&str; 9] = [
+const READER: [&str; 24] = [
     "reader-checking",
     "reader-genuine",
     "reader-altered",
@@ -54,6 +54,21 @@ const READER: [&str; 9] = [
     "reader-not-shown",
     "reader-play",
     "reader-follow",
+    "reader-pay-fee",
+    "reader-pay-sent",
+    "pay",
+    "pay-address",
+    "pay-amount",
+    "pay-asset",
+    "pay-chain",
+    "pay-final",
+    "pay-open-wallet",
+    "pay-qr",
+    "pay-rejected",
+    "pay-review",
+    "pay-with-wallet",
+    "pay-wrong-chain",
+    "wallet-locked",
 ];
 
 /// These texts as a script: by language, then by key. `{x}` stands for a name.

@@ -13,6 +13,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-wallet", &["ourspace-protocol"]),
     ("ourspace-p2p", &["ourspace-protocol"]),
     ("ourspace-http", &["ourspace-protocol"]),
+    ("ourspace-chain", &["ourspace-protocol"]),
+    ("ourspace-dns", &["ourspace-protocol"]),
     ("ourspace-torrent", &["ourspace-protocol"]),
     (
         "ourspace-node",

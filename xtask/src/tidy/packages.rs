@@ -72,7 +72,19 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         ],
     ),
     (&["tokio-tun"], &["ourspace-testkit"]),
-    (&["libp2p", "prost", "hickory-resolver"], &["ourspace-p2p"]),
+    (&["libp2p", "prost"], &["ourspace-p2p"]),
+    (&["hickory-resolver"], &["ourspace-p2p", "ourspace-dns"]),
+    (
+        &[
+            "alloy-consensus",
+            "alloy-eips",
+            "alloy-ens",
+            "alloy-primitives",
+            "alloy-sol-types",
+            "ens-normalize-rs",
+        ],
+        &["ourspace-chain"],
+    ),
     (&["tokio-rustls", "webpki-roots"], &["ourspace-http"]),
     (&["mainline"], &["ourspace-torrent", "ourspace-testkit"]),
     (

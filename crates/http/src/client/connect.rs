@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use http_body_util::Empty;
+use http_body_util::Full;
 use hyper::{
     Request, Response,
     body::{Bytes, Incoming},
@@ -18,7 +18,7 @@ use tokio_rustls::{
     TlsConnector,
     rustls::{
         ClientConfig, RootCertStore, crypto,
-        pki_types::{CertificateDer, ServerName},
+        pki_types::{CertificateDer, ServerName, pem::PemObject as _},
     },
 };
 use tokio_util::compat::FuturesAsyncReadCompatExt as _;
@@ -31,14 +31,14 @@ const HEADERS: usize = 100;
 /// Bytes of an answer's line and headers, and of what is read ahead of a body.
 const BUFFER: usize = 64 * 1024;
 
-/// A question as it is sent: it never has a body.
-pub(super) type Question = Request<Empty<Bytes>>;
+/// A request as it is sent.
+pub(super) type Question = Request<Full<Bytes>>;
 
 /// A connection that can be asked one thing at a time. It ends when this is dropped,
 /// whatever the other side does.
 #[derive(Debug)]
 pub(super) struct Connection {
-    sender: SendRequest<Empty<Bytes>>,
+    sender: SendRequest<Full<Bytes>>,
     task: JoinHandle<()>,
 }
 
@@ -122,6 +122,14 @@ impl Connector {
         let stream = self.tls.connect(name, stream).await.map_err(failed)?;
         greet(to, stream).await
     }
+}
+
+/// The certificates of a PEM file that can serve as trust anchors.
+#[must_use]
+pub fn certificates(pem: &[u8]) -> Vec<CertificateDer<'static>> {
+    let all = CertificateDer::pem_slice_iter(pem).map_while(Result::ok);
+    all.filter(|one| RootCertStore::empty().add(one.clone()).is_ok())
+        .collect()
 }
 
 async fn greet<S>(to: &Origin, stream: S) -> Result<Connection, HttpError>

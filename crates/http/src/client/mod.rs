@@ -15,7 +15,11 @@ mod pool;
 
 use std::{io, sync::Arc};
 
-use hyper::{Request, Response, body::Incoming, header};
+use hyper::{
+    Method, Request, Response,
+    body::{Bytes, Incoming},
+    header,
+};
 use jiff::Timestamp;
 use ourspace_protocol::seams::Net;
 use tokio::time::{self, Instant};
@@ -25,6 +29,7 @@ use url::Url;
 pub use self::{
     ask::{Ask, Limits, Validators},
     body::Body,
+    connect::certificates,
     head::Head,
 };
 use self::{
@@ -86,7 +91,7 @@ impl Client {
             // sends them.
             let private = ask.private && url.host_str() == ask.url.host_str();
             let origin = Origin::of(&url, private)?;
-            let (response, lease) = self.one(&ask, &url, &origin).await?;
+            let (response, lease) = self.one(&ask, None, &url, &origin).await?;
             let status = response.status().as_u16();
             if let 301 | 302 | 303 | 307 | 308 = status {
                 let to = response.headers().get(header::LOCATION);
@@ -99,13 +104,9 @@ impl Client {
                 moved = for_ever.then(|| url.clone());
                 continue;
             }
-            let (parts, incoming) = response.into_parts();
-            let encoding = head::encoding(&parts.headers);
-            let mut head = head::read(status, url, &parts.headers, Timestamp::now());
-            head.moved = moved;
-            self.judge(&origin, &head);
-            let body = Body::new(incoming, &encoding, &ask.limits, lease)?;
-            return Ok(Answer { head, body });
+            let mut answer = self.answer(response, lease, url, &ask.limits)?;
+            answer.head.moved = moved;
+            return Ok(answer);
         }
         Err(HttpError::Redirect {
             host: url.host_str().unwrap_or_default().to_owned(),
@@ -113,10 +114,37 @@ impl Client {
         })
     }
 
+    /// Posts JSON, without following redirects. The request must be idempotent: it is repeated if
+    /// a reused connection turns out to be closed.
+    ///
+    /// # Errors
+    /// [`HttpError`] when there was no answer.
+    pub async fn post_json(&self, ask: Ask<'_>, json: &[u8]) -> Result<Answer, HttpError> {
+        let origin = Origin::of(ask.url, ask.private)?;
+        let (response, lease) = self.one(&ask, Some(json), ask.url, &origin).await?;
+        self.answer(response, lease, ask.url.clone(), &ask.limits)
+    }
+
+    fn answer(
+        &self,
+        response: Response<Incoming>,
+        lease: Lease,
+        url: Url,
+        limits: &Limits,
+    ) -> Result<Answer, HttpError> {
+        let (parts, incoming) = response.into_parts();
+        let encoding = head::encoding(&parts.headers);
+        let head = head::read(parts.status.as_u16(), url, &parts.headers, Timestamp::now());
+        self.judge(&lease.origin, &head);
+        let body = Body::new(incoming, &encoding, limits, lease)?;
+        Ok(Answer { head, body })
+    }
+
     /// Asks one host once.
     async fn one(
         &self,
         ask: &Ask<'_>,
+        json: Option<&[u8]>,
         url: &Url,
         origin: &Origin,
     ) -> Result<(Response<Incoming>, Lease), HttpError> {
@@ -128,7 +156,7 @@ impl Client {
         };
         // The host may have asked to be left alone while we stood in the line.
         self.pool.seats(origin, Instant::now()).map_err(later)?;
-        let asked = time::timeout(ask.limits.head, self.talk(ask, url, origin)).await;
+        let asked = time::timeout(ask.limits.head, self.talk(ask, json, url, origin)).await;
         let answered = asked.unwrap_or_else(|_| Err(HttpError::Slow(host())));
         let (response, connection) = answered.inspect_err(|error| {
             if error.may_pass() {
@@ -147,10 +175,11 @@ impl Client {
     async fn talk(
         &self,
         ask: &Ask<'_>,
+        json: Option<&[u8]>,
         url: &Url,
         origin: &Origin,
     ) -> Result<(Response<Incoming>, connect::Connection), HttpError> {
-        let question = || question(ask, url, origin);
+        let question = || question(ask, json, url, origin);
         // The host may close an idle connection at the very moment when it is used again:
         // that is no answer, so a new connection is asked (RFC 9112, 9.3.1).
         if let Some(mut idle) = self.pool.idle(origin)
@@ -181,7 +210,12 @@ impl Client {
 }
 
 /// The question as it is sent: no cookie, no referrer, nothing about whoever asks.
-fn question(ask: &Ask<'_>, url: &Url, origin: &Origin) -> Result<Question, HttpError> {
+fn question(
+    ask: &Ask<'_>,
+    json: Option<&[u8]>,
+    url: &Url,
+    origin: &Origin,
+) -> Result<Question, HttpError> {
     let mut request = Request::get(origin::target(url))
         .header(header::HOST, origin.authority())
         .header(header::USER_AGENT, USER_AGENT)
@@ -202,8 +236,13 @@ fn question(ask: &Ask<'_>, url: &Url, origin: &Origin) -> Result<Question, HttpE
     if let Some(date) = &ask.known.last_modified {
         request = request.header(header::IF_MODIFIED_SINCE, date);
     }
+    if json.is_some() {
+        request = request
+            .method(Method::POST)
+            .header(header::CONTENT_TYPE, "application/json");
+    }
     request
-        .body(Default::default())
+        .body(Bytes::copy_from_slice(json.unwrap_or_default()).into())
         .map_err(|_| HttpError::Url {
             url: url.as_str().chars().take(200).collect(),
             why: "it does not form a valid HTTP request",

@@ -10,6 +10,7 @@ use crate::{
     connectivity::Connectivity,
     discovery::Discovery,
     network::{EventBus, Playing, Transfer},
+    services::Services,
     webfeeds::Linked,
 };
 
@@ -85,6 +86,11 @@ pub trait Daemon: Send + Sync + 'static {
 
     /// The port of the public web server, while it runs.
     fn public_port(&self) -> Option<u16> {
+        None
+    }
+
+    /// The adapters for payments and names.
+    fn services(&self) -> Option<&Services> {
         None
     }
 

@@ -1,12 +1,20 @@
 //! Following and unfollowing accounts and web feeds, and the storage that their mirrors use.
 
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{
+    account::Account,
+    feed::{clean, model::Followee},
+    link::Address,
+    name::Name,
+};
 use ourspace_store::StoreError;
 
 use super::{daemon::Wake, node::Node, target::FollowTarget};
 use crate::{
     follows::{self, AccountOptions, FollowError},
+    home::HomeError,
     mirror::{self, MirrorError},
+    names::{LookupError, Source, cache, check, sources::Lookup},
+    warning::Warning,
     webfeeds::{self, WebFeedError, WebFeedOptions},
 };
 
@@ -22,9 +30,18 @@ pub enum FollowsError {
     /// See [`WebFeedError`].
     #[error(transparent)]
     Web(#[from] WebFeedError),
+    /// See [`LookupError`].
+    #[error(transparent)]
+    Name(#[from] LookupError),
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
+}
+
+impl From<HomeError> for FollowsError {
+    fn from(error: HomeError) -> Self {
+        Self::Follow(error.into())
+    }
 }
 
 impl FollowsError {
@@ -34,6 +51,7 @@ impl FollowsError {
         matches!(
             self,
             Self::Follow(FollowError::Unknown(_))
+                | Self::Name(LookupError::NotFound(_))
                 | Self::Web(WebFeedError::Unknown(_) | WebFeedError::Address(_))
         )
     }
@@ -68,10 +86,27 @@ pub struct Followed {
     pub url: Option<String>,
     /// Whether the follow is quiet.
     pub quiet: bool,
+    /// Reasons to distrust an account that was given by name.
+    pub warnings: Vec<Warning>,
+    /// Why a domain was taken for a website without knowing whether it names an account.
+    pub lookup_error: Option<String>,
+}
+
+impl Followed {
+    fn new(account: Account, url: Option<&str>, quiet: bool) -> Self {
+        Self {
+            account,
+            url: url.map(str::to_owned),
+            quiet,
+            warnings: Vec::new(),
+            lookup_error: None,
+        }
+    }
 }
 
 impl Node {
-    /// Follows a target, or changes the options of an existing follow.
+    /// Follows a target, or changes the options of an existing follow. The data directory may be
+    /// open for reading only.
     ///
     /// # Errors
     /// [`FollowsError`].
@@ -81,21 +116,69 @@ impl Node {
         options: &FollowOptions,
     ) -> Result<Followed, FollowsError> {
         match target {
-            FollowTarget::WebFeed(url) => self.follow_web_feed(url, options),
-            FollowTarget::Account(account) => self.follow_account(*account, options),
+            FollowTarget::WebFeed(url) => self.writable(|node| node.follow_web_feed(url, options)),
+            FollowTarget::Account(account) => {
+                self.writable(|node| node.follow_account(*account, options))
+            }
+            FollowTarget::Name(name, peers) => self.follow_name(name, peers, options),
             FollowTarget::Invite(link) => {
                 self.daemon().dial(link.peers().to_vec());
                 if link.account != self.account() || link.peers().is_empty() {
-                    return self.follow_account(link.account, options);
+                    return self.writable(|node| node.follow_account(link.account, options));
                 }
                 self.daemon().find(link.account, Vec::new());
-                Ok(Followed {
-                    account: link.account,
-                    url: None,
-                    quiet: false,
-                })
+                Ok(Followed::new(link.account, None, false))
             }
         }
+    }
+
+    /// Follows the account of a name, or else the domain's website. An existing follow stays bound
+    /// to its address, whatever the name says now.
+    fn follow_name(
+        &self,
+        name: &Name,
+        peers: &[Address],
+        options: &FollowOptions,
+    ) -> Result<Followed, FollowsError> {
+        let (url, mut options) = (website(name), options.clone());
+        let bound = cache::followed(&self.home().store().read()?, name)?;
+        if bound.is_none() && webfeeds::options_of(self.home(), &url)?.is_some() && !name.is_ens() {
+            return self.follow(&FollowTarget::WebFeed(url), &options);
+        }
+        let online = self.online().map_err(LookupError::from);
+        let found = online.and_then(|online| check::resolve(online, name, Lookup::default()));
+        let may_be_website = !name.is_ens() && peers.is_empty() && options.locations.is_empty();
+        let account = match (bound, found) {
+            (Some(account), _) => account,
+            (None, Ok((account, sources))) => {
+                options
+                    .locations
+                    .extend(sources.contains(&Source::Site).then_some(url));
+                account
+            }
+            (None, Err(error @ (LookupError::Conflict(..) | LookupError::Read(_)))) => {
+                return Err(error.into());
+            }
+            (None, Err(error)) if may_be_website => {
+                let unsure = !matches!(error, LookupError::NotFound(_));
+                return Ok(Followed {
+                    lookup_error: unsure.then(|| error.to_string()),
+                    ..self.follow(&FollowTarget::WebFeed(url), &options)?
+                });
+            }
+            (None, Err(error)) => return Err(error.into()),
+        };
+        self.daemon().dial(peers.to_vec());
+        let followed = self.follow(&FollowTarget::Account(account), &options)?;
+        let warnings = self
+            .snapshot()
+            .and_then(|snapshot| snapshot.warnings(account));
+        let warnings = warnings.map_err(LookupError::from)?;
+        cache::bind(self.home(), name, account, self.now()).map_err(LookupError::from)?;
+        Ok(Followed {
+            warnings,
+            ..followed
+        })
     }
 
     fn follow_account(
@@ -121,11 +204,7 @@ impl Node {
         }
         self.daemon().wake(Wake::Changed);
         self.daemon().find(account, options.locations.clone());
-        Ok(Followed {
-            account,
-            url: None,
-            quiet,
-        })
+        Ok(Followed::new(account, None, quiet))
     }
 
     fn follow_web_feed(
@@ -145,30 +224,33 @@ impl Node {
         };
         let account = webfeeds::follow(self.home(), self.now(), url, merged)?;
         self.daemon().wake(Wake::Changed);
-        Ok(Followed {
-            account,
-            url: Some(url.to_owned()),
-            quiet,
-        })
+        Ok(Followed::new(account, Some(url), quiet))
     }
 
-    /// Ends a follow and deletes its mirror.
+    /// Ends a follow and deletes its mirror. Returns the account or URL that the target stood for.
     ///
     /// # Errors
     /// [`FollowsError`].
-    pub fn unfollow(&self, target: &FollowTarget) -> Result<(), FollowsError> {
+    pub fn unfollow(&self, target: &FollowTarget) -> Result<Followee, FollowsError> {
         let (home, now) = (self.home(), self.now());
-        let unfollow_account = |account| match self.web_feed_url(account)? {
-            Some(url) => Ok::<_, FollowsError>(webfeeds::unfollow(home, now, &url)?),
-            None => Ok(follows::unfollow(home, now, account)?),
+        let followee = match target {
+            FollowTarget::WebFeed(url) => {
+                Followee::Feed(clean::url(url).unwrap_or_else(|| url.clone()))
+            }
+            FollowTarget::Account(account) => Followee::Account(*account),
+            FollowTarget::Invite(link) => Followee::Account(link.account),
+            FollowTarget::Name(name, _) => cache::followed(&home.store().read()?, name)?
+                .map_or_else(|| Followee::Feed(website(name)), Followee::Account),
         };
-        match target {
-            FollowTarget::WebFeed(url) => webfeeds::unfollow(home, now, url)?,
-            FollowTarget::Account(account) => unfollow_account(*account)?,
-            FollowTarget::Invite(link) => unfollow_account(link.account)?,
+        match &followee {
+            Followee::Feed(url) => webfeeds::unfollow(home, now, url)?,
+            Followee::Account(account) => match self.web_feed_url(*account)? {
+                Some(url) => webfeeds::unfollow(home, now, &url)?,
+                None => follows::unfollow(home, now, *account)?,
+            },
         }
         self.daemon().wake(Wake::Changed);
-        Ok(())
+        Ok(followee)
     }
 
     /// Searches for a followed account again now.
@@ -209,6 +291,10 @@ impl Node {
         let feed = self.home().store().read()?.web_feed(account)?;
         Ok(feed.map(|feed| feed.url))
     }
+}
+
+fn website(name: &Name) -> String {
+    format!("https://{name}/")
 }
 
 fn quiet(options: &FollowOptions, before: bool) -> Result<bool, FollowsError> {

@@ -4,13 +4,16 @@
 //! which applies mutes and subscribed block lists to every timeline, thread, profile, search and
 //! notification list. [`FollowTarget`] parses what a user typed.
 //!
-//! Methods block on the store, so async callers use `spawn_blocking`.
+//! Methods block on the store, and those for payments and names also on the network, so async callers use `spawn_blocking`.
 
+mod background;
 mod daemon;
 mod demo;
 mod follows;
 mod moderation;
+mod names;
 mod node;
+mod payments;
 mod people;
 mod posts;
 mod public;
@@ -24,6 +27,7 @@ mod tokens;
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
 pub use follows::{FollowOptions, Followed, FollowsError};
 pub use moderation::ModerationError;
+pub use names::{ClaimError, NamedInvite, NamedProfile};
 pub use node::Node;
 pub use ourspace_store::{
     Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
@@ -33,8 +37,8 @@ pub use posts::{Reaction, ReactionError};
 pub use public::{Content, FindError, Found, PublicFiles, Resource};
 pub use read_position::{ReadPosition, Visit};
 pub use snapshot::Snapshot;
-pub use target::{FollowTarget, TargetError};
-pub use timelines::{AccountQuery, item_views};
+pub use target::{FollowTarget, TargetError, Who};
+pub use timelines::{AccountQuery, Notification, item_views};
 pub use tokens::{Scope, Token};
 
 pub use crate::moderation::{

@@ -14,6 +14,7 @@ use crate::{
     moderation::block_lists,
     network::{EventBus, NodeEvent},
     read::ReadError,
+    services::{Offline, Online},
 };
 
 /// An account's data directory, and the daemon that syncs it.
@@ -89,6 +90,31 @@ impl Node {
         let result = job(&self.home, self.now());
         self.daemon.wake(Wake::Changed);
         result
+    }
+
+    pub(super) fn online(&self) -> Result<Online<'_>, Offline> {
+        Ok(Online {
+            home: &self.home,
+            services: self.daemon.services().ok_or(Offline)?,
+            now: self.now(),
+        })
+    }
+
+    /// Runs a job that writes. A handle that is open for reading takes the write lock for just this
+    /// job.
+    pub(super) fn writable<T, E: From<HomeError>>(
+        &self,
+        job: impl FnOnce(&Self) -> Result<T, E>,
+    ) -> Result<T, E> {
+        if self.home.store().is_writable() {
+            return job(self);
+        }
+        let home = Arc::new(Home::open_or_make(self.home.path())?);
+        job(&Self::with_account(
+            home,
+            self.account,
+            Arc::clone(&self.daemon),
+        ))
     }
 
     /// The invite link, with the node's current addresses.

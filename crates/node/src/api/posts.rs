@@ -8,7 +8,7 @@ use ourspace_store::Stage;
 
 use super::{daemon::Wake, node::Node};
 use crate::{
-    compose::{self, Draft, Edit, Posted, ProfileEdit, Relation},
+    compose::{self, Draft, Edit, NamedMentions, Posted, ProfileEdit, Relation},
     home::HomeError,
     publish::{PublishError, Published},
     read::ReadError,
@@ -35,11 +35,17 @@ pub enum ReactionError {
 }
 
 impl Node {
-    /// Publishes a post, with the media that an [`Attacher`](crate::attach::Attacher) staged.
+    /// Publishes a post, with the media that an [`Attacher`](crate::attach::Attacher) staged. An
+    /// `@name` in its text mentions the name's account; one that leads nowhere stays plain text.
     ///
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
-    pub fn post(&self, draft: Draft, media: Option<Stage<'_>>) -> Result<Posted, PublishError> {
+    pub fn post(&self, mut draft: Draft, media: Option<Stage<'_>>) -> Result<Posted, PublishError> {
+        for account in self.mentioned_by_name(&draft.text) {
+            if !draft.labels.mentions.contains(&account) {
+                draft.labels.mentions.push(account);
+            }
+        }
         self.published(compose::post(self.home(), self.now(), draft, media))
     }
 
@@ -48,7 +54,18 @@ impl Node {
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
     pub fn edit(&self, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
-        self.published(compose::edit(self.home(), self.now(), id, edit))
+        let mut named = NamedMentions::default();
+        if let Some(text) = &edit.text {
+            let old = self.home().store().read()?.item(self.account(), id)?;
+            named.old = self.mentioned_by_name(&old.map(|old| old.text).unwrap_or_default());
+            named.new = self.mentioned_by_name(text);
+        }
+        self.published(compose::edit_mentioning(
+            self.home(),
+            self.now(),
+            (id, edit),
+            &named,
+        ))
     }
 
     /// Deletes posts or reactions.

@@ -33,8 +33,8 @@ pub const DEMO_ACCOUNTS: Setting<Vec<Account>> = Setting("web.neighbours", Phant
 const APP_KEY: &str = "web.key";
 
 /// Every reason for a notification.
-pub const NOTIFICATION_REASONS: [&str; 8] = [
-    "reply", "thread", "quote", "mention", "repost", "like", "vote", "follow",
+pub const NOTIFICATION_REASONS: [&str; 9] = [
+    "reply", "thread", "quote", "mention", "repost", "like", "tip", "vote", "follow",
 ];
 
 impl<T: Serialize> Setting<T> {

@@ -5,7 +5,9 @@ use std::str::FromStr;
 use ourspace_protocol::{
     account::{Account, AccountError},
     feed::model::Target,
-    link::{Link, LinkError},
+    link::{Address, Link, LinkError},
+    name::Name,
+    payment::{PaymentRequest, RequestError},
 };
 
 /// Something that can be followed.
@@ -15,22 +17,47 @@ pub enum FollowTarget {
     Account(Account),
     /// An invite link.
     Invite(Link),
+    /// A domain or ENS name, with the peers of an invite link that has it in place of the address.
+    /// A domain that names no account stands for its website.
+    Name(Name, Vec<Address>),
     /// The URL of a website or its feed. Without a scheme, `https://` is assumed.
     WebFeed(String),
+}
+
+/// An account, by address or by name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Who {
+    /// An address.
+    Account(Account),
+    /// A domain or ENS name.
+    Name(Name),
 }
 
 /// The text names nothing that can be followed.
 #[derive(Debug, thiserror::Error)]
 pub enum TargetError {
     /// It looks like no kind of target.
-    #[error("that isn't an address (0x…), an invite link or a URL")]
+    #[error("that isn't an address (0x…), a name, an invite link or a URL")]
     Unrecognized,
+    /// It is not an account, though it may be a website.
+    #[error(
+        "not an address: expected 0x followed by 40 hexadecimal digits, or a name like example.org"
+    )]
+    NoAccount,
     /// It is a link to a post by this account.
-    #[error("that is a link to a post; to follow its author, use {0}")]
+    #[error("that is a link to a post; its author is {0}")]
     Post(Account),
-    /// It is an ENS name, which would otherwise be taken for a website.
-    #[error("ENS names are not supported yet: use the address (0x…) or an invite link")]
-    Ens,
+    /// It is an EIP-681 request for a token, which begins with the token's contract.
+    #[error("that is a request to pay the token {token}, not an account; its recipient is {to}")]
+    TokenRequest {
+        /// The recipient.
+        to: Account,
+        /// The token's contract.
+        token: Account,
+    },
+    /// A malformed `ethereum:` link.
+    #[error(transparent)]
+    Request(RequestError),
     /// A malformed address.
     #[error(transparent)]
     Account(#[from] AccountError),
@@ -44,18 +71,26 @@ impl FromStr for FollowTarget {
 
     fn from_str(text: &str) -> Result<Self, TargetError> {
         let text = text.trim();
-        if let Some(payment) = text.strip_prefix("ethereum:") {
-            let address = payment.split(['@', '?']).next().unwrap_or(payment);
-            return Ok(Self::Account(address.parse()?));
+        if PaymentRequest::is_meant(text) {
+            return match text.parse() {
+                Ok(PaymentRequest {
+                    to,
+                    token: Some(token),
+                    ..
+                }) => Err(TargetError::TokenRequest { to, token }),
+                Ok(request) => Ok(Self::Account(request.to)),
+                Err(RequestError::Account(error)) => Err(error.into()),
+                Err(error) => Err(TargetError::Request(error)),
+            };
         }
         if Link::is_meant(text) {
-            return match text.parse() {
-                Ok(Target::Item(author, _)) => Err(TargetError::Post(author)),
-                _ => Ok(Self::Invite(text.parse()?)),
-            };
+            return invite(text);
         }
         if text.contains("://") {
             return Ok(Self::WebFeed(text.to_owned()));
+        }
+        if let Ok(name) = text.parse() {
+            return Ok(Self::Name(name, Vec::new()));
         }
         // `name@host` is an email or fediverse address, not a website.
         let host = text.split('/').next().unwrap_or(text);
@@ -64,10 +99,40 @@ impl FromStr for FollowTarget {
         let address = text.trim_start_matches('@');
         match address.parse() {
             Ok(account) => Ok(Self::Account(account)),
-            Err(_) if is_site && host.to_lowercase().ends_with(".eth") => Err(TargetError::Ens),
             Err(_) if is_site => Ok(Self::WebFeed(format!("https://{text}"))),
             Err(error) if address.starts_with("0x") => Err(TargetError::Account(error)),
             Err(_) => Err(TargetError::Unrecognized),
+        }
+    }
+}
+
+fn invite(text: &str) -> Result<FollowTarget, TargetError> {
+    if let Ok(Target::Item(author, _)) = text.parse() {
+        return Err(TargetError::Post(author));
+    }
+    let who = text.split([':', '?']).nth(1).unwrap_or_default();
+    let Ok(name) = who.parse() else {
+        return Ok(FollowTarget::Invite(text.parse()?));
+    };
+    // The peers are parsed like those of any link.
+    let link: Link = text
+        .replacen(&format!(":{who}"), &format!(":{}", Account([0; 20])), 1)
+        .parse()?;
+    Ok(FollowTarget::Name(name, link.peers().to_vec()))
+}
+
+impl FromStr for Who {
+    type Err = TargetError;
+
+    fn from_str(text: &str) -> Result<Self, TargetError> {
+        match text.parse() {
+            Ok(FollowTarget::Account(account)) => Ok(Self::Account(account)),
+            Ok(FollowTarget::Invite(link)) => Ok(Self::Account(link.account)),
+            Ok(FollowTarget::Name(name, _)) => Ok(Self::Name(name)),
+            Ok(FollowTarget::WebFeed(_)) | Err(TargetError::Unrecognized) => {
+                Err(TargetError::NoAccount)
+            }
+            Err(error) => Err(error),
         }
     }
 }
@@ -89,8 +154,12 @@ mod tests {
             assert_eq!(parse(text).unwrap(), ada, "{text}");
         }
         assert!(matches!(parse("ourspace:ADA"), Ok(FollowTarget::Invite(_))));
+        for text in ["Ada.ETH", "@ada.eth", "ourspace:ada.eth"] {
+            let name = "ada.eth".parse().unwrap();
+            assert_eq!(parse(text).unwrap(), FollowTarget::Name(name, Vec::new()));
+        }
         for (text, url) in [
-            ("example.org", "https://example.org"),
+            ("example.org/", "https://example.org/"),
             ("0xdata.org/@ada.rss", "https://0xdata.org/@ada.rss"),
             ("http://localhost:8080/a", "http://localhost:8080/a"),
         ] {
@@ -106,7 +175,8 @@ mod tests {
                 "{text}"
             );
         }
-        assert!(matches!(parse("Ada.ETH"), Err(TargetError::Ens)));
+        let token = parse("ethereum:ADA@1/transfer?address=ADA&uint256=1");
+        assert!(matches!(token, Err(TargetError::TokenRequest { .. })));
         assert!(matches!(parse("0x5290"), Err(TargetError::Account(_))));
         assert!(matches!(parse("ourspace:0x52"), Err(TargetError::Link(_))));
         let post = parse("ourspace:ADA/k3qxw2plmna4tz7c");

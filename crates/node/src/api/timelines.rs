@@ -7,10 +7,13 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Cursor, Hit, Search, SearchCursor, StoreError, Timeline};
 
+use serde::Serialize;
+
 use super::{settings::HIDDEN_NOTIFICATIONS, snapshot::Snapshot};
 use crate::{
     moderation::block_lists::Subject,
     notices::{self, NotificationView, Outline, ThreadError, ThreadView},
+    payments::{PaymentView, tips::Received},
     read::ReadError,
     view::ItemView,
 };
@@ -35,6 +38,17 @@ pub struct AccountQuery {
     pub until: Option<ItemKey>,
     /// The most posts.
     pub limit: usize,
+}
+
+/// A notification. That of a tip has the reason `like`, which is how older clients show it.
+#[derive(Clone, Debug, Serialize)]
+pub struct Notification {
+    /// Who did what.
+    #[serde(flatten)]
+    pub view: NotificationView,
+    /// The tip that the like claims, and whether it is confirmed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tip: Option<PaymentView>,
 }
 
 /// The JSON form of the posts of a page.
@@ -185,16 +199,48 @@ impl Snapshot<'_> {
         &self,
         before: Option<Cursor>,
         limit: usize,
-    ) -> Result<Vec<NotificationView>, ReadError> {
-        notices::filtered(&self.reader, self.own, (before, limit), self.notifies()?)
+    ) -> Result<Vec<Notification>, ReadError> {
+        self.with_tips(notices::filtered(
+            &self.reader,
+            self.own,
+            (before, limit),
+            self.notifies()?,
+        )?)
     }
 
     /// Unread notifications, oldest first, and the time up to which they mark the rest as read.
     pub fn unread_notifications(
         &self,
         limit: usize,
-    ) -> Result<(Vec<NotificationView>, Millis), ReadError> {
-        notices::filtered_unread(&self.reader, self.own, limit, self.notifies()?)
+    ) -> Result<(Vec<Notification>, Millis), ReadError> {
+        let (all, until) =
+            notices::filtered_unread(&self.reader, self.own, limit, self.notifies()?)?;
+        Ok((self.with_tips(all)?, until))
+    }
+
+    fn with_tips(&self, all: Vec<NotificationView>) -> Result<Vec<Notification>, ReadError> {
+        let with_tip = |view: NotificationView| {
+            let like = view.item.as_ref().filter(|_| view.reason == "like");
+            let claim = like.map(|like| self.tip((view.account, like.id)));
+            let checked = claim
+                .transpose()?
+                .flatten()
+                .map(|claim| claim.checked(&self.reader));
+            let tip = checked
+                .transpose()?
+                .map(|tip| PaymentView::received(&self.reader, self.own, &tip));
+            Ok(Notification {
+                tip: tip.transpose()?,
+                view,
+            })
+        };
+        all.into_iter().map(with_tip).collect()
+    }
+
+    /// The tip that a like claims.
+    fn tip(&self, (account, id): PostId) -> Result<Option<Received>, ReadError> {
+        let like = self.item(account, id)?;
+        Ok(like.and_then(|like| Received::claimed(self.own, (account, &like), like.date)))
     }
 
     /// The number of unread notifications, counted up to `limit`.
@@ -206,6 +252,12 @@ impl Snapshot<'_> {
     fn notifies(&self) -> Result<impl Fn(&str, PostId) -> Result<bool, ReadError>, ReadError> {
         let hidden = self.setting(&HIDDEN_NOTIFICATIONS)?;
         Ok(move |reason: &str, (account, id)| {
+            let differs =
+                reason == "like" && hidden.iter().any(|one| one == "like" || one == "tip");
+            let reason = match differs && self.tip((account, id))?.is_some() {
+                true => "tip",
+                false => reason,
+            };
             if hidden.iter().any(|hidden| hidden == reason) {
                 return Ok(false);
             }

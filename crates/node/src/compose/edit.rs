@@ -1,6 +1,7 @@
 //! New versions of items.
 
 use ourspace_protocol::{
+    account::Account,
     feed::{
         model::{Item, ItemId},
         set::Changes,
@@ -28,10 +29,27 @@ use crate::{
 /// # Errors
 /// [`PublishError`]; nothing is changed then.
 pub fn edit(home: &Home, now: Millis, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
+    edit_mentioning(home, now, (id, edit), &NamedMentions::default())
+}
+
+/// The accounts that a post's old and new text mention by name.
+#[derive(Debug, Default)]
+pub(crate) struct NamedMentions {
+    pub(crate) old: Vec<Account>,
+    pub(crate) new: Vec<Account>,
+}
+
+/// Like [`edit`], for a caller that has resolved the names in both texts.
+pub(crate) fn edit_mentioning(
+    home: &Home,
+    now: Millis,
+    (id, edit): (ItemId, Edit),
+    named: &NamedMentions,
+) -> Result<Posted, PublishError> {
     let account = home.account().map_err(IdentityError::from)?;
     let published = publish(home, now, |feed| {
         let old = newest(feed, id)?;
-        let mut new = apply(old.clone(), edit)?;
+        let mut new = apply(old.clone(), edit, named)?;
         if new == old {
             return Ok(Changes::default());
         }
@@ -61,7 +79,7 @@ pub(super) fn newest(feed: &dyn FeedState, id: ItemId) -> Result<Item, PublishEr
     }))
 }
 
-fn apply(mut item: Item, edit: Edit) -> Result<Item, PublishError> {
+fn apply(mut item: Item, edit: Edit, named: &NamedMentions) -> Result<Item, PublishError> {
     if let Some(title) = edit.title {
         item.title = fit::line("title", &title)?;
     }
@@ -80,8 +98,11 @@ fn apply(mut item: Item, edit: Edit) -> Result<Item, PublishError> {
         let old = inline::mentions(&item.text).unwrap_or_default();
         item.text = fit::text(&text)?;
         let mentions = &mut item.labels.mentions;
-        mentions.retain(|account| !old.contains(account));
-        for account in inline::mentions(&item.text)? {
+        mentions.retain(|account| !old.contains(account) && !named.old.contains(account));
+        for account in inline::mentions(&item.text)?
+            .into_iter()
+            .chain(named.new.iter().copied())
+        {
             if !mentions.contains(&account) {
                 mentions.push(account);
             }

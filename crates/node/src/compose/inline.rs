@@ -1,4 +1,4 @@
-//! Tags and mentions that stand in a text: `#word` and `@0x…`.
+//! Tags and mentions that stand in a text: `#word`, `@0x…` and `@example.org`.
 //!
 //! They are looked for in what a reader will see as running text: not in code, not in
 //! links.
@@ -6,6 +6,7 @@
 use ourspace_protocol::{
     account::Account,
     feed::markdown::{note_html, plain_text_of_html},
+    name::Name,
 };
 
 use super::fit::options;
@@ -48,6 +49,33 @@ pub(super) fn mentions(text: &str) -> Result<Vec<Account>, PublishError> {
         }
     }
     Ok(accounts)
+}
+
+/// The names that are mentioned in a text, in their order, each once.
+pub(crate) fn mentioned_names(text: &str) -> Vec<Name> {
+    let mut names = Vec::new();
+    if !text.contains('@') {
+        return names;
+    }
+    for word in after_mark(&running(text), '@', |c| is_name_part(c) || c == '@') {
+        let found = leading_name(&word).map(|(name, _)| name);
+        names.extend(found.filter(|name| !names.contains(name)));
+    }
+    names
+}
+
+/// The name that the text after an `@` begins with, and its length in bytes. The first part of a
+/// fediverse handle is not a name.
+#[must_use]
+pub fn leading_name(text: &str) -> Option<(Name, usize)> {
+    let (word, rest) = text.split_at(text.find(|c| !is_name_part(c)).unwrap_or(text.len()));
+    let word = word.trim_end_matches(['.', '-']);
+    let name = word.parse().ok().filter(|_| !rest.starts_with('@'))?;
+    Some((name, word.len()))
+}
+
+fn is_name_part(c: char) -> bool {
+    c.is_alphanumeric() || matches!(c, '.' | '-')
 }
 
 /// Whether a `#` or `@` after this character begins a tag or mention, and does not stand within a word.
@@ -104,6 +132,13 @@ mod tests {
         let text = "#Rust, (#two_words) #2026 #a1-\n# Heading\n`#code` a#b [#link](https://a.b/#c) \
                     https://x.y/#frag **#bold** #ünï &#35;\n\n    #indented\n\n```\n#fence\n```\n";
         assert_eq!(tags(text), ["Rust", "two_words", "a1", "bold", "ünï"]);
+    }
+
+    #[test]
+    fn mentions_of_names() {
+        let text = "@Ada.org, (@bob.eth) @ada.org. me@c.org @d.e@f.org `@g.org` @1.50 @carl";
+        let names: Vec<String> = mentioned_names(text).iter().map(Name::to_string).collect();
+        assert_eq!(names, ["ada.org", "bob.eth"]);
     }
 
     #[test]

@@ -41,8 +41,8 @@ const LAST: ItemKey = ItemKey {
 };
 
 /// Publishes a new item, and keeps the files of `stage` that it names. A repost, or a like
-/// with the same emoji, that is in the feed already is not published again, nor is anything
-/// under a key under which something was published lately: the id of that is given.
+/// with the same emoji and `more`, that is in the feed already is not published again, nor is
+/// anything under a key under which something was published lately: the id of that is given.
 ///
 /// # Errors
 /// [`PublishError`]; nothing is changed then.
@@ -125,7 +125,7 @@ fn already(feed: &impl FeedState, item: &Item) -> Result<Option<ItemId>, StateEr
             let about = item.about.as_ref();
             about.map(|about| (about.target.clone(), about.value.clone()))
         };
-        old.kind == item.kind && about(old) == about(item)
+        old.kind == item.kind && about(old) == about(item) && old.more == item.more
     };
     // From the newest on, a page of memory at a time.
     let mut span = Span {

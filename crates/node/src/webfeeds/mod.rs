@@ -17,7 +17,7 @@ mod follow;
 mod person;
 mod poll;
 mod schedule;
-mod tags;
+pub(crate) mod tags;
 mod take;
 
 pub use crate::import::{CHAPTERS, Chapter};

@@ -4,16 +4,16 @@
 const ATTRIBUTES: usize = 32;
 
 /// Names in small letters, with their values.
-pub(super) type Attributes = Vec<(String, String)>;
+pub(crate) type Attributes = Vec<(String, String)>;
 
 /// The value of an attribute.
-pub(super) fn value<'a>(attributes: &'a Attributes, name: &str) -> Option<&'a str> {
+pub(crate) fn value<'a>(attributes: &'a Attributes, name: &str) -> Option<&'a str> {
     let found = attributes.iter().find(|(known, _)| known == name)?;
     Some(found.1.trim())
 }
 
 /// The next start tag, its attributes, and what stands behind it.
-pub(super) fn next_tag(mut text: &str) -> Option<(String, Attributes, &str)> {
+pub(crate) fn next_tag(mut text: &str) -> Option<(String, Attributes, &str)> {
     loop {
         text = text.get(text.find('<')? + 1..)?;
         if let Some(comment) = text.strip_prefix("!--") {
@@ -32,7 +32,7 @@ pub(super) fn next_tag(mut text: &str) -> Option<(String, Attributes, &str)> {
 }
 
 /// What stands behind the next `mark`, whatever its case; nothing if there is none.
-pub(super) fn behind<'t>(text: &'t str, mark: &str) -> &'t str {
+pub(crate) fn behind<'t>(text: &'t str, mark: &str) -> &'t str {
     let found = text
         .as_bytes()
         .windows(mark.len())

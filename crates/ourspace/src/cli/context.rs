@@ -9,10 +9,16 @@ use std::{
 };
 
 use clap::Args;
-use ourspace_node::{Home, HomeError, account, api::Node};
-use ourspace_protocol::time::{Millis, rfc3339};
+use ourspace_node::{
+    Home, HomeError, account,
+    api::{Node, Who},
+};
+use ourspace_protocol::{
+    account::Account,
+    time::{Millis, rfc3339},
+};
 
-use crate::{cli::output::Output, daemon::control::Remote, failure::Failure};
+use crate::{cli::output::Output, daemon::control::Remote, failure::Failure, net};
 
 /// The environment variable that may say where the home is.
 const VARIABLE: &str = "OURSPACE_HOME";
@@ -59,11 +65,12 @@ impl Context {
             (None, Some(home)) => PathBuf::from(home),
             (None, None) => default_home()?,
         };
+        net::name_server().map_err(|error| Failure::usage(error.to_string()))?;
         Ok(Self {
+            daemon: Arc::new(Remote::new(home.clone())),
             home,
             json: global.json,
             output: Output::new(global.json),
-            daemon: Arc::default(),
         })
     }
 
@@ -97,7 +104,7 @@ impl Context {
         Ok(node)
     }
 
-    /// The node's API, for reading.
+    /// The node's API, for reading, and for calls that take the write lock only briefly themselves.
     pub(crate) fn read_only_node(&self) -> Result<Node, Failure> {
         Ok(Node::new(
             Arc::new(self.open_reader()?),
@@ -105,9 +112,22 @@ impl Context {
         )?)
     }
 
+    /// The account that an argument names.
+    pub(crate) fn account_of(&self, who: &Who) -> Result<Account, Failure> {
+        match who {
+            Who::Account(account) => Ok(*account),
+            Who::Name(_) => Ok(self.read_only_node()?.account_of(who)?),
+        }
+    }
+
+    /// The same for an optional argument.
+    pub(crate) fn optional_account(&self, who: Option<&Who>) -> Result<Option<Account>, Failure> {
+        who.map(|who| self.account_of(who)).transpose()
+    }
+
     /// Tells a running daemon what the API has changed. Drop the [`Node`] first.
     pub(crate) fn notify_daemon(&self) -> Result<(), Failure> {
-        self.daemon.flush(&self.home)
+        self.daemon.flush()
     }
 
     /// The home, to read and write.

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::{Command, builder::StyledStr};
 
 /// Each heading with its commands.
-const GROUPS: [(&str, &[&str]); 7] = [
+const GROUPS: [(&str, &[&str]); 8] = [
     (
         "Getting started",
         &["run", "init", "demo", "whoami", "invite"],
@@ -18,6 +18,10 @@ const GROUPS: [(&str, &[&str]); 7] = [
     (
         "Following",
         &["follow", "unfollow", "follows", "mirror", "purge"],
+    ),
+    (
+        "Payments and names",
+        &["pay", "balance", "payments", "chain", "name"],
     ),
     (
         "Network",

@@ -6,7 +6,7 @@ use std::{
 };
 
 use jiff::{Timestamp, civil, tz::TimeZone};
-use ourspace_node::api::{FollowTarget, TargetError};
+use ourspace_node::api::{FollowTarget, TargetError, Who};
 use ourspace_protocol::{
     account::Account,
     feed::{check::forms, clean, model::Followee},
@@ -79,6 +79,11 @@ pub(crate) fn account(text: &str) -> Result<Account, String> {
     address
         .parse()
         .map_err(|error: ourspace_protocol::account::AccountError| error.to_string())
+}
+
+/// An account, by address or by name.
+pub(crate) fn who(text: &str) -> Result<Who, String> {
+    text.parse().map_err(|error: TargetError| error.to_string())
 }
 
 /// A port of this machine.
@@ -178,6 +183,10 @@ pub(crate) fn followee(text: &str) -> Result<Followee, String> {
     {
         FollowTarget::Account(account) => Ok(Followee::Account(account)),
         FollowTarget::Invite(link) => Ok(Followee::Account(link.account)),
+        FollowTarget::Name(name, _) if !name.is_ens() => {
+            Ok(Followee::Feed(format!("https://{name}/")))
+        }
+        FollowTarget::Name(..) => Err("use `ourspace follow` for an ENS name".to_owned()),
         FollowTarget::WebFeed(url) => clean::url(&url)
             .map(Followee::Feed)
             .ok_or_else(|| "not a valid web feed URL".to_owned()),

@@ -1,6 +1,9 @@
 //! Writes QR codes to image files. The file extension selects the format.
 
-use std::path::Path;
+use std::{
+    io::{self, IsTerminal as _},
+    path::Path,
+};
 
 use ourspace_media::Qr;
 
@@ -30,6 +33,18 @@ impl Kind {
 /// Whether a picture can have this name, before anything else is done.
 pub(crate) fn check(path: &Path) -> Result<(), Failure> {
     Kind::of(path).map(drop)
+}
+
+/// Saves a text as a code if a `path` is given, and returns it drawn if output goes to a terminal.
+pub(crate) fn show(text: &str, path: Option<&Path>) -> Result<String, Failure> {
+    let code = Qr::of(text)?;
+    if let Some(path) = path {
+        write(&code, path)?;
+    }
+    Ok(match io::stdout().is_terminal() {
+        true => code.terminal(),
+        false => String::new(),
+    })
 }
 
 /// Writes a code.

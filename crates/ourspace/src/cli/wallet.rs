@@ -59,19 +59,9 @@ impl WalletArgs {
         if !self.signature.is_empty() {
             return self.signatures().map(Wallet::Signed);
         }
-        let path = home.keystore_path();
-        if !path.exists() {
-            return Ok(Wallet::Ask);
-        }
-        let question = "Account password: ";
-        let password = self.password.existing(context, question)?;
-        match keystore::open(&path, &password) {
-            Ok(key) => Ok(Wallet::Here(key)),
-            Err(KeystoreError::WrongPassword) => Err(Failure::refused(format!(
-                "wrong password for {} (or the file was modified)",
-                path.display()
-            ))),
-            Err(error) => Err(error.into()),
+        match home.keystore_path().exists() {
+            true => account_key(home, &self.password, context).map(Wallet::Here),
+            false => Ok(Wallet::Ask),
         }
     }
 
@@ -111,6 +101,23 @@ impl WalletArgs {
             false => "eth_signTypedData_v4",
         }
     }
+}
+
+/// Decrypts the account key in the data directory.
+pub(crate) fn account_key(
+    home: &Home,
+    password: &PasswordArgs,
+    context: &Context,
+) -> Result<SecretKey, Failure> {
+    let path = home.keystore_path();
+    let password = password.existing(context, "Account password: ")?;
+    keystore::open(&path, &password).map_err(|error| match error {
+        KeystoreError::WrongPassword => Failure::refused(format!(
+            "wrong password for {} (or the file was modified)",
+            path.display()
+        )),
+        error => error.into(),
+    })
 }
 
 /// What to do instead of signing by hand, where the wallet should be or may be an OurSpace:

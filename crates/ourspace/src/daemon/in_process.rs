@@ -10,17 +10,14 @@ use ourspace_node::{
     connectivity::Connectivity,
     discovery::Discovery,
     network::{EventBus, Input, Player, Playing},
+    services::Services,
     webfeeds::{Linked, card},
 };
 use ourspace_protocol::{
-    account::Account,
-    dag::Cid,
-    link::Address,
-    seams::{BoxFuture, Web},
-    time::Millis,
+    account::Account, dag::Cid, link::Address, seams::BoxFuture, time::Millis,
 };
 use ourspace_store::NetworkStore;
-use tokio::{runtime::Handle, time::timeout};
+use tokio::time::timeout;
 
 use crate::{
     clock,
@@ -37,12 +34,9 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
 pub(crate) struct InProcess {
     pub(crate) control: Control,
     pub(crate) happened: EventBus,
-    pub(crate) runtime: Handle,
     pub(crate) share: PublicServer,
     pub(crate) player: Player,
-    pub(crate) web: Arc<dyn Web>,
-    /// Nothing beyond this machine is asked.
-    pub(crate) local: bool,
+    pub(crate) services: Services,
     /// Example neighbours, while they are there.
     pub(crate) demo_accounts: Mutex<Option<DemoAccounts>>,
     /// They move in once, from however many pages they are asked to.
@@ -87,7 +81,7 @@ impl Daemon for InProcess {
     fn dial(&self, nodes: Vec<Address>) {
         let node = self.control.node.clone();
         let home = Arc::clone(&self.control.home);
-        self.runtime.spawn(async move {
+        self.services.runtime.spawn(async move {
             let Ok(status) = node.status().await else {
                 return;
             };
@@ -128,7 +122,11 @@ impl Daemon for InProcess {
 
     fn link_preview<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Linked>> {
         Box::pin(async {
-            let card = timeout(FETCH_TIMEOUT, card(&*self.web, url, self.local)).await;
+            let card = timeout(
+                FETCH_TIMEOUT,
+                card(&*self.services.web, url, self.services.local),
+            )
+            .await;
             card.ok().flatten()
         })
     }
@@ -195,6 +193,10 @@ impl Daemon for InProcess {
 
     fn public_port(&self) -> Option<u16> {
         self.share.port()
+    }
+
+    fn services(&self) -> Option<&Services> {
+        Some(&self.services)
     }
 
     fn events(&self) -> Option<&EventBus> {

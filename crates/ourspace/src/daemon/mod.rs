@@ -10,6 +10,7 @@ pub(crate) mod invite_link;
 pub(crate) mod port;
 pub(crate) mod public_server;
 pub(crate) mod resolve;
+pub(crate) mod services;
 pub(crate) mod shutdown;
 pub(crate) mod status;
 pub(crate) mod web_server;

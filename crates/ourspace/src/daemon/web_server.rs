@@ -13,7 +13,7 @@ use ourspace_node::{
     network::Player,
 };
 use ourspace_web::{AppRouter, Hosts, Key, Site};
-use tokio::{sync::mpsc, task::JoinHandle};
+use tokio::{runtime::Handle, sync::mpsc, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -24,6 +24,7 @@ use crate::{
         in_process::{InProcess, Offline},
         port::Port,
         public_server::PublicServer,
+        services::services,
         wiring,
     },
     failure::Failure,
@@ -105,11 +106,9 @@ impl WebServer {
                 Arc::new(InProcess {
                     share,
                     player: Player::new(&node.parts),
-                    local,
-                    web: Arc::clone(&node.parts.web),
+                    services: services(local, Handle::current(), self.stop.clone())?,
                     control,
                     happened: node.happened.clone(),
-                    runtime: tokio::runtime::Handle::current(),
                     demo_accounts: Mutex::default(),
                     inviting: tokio::sync::Mutex::default(),
                 })
@@ -122,6 +121,9 @@ impl WebServer {
         let until = self.stop.clone().cancelled_owned();
         let serving = ourspace_web::serve(listener, router, until);
         self.tasks.push(tokio::spawn(serving));
+        let background = Node::new(Arc::clone(&home), Arc::clone(&daemon))?;
+        let checks = background.run_background_checks(self.stop.clone());
+        self.tasks.push(tokio::spawn(checks));
         self.router.serve_app(site, Node::new(home, daemon)?);
         Ok(format!("http://{address}/"))
     }

@@ -15,10 +15,7 @@ use ourspace_node::{
     notices::{Letter, NoticeService},
 };
 use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Switches, Task};
-use ourspace_protocol::{
-    link::Address,
-    seams::{self, Mailer as _},
-};
+use ourspace_protocol::{link::Address, seams::Mailer as _};
 use ourspace_store::NetworkStore;
 use tokio::{runtime::Handle, sync::mpsc, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
@@ -29,10 +26,9 @@ use crate::{
         bootstrap::Bootstrap,
         internet::{NetworkOptions, Uplink},
         invite_link::worth_dialling,
-        shutdown,
+        services, shutdown,
     },
     failure::Failure,
-    net::{Net, ThisMachine},
 };
 
 /// The port at which other nodes are listened for, if it is free: routers may be told of it.
@@ -195,11 +191,7 @@ fn parts(
 
 /// What asks web hosts, and feeds on them.
 pub(crate) fn web(local: bool) -> Result<(Client, Arc<Sites>), Failure> {
-    let net: Arc<dyn seams::Net> = match local {
-        true => Arc::new(ThisMachine),
-        false => Arc::new(Net),
-    };
-    let client = Client::new(net, &[])?;
+    let client = services::http_client(local)?;
     let sites = match local {
         true => Sites::new(client.clone(), &[]).in_private_networks(),
         false => Sites::new(client.clone(), &[]),

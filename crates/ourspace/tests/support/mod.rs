@@ -56,6 +56,8 @@ impl Done {
 pub(crate) struct Place {
     folder: TempDir,
     program: PathBuf,
+    /// Further environment variables of every command.
+    pub(crate) env: Vec<(&'static str, String)>,
 }
 
 impl Place {
@@ -67,7 +69,11 @@ impl Place {
     /// No home yet, for another build of the program.
     pub(crate) fn with_program(program: PathBuf) -> Self {
         let folder = TempDir::new().unwrap();
-        Self { folder, program }
+        Self {
+            folder,
+            program,
+            env: Vec::new(),
+        }
     }
 
     /// A home with an account: a copy of one that `init --yes` made earlier in this test run.
@@ -112,6 +118,8 @@ impl Place {
             .env("PATH", std::env::var_os("PATH").unwrap_or_default())
             .env("OURSPACE_HOME", self.home())
             .env("OURSPACE_PASSWORD", PASSWORD)
+            .env("OURSPACE_LOCAL", "1")
+            .envs(self.env.clone())
             .stdin(Stdio::null());
         command
     }
@@ -143,4 +151,21 @@ impl Place {
         drop(writer.join().unwrap());
         Done::of(&output)
     }
+}
+
+/// The folder with the third-party programs.
+pub(crate) fn peers() -> PathBuf {
+    std::env::var_os("OURSPACE_PEERS").unwrap().into()
+}
+
+/// Runs a script in Node.js with a job, and gives what it says.
+pub(crate) fn browse(script: &str, job: &Value) -> Value {
+    let done = Command::new(peers().join("node22/bin/node"))
+        .args(["--input-type=module", "--eval"])
+        .args([script, "--", &job.to_string()])
+        .output()
+        .unwrap();
+    let wrong = String::from_utf8_lossy(&done.stderr);
+    assert!(done.status.success(), "{wrong}");
+    serde_json::from_slice(&done.stdout).unwrap()
 }

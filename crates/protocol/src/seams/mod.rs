@@ -4,6 +4,9 @@
 //! verifies whatever they return.
 
 mod dht_store;
+mod dns;
+mod ethereum;
+mod json_http;
 mod mailer;
 mod net;
 mod presence;
@@ -17,6 +20,11 @@ mod web;
 use std::{future::Future, pin::Pin};
 
 pub use dht_store::DhtStore;
+pub use dns::{Dns, DnsError};
+pub use ethereum::{
+    ChainError, Endpoint, Estimate, Ethereum, Fee, Mined, SignedTx, Token, TxState, UnsignedTx,
+};
+pub use json_http::{JsonHttp, JsonRequest};
 pub use mailer::{Mailer, Member};
 pub use net::{Dial, Net, Stream};
 pub use presence::{Mirrors, Presence};

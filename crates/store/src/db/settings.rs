@@ -5,7 +5,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use crate::{
     db::{reader::Reader, writer::Writer},
     error::StoreError,
-    tables::values::{get, put},
+    tables::values::{get, put, under},
 };
 
 impl Reader<'_> {
@@ -17,6 +17,14 @@ impl Reader<'_> {
     pub fn setting<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, StoreError> {
         get(self.conn()?, name)
     }
+
+    /// All values whose names start with `prefix`, in the order of their names.
+    ///
+    /// # Errors
+    /// [`StoreError::Damaged`] when one is of another type.
+    pub fn settings_under<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>, StoreError> {
+        under(self.conn()?, prefix)
+    }
 }
 
 impl Writer<'_> {
@@ -26,6 +34,14 @@ impl Writer<'_> {
     /// [`StoreError::Damaged`] when the value is of another type.
     pub fn setting<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, StoreError> {
         get(self.conn, name)
+    }
+
+    /// All values whose names start with `prefix`, in the order of their names.
+    ///
+    /// # Errors
+    /// [`StoreError::Damaged`] when one is of another type.
+    pub fn settings_under<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>, StoreError> {
+        under(self.conn, prefix)
     }
 
     /// Writes a setting; never a secret.

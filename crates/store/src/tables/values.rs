@@ -17,6 +17,23 @@ pub(crate) fn get<T: DeserializeOwned>(
         .map_err(|error| StoreError::damaged(format!("setting {name} ({error})")))
 }
 
+/// The values whose names start with an ASCII `prefix`, in the order of their names.
+pub(crate) fn under<T: DeserializeOwned>(
+    conn: &Connection,
+    prefix: &str,
+) -> Result<Vec<T>, StoreError> {
+    let mut find = conn.prepare_cached(
+        "SELECT name, value FROM setting WHERE name >= ?1 AND name < ?1 || char(1114111) ORDER BY name",
+    )?;
+    let rows = find.query_map([prefix], |row| Ok((row.get(0)?, row.get(1)?)))?;
+    rows.map(|row| {
+        let (name, value): (String, String) = row?;
+        serde_json::from_str(&value)
+            .map_err(|error| StoreError::damaged(format!("setting {name} ({error})")))
+    })
+    .collect()
+}
+
 pub(crate) fn put<T: Serialize>(
     conn: &Connection,
     name: &str,

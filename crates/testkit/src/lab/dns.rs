@@ -2,7 +2,7 @@
 
 use std::{
     fs,
-    process::{Child, Stdio},
+    process::{Child, Command, Stdio},
     thread,
     time::{Duration, Instant},
 };
@@ -15,9 +15,8 @@ use super::Host;
 /// dnsmasq on a host of its own. It ends with the value.
 #[derive(Debug)]
 pub struct Dns {
-    child: Child,
+    server: Server,
     host: Host,
-    folder: TempDir,
 }
 
 impl Dns {
@@ -27,26 +26,8 @@ impl Dns {
     /// # Errors
     /// When dnsmasq is missing or does not start.
     pub fn start(host: Host, records: &[String]) -> Result<Self> {
-        let folder = tempfile::tempdir()?;
-        let log = fs::File::create(folder.path().join("log"))?;
-        let mut command = host.command("dnsmasq");
-        command
-            .args(["--no-daemon", "--conf-file=/dev/null", "--no-resolv"])
-            .args(["--no-hosts", "--local=/#/", "--log-queries"])
-            .args(records.iter().map(|record| format!("--{record}")));
-        let child = command.stdin(Stdio::null()).stderr(log).spawn();
-        let child = child.context("cannot start dnsmasq")?;
-        let dns = Self {
-            child,
-            host,
-            folder,
-        };
-        let deadline = Instant::now() + Duration::from_secs(20);
-        while !dns.log()?.contains("started") {
-            ensure!(Instant::now() < deadline, "dnsmasq: {}", dns.log()?);
-            thread::sleep(Duration::from_millis(20));
-        }
-        Ok(dns)
+        let server = Server::start(host.command("dnsmasq"), records)?;
+        Ok(Self { server, host })
     }
 
     /// Makes it the resolver of programs that start on a host from now on.
@@ -68,15 +49,42 @@ impl Dns {
             let (_, query) = line.strip_suffix(&end)?.split_once("query[")?;
             Some(query.split_once("] ")?.1.to_owned())
         };
-        Ok(self.log()?.lines().filter_map(name).collect())
+        Ok(self.server.log()?.lines().filter_map(name).collect())
+    }
+}
+
+/// The dnsmasq process.
+#[derive(Debug)]
+pub(crate) struct Server {
+    child: Child,
+    folder: TempDir,
+}
+
+impl Server {
+    pub(crate) fn start(mut command: Command, records: &[String]) -> Result<Self> {
+        let folder = tempfile::tempdir()?;
+        let log = fs::File::create(folder.path().join("log"))?;
+        command
+            .args(["--no-daemon", "--conf-file=/dev/null", "--no-resolv"])
+            .args(["--no-hosts", "--local=/#/", "--log-queries"])
+            .args(records.iter().map(|record| format!("--{record}")));
+        let child = command.stdin(Stdio::null()).stderr(log).spawn();
+        let child = child.context("cannot start dnsmasq")?;
+        let server = Self { child, folder };
+        let deadline = Instant::now() + Duration::from_secs(20);
+        while !server.log()?.contains("started") {
+            ensure!(Instant::now() < deadline, "dnsmasq: {}", server.log()?);
+            thread::sleep(Duration::from_millis(20));
+        }
+        Ok(server)
     }
 
-    fn log(&self) -> Result<String> {
+    pub(crate) fn log(&self) -> Result<String> {
         Ok(fs::read_to_string(self.folder.path().join("log"))?)
     }
 }
 
-impl Drop for Dns {
+impl Drop for Server {
     fn drop(&mut self) {
         // It may have ended by itself.
         drop(self.child.kill());

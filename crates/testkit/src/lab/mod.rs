@@ -6,7 +6,7 @@
 //! Dropping its values tears it down, including the processes in it. Leftovers of a killed process
 //! are removed by the next one.
 
-mod dns;
+pub(crate) mod dns;
 mod link;
 mod nat;
 mod probe;

@@ -1,8 +1,10 @@
-//! Unmodified third-party IPFS nodes, each in its own process: Kubo and Helia.
+//! Unmodified third-party programs, each in its own process: Kubo, Helia, anvil and dnsmasq.
 //!
-//! They take commands as JSON lines and exit when their handle is dropped. They listen on loopback
+//! The IPFS nodes take commands as JSON lines and exit when their handle is dropped. They listen on loopback
 //! or on a host of a [`Lab`](crate::lab::Lab), and know only the peers that a test gives them.
 
+mod anvil;
+mod dnsmasq;
 mod libtorrent;
 mod lines;
 mod public_kubo;
@@ -20,7 +22,10 @@ use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-pub use self::{libtorrent::MainlineNodes, lines::Lines, public_kubo::PublicKubo};
+pub use self::{
+    anvil::Anvil, dnsmasq::Dnsmasq, libtorrent::MainlineNodes, lines::Lines,
+    public_kubo::PublicKubo,
+};
 use crate::lab::Host;
 
 /// How long an order may take: far longer than any does.

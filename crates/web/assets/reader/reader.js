@@ -1,5 +1,6 @@
 // Shows a feed, checked byte by byte, to anybody's browser.
 import { Altered, Missing, Site, named } from "./site.js";
+import { offerPayment } from "./pay.js";
 import WORDS from "./words.js";
 
 const $ = (what) => document.querySelector(what);
@@ -120,6 +121,7 @@ try {
   $("#state").className = "genuine";
   $("#state").textContent = say("genuine", new Date(timestamp).toLocaleString(lang));
   $("#posts").append(...shown.items.map(show));
+  offerPayment(account, document.title, WORDS[lang]);
 } catch (error) {
   $("#state").className = "altered";
   // Checks that fail say so by a name of their own.

@@ -9,12 +9,15 @@ use axum::{
     },
     response::{IntoResponse as _, Response},
 };
-use ourspace_node::api::{FollowsError, ModerationError, TargetError};
+use ourspace_node::{
+    api::{FollowsError, ModerationError, TargetError},
+    names::LookupError,
+};
 use ourspace_protocol::hash::sha256;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Asked, ROUTES, Route, method};
+use super::{Asked, Route, method, routes};
 use crate::auth::Refusal;
 
 /// Of those who change something: one of them may do so only where it is as it was read.
@@ -33,6 +36,14 @@ impl Answer {
             status: StatusCode::OK,
             body: serde_json::to_value(body).map_err(Problem::failed)?,
         })
+    }
+
+    /// Adds a field to an object.
+    pub(super) fn with(mut self, name: &str, value: Value) -> Self {
+        if let Some(object) = self.body.as_object_mut() {
+            object.insert(name.to_owned(), value);
+        }
+        self
     }
 
     /// It is there now and was not before.
@@ -196,7 +207,7 @@ fn tag(body: &str) -> HeaderValue {
 
 /// Refuses to change what is no longer as the caller has read it (RFC 9110, 13.1.1).
 fn unchanged(asked: &Asked, route: &Route, wanted: &HeaderValue) -> Result<(), Problem> {
-    let mut reads = ROUTES.iter().filter(|one| method(one) == Method::GET);
+    let mut reads = routes().filter(|one| method(one) == Method::GET);
     let Some(read) = reads.find(|one| one.path == route.path) else {
         return Ok(());
     };
@@ -249,6 +260,16 @@ impl From<ModerationError> for Problem {
     fn from(error: ModerationError) -> Self {
         match error {
             ModerationError::Store(error) => Self::failed(error),
+            error => Self::refused(error),
+        }
+    }
+}
+
+impl From<LookupError> for Problem {
+    fn from(error: LookupError) -> Self {
+        match error {
+            LookupError::Read(error) => error.into(),
+            LookupError::NotFound(_) => Self::new(StatusCode::NOT_FOUND, error),
             error => Self::refused(error),
         }
     }

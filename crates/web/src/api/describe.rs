@@ -7,50 +7,35 @@ use axum::{
 };
 use serde_json::{Map, Value, json};
 
-use super::{FILE, ROOT, ROUTES, Route, uploads};
+use super::{FILE, ROOT, Route, routes, uploads};
 use crate::assets;
 
+macro_rules! schemas {
+    ($($name:literal),* $(,)?) => {
+        &[$(($name, include_str!(concat!("../../../../spec/schemas/", $name, ".json")))),*]
+    };
+}
+
 /// Schemas of answers, as commands give them.
-const SCHEMAS: [(&str, &str); 12] = [
-    (
-        "attachment",
-        include_str!("../../../../spec/schemas/attachment.json"),
-    ),
-    (
-        "device-list",
-        include_str!("../../../../spec/schemas/device-list.json"),
-    ),
-    ("file", include_str!("../../../../spec/schemas/file.json")),
-    (
-        "follows",
-        include_str!("../../../../spec/schemas/follows.json"),
-    ),
-    (
-        "connectivity",
-        include_str!("../../../../spec/schemas/connectivity.json"),
-    ),
-    (
-        "follow-search",
-        include_str!("../../../../spec/schemas/follow-search.json"),
-    ),
-    (
-        "invite",
-        include_str!("../../../../spec/schemas/invite.json"),
-    ),
-    ("item", include_str!("../../../../spec/schemas/item.json")),
-    (
-        "notifications",
-        include_str!("../../../../spec/schemas/notifications.json"),
-    ),
-    (
-        "profile",
-        include_str!("../../../../spec/schemas/profile.json"),
-    ),
-    (
-        "thread",
-        include_str!("../../../../spec/schemas/thread.json"),
-    ),
-    ("api", include_str!("../../../../spec/schemas/api.json")),
+const SCHEMAS: &[(&str, &str)] = schemas![
+    "attachment",
+    "balance",
+    "chain",
+    "connectivity",
+    "device-list",
+    "file",
+    "follow-search",
+    "follows",
+    "invite",
+    "item",
+    "name",
+    "notifications",
+    "payment",
+    "payments",
+    "profile",
+    "thread",
+    "warning",
+    "api",
 ];
 
 pub(super) async fn openapi() -> Response {
@@ -65,8 +50,8 @@ struct Page {
 }
 
 impl Page {
-    fn routes() -> &'static [Route] {
-        ROUTES
+    fn routes() -> Vec<&'static Route> {
+        routes().collect()
     }
 }
 
@@ -78,7 +63,7 @@ pub(super) async fn page() -> Response {
 
 fn document() -> Value {
     let mut paths = Map::new();
-    for route in ROUTES {
+    for route in routes() {
         let path = paths.entry(route.path).or_insert_with(|| json!({}));
         path[route.method.to_lowercase()] = operation(route);
     }
@@ -204,7 +189,7 @@ fn file() -> Value {
 /// All schemas under their names; they name each other by these.
 fn schemas() -> Map<String, Value> {
     let mut all = Map::new();
-    for (name, text) in SCHEMAS {
+    for &(name, text) in SCHEMAS {
         let text = text.replace("urn:ourspace:schema:", "#/components/schemas/");
         let Ok(Value::Object(mut schema)) = serde_json::from_str(&text) else {
             continue;
@@ -234,8 +219,7 @@ mod tests {
         }
         assert_eq!(
             document["paths"].as_object().unwrap().len(),
-            ROUTES
-                .iter()
+            routes()
                 .map(|route| route.path)
                 .collect::<std::collections::BTreeSet<_>>()
                 .len()

@@ -1,15 +1,18 @@
 //! The HTTP API for third-party clients, at `/api/v1`.
 //!
-//! Every route is one entry in [`ROUTES`]. The router, the OpenAPI description (`openapi.json`) and
+//! Every route is one entry in [`routes`]. The router, the OpenAPI description (`openapi.json`) and
 //! the access that each call requires are all derived from that table. Responses are the same
 //! documents that the CLI prints with `--json`, as defined in `spec/schemas`.
 
 mod answer;
 mod describe;
 mod follow_options;
+mod names;
+mod payments;
 mod people;
 mod personal;
 mod read;
+mod social;
 mod tokens;
 mod uploads;
 mod write;
@@ -61,49 +64,6 @@ struct Route {
     handle: fn(&Asked) -> Result<Answer, Problem>,
 }
 
-const PAGE: &[(&str, &str)] = &[
-    (
-        "before",
-        "Pagination cursor: `next` from the previous page, or an item's link.",
-    ),
-    (
-        "limit",
-        "Maximum number of results, from 1 to 100. Defaults to 20.",
-    ),
-];
-const LIMIT: &[(&str, &str)] = &[(
-    "limit",
-    "Maximum number of results, from 1 to 100. Defaults to 20.",
-)];
-const OLDER: &[(&str, &str)] = &[
-    ("before", "Pagination cursor: `cursor` of the last result."),
-    (
-        "limit",
-        "Maximum number of results, from 1 to 100. Defaults to 20.",
-    ),
-];
-const SEARCH: &[(&str, &str)] = &[
-    ("q", "Search terms, \"phrases\" and #tags. All must match."),
-    ("from", "Pagination cursor: `next` from the previous page."),
-    (
-        "limit",
-        "Maximum number of results, from 1 to 100. Defaults to 20.",
-    ),
-];
-
-const ONCE: &[(&str, &str)] = &[(
-    "Idempotency-Key",
-    "A unique string of your choice. Repeating a request with the same key does not publish \
-     twice.",
-)];
-const UNCHANGED: &[(&str, &str)] = &[(
-    "If-Match",
-    "The `ETag` you read the item with. The request fails if the item has changed since.",
-)];
-
-/// A file that an item or a profile names by its path: `media/YEAR/MONTH/NAME`.
-const FILE: &str = "/accounts/{account}/media/{year}/{month}/{name}";
-
 /// A row without anything sent or asked beside its path.
 const fn route(
     (method, path): (&'static str, &'static str),
@@ -138,268 +98,16 @@ const fn taking(mut route: Route, schema: &'static str) -> Route {
     route
 }
 
-/// Everything that one can ask for, but for the stream of events.
-const ROUTES: &[Route] = &[
-    asking(
-        route(
-            ("GET", "/timeline"),
-            "Get the home timeline: your posts and those of accounts you follow, newest first.",
-            Some("page"),
-            read::timeline,
-        ),
-        PAGE,
-    ),
-    route(
-        ("GET", "/items/{account}/{id}"),
-        "Get an item.",
-        Some("item"),
-        read::item,
-    ),
-    route(
-        ("GET", "/items/{account}/{id}/thread"),
-        "Get an item's thread, as far as this node knows it.",
-        Some("thread"),
-        read::thread,
-    ),
-    route(
-        ("GET", "/accounts/{account}"),
-        "Get an account's profile and follows. The profile is empty if this node has no data for \
-         the account.",
-        Some("profile"),
-        read::profile,
-    ),
-    asking(
-        route(
-            ("GET", "/accounts/{account}/items"),
-            "List an account's posts, newest first.",
-            Some("page"),
-            read::items,
-        ),
-        PAGE,
-    ),
-    asking(
-        route(
-            ("GET", "/search"),
-            "Search posts, newest first.",
-            Some("page"),
-            read::search,
-        ),
-        SEARCH,
-    ),
-    asking(
-        route(
-            ("GET", "/notifications"),
-            "List your notifications, newest first.",
-            Some("notifications"),
-            read::notifications,
-        ),
-        OLDER,
-    ),
-    route(
-        ("POST", "/notifications/read"),
-        "Mark all notifications as read.",
-        None,
-        write::read_notifications,
-    ),
-    route(
-        ("GET", "/follows"),
-        "List the accounts you follow.",
-        Some("follows"),
-        read::follows,
-    ),
-    taking(
-        route(
-            ("POST", "/follows"),
-            "Follow by address, invite link, or the URL of a website or web feed.",
-            Some("followed"),
-            write::follow_named,
-        ),
-        "named",
-    ),
-    taking(
-        route(
-            ("PUT", "/follows/{account}"),
-            "Follow an account by address, or change its follow options.",
-            None,
-            write::follow,
-        ),
-        "wish",
-    ),
-    route(
-        ("DELETE", "/follows/{account}"),
-        "Unfollow an account and delete its mirrored data.",
-        None,
-        write::unfollow,
-    ),
-    route(
-        ("POST", "/follows/{account}/retry"),
-        "Retry the search for a followed account now. `GET /follows` shows the attempts.",
-        None,
-        write::retry_follow,
-    ),
-    heeding(
-        taking(
-            route(
-                ("POST", "/items"),
-                "Publish an item.",
-                Some("item"),
-                write::publish,
-            ),
-            "draft",
-        ),
-        ONCE,
-    ),
-    heeding(
-        taking(
-            route(
-                ("PATCH", "/items/{account}/{id}"),
-                "Edit one of your items. Omitted fields are unchanged.",
-                Some("item"),
-                write::edit,
-            ),
-            "change",
-        ),
-        UNCHANGED,
-    ),
-    heeding(
-        route(
-            ("DELETE", "/items/{account}/{id}"),
-            "Delete one of your items.",
-            None,
-            write::delete,
-        ),
-        UNCHANGED,
-    ),
-    heeding(
-        taking(
-            route(
-                ("PATCH", "/profile"),
-                "Update your profile (`GET /me`). Omitted fields are unchanged; null clears a \
-                 field.",
-                Some("profile"),
-                personal::edit,
-            ),
-            "profile_change",
-        ),
-        UNCHANGED,
-    ),
-    route(
-        ("GET", "/me"),
-        "Get your profile.",
-        Some("profile"),
-        personal::profile,
-    ),
-    asking(
-        route(
-            ("GET", "/bookmarks"),
-            "List your bookmarks, most recently added first.",
-            Some("page"),
-            personal::bookmarks,
-        ),
-        PAGE,
-    ),
-    route(
-        ("PUT", "/bookmarks/{account}/{id}"),
-        "Bookmark a post.",
-        None,
-        personal::bookmark,
-    ),
-    route(
-        ("DELETE", "/bookmarks/{account}/{id}"),
-        "Remove a bookmark.",
-        None,
-        personal::unmark,
-    ),
-    route(
-        ("GET", "/muted"),
-        "List muted accounts, words and threads, and hidden posts.",
-        Some("muted"),
-        personal::silences,
-    ),
-    taking(
-        route(
-            ("POST", "/muted"),
-            "Mute an account, word or thread, or hide a post, indefinitely or until a given time.",
-            None,
-            personal::silence,
-        ),
-        "silence",
-    ),
-    taking(
-        route(
-            ("POST", "/muted/end"),
-            "Unmute an account, word or thread, or unhide a post.",
-            None,
-            personal::unsilence,
-        ),
-        "silence",
-    ),
-    route(
-        ("GET", "/moderation"),
-        "List blocked accounts, the block lists you subscribe to, and the accounts they hide and \
-         why. Timelines, threads, searches and notifications leave out hidden and muted posts.",
-        Some("moderation"),
-        people::moderated,
-    ),
-    taking(
-        route(
-            ("PATCH", "/moderation/{account}"),
-            "Block an account, subscribe to its block list, exempt it from block lists, or add \
-             it to your public block list; or undo any of these. Omitted fields are unchanged.",
-            None,
-            people::treat,
-        ),
-        "treatment",
-    ),
-    asking(
-        route(
-            ("GET", "/suggestions"),
-            "List suggested accounts: those followed by accounts you follow, most followed first.",
-            Some("suggestions"),
-            people::suggestions,
-        ),
-        LIMIT,
-    ),
-    route(
-        ("GET", "/accounts/{account}/followers"),
-        "List an account's public followers, as far as this node knows them.",
-        Some("followers"),
-        people::followers,
-    ),
-    route(
-        ("GET", "/lists"),
-        "Get your lists of followed accounts.",
-        Some("lists"),
-        personal::all_lists,
-    ),
-    taking(
-        route(
-            ("PUT", "/lists"),
-            "Set a list's members. A list with no members is deleted.",
-            None,
-            personal::put_list,
-        ),
-        "list",
-    ),
-    route(
-        ("GET", "/devices"),
-        "List the account's current and former devices.",
-        Some("device-list"),
-        personal::all_devices,
-    ),
-    route(
-        ("GET", "/network"),
-        "Get the node's network status: its addresses, connected peers and download sources.",
-        Some("network"),
-        personal::network,
-    ),
-    route(
-        ("GET", "/invite"),
-        "Get this account's invite link, and whether it works outside the local network.",
-        Some("invite"),
-        personal::invite,
-    ),
-];
+/// A file that an item or a profile names by its path: `media/YEAR/MONTH/NAME`.
+const FILE: &str = "/accounts/{account}/media/{year}/{month}/{name}";
+
+/// Every route, except the event stream, files and uploads.
+fn routes() -> impl Iterator<Item = &'static Route> {
+    social::ROUTES
+        .iter()
+        .chain(payments::ROUTES)
+        .chain(names::ROUTES)
+}
 
 /// The API of a home.
 pub(crate) fn router(app: Arc<AppState>) -> Router {
@@ -409,7 +117,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/events", get(events))
         .route(FILE, get(file))
         .merge(uploads::router());
-    for route in ROUTES {
+    for route in routes() {
         let filter = MethodFilter::try_from(method(route)).unwrap_or(MethodFilter::GET);
         let handler = move |State(app): State<Arc<AppState>>,
                             path: RawPathParams,

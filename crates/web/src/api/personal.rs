@@ -115,10 +115,8 @@ pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&read::profile_of(
-        asked.app.node.home(),
-        asked.app.node.account(),
-    )?)
+    let node = &asked.app.node;
+    Answer::of(&node.named_profile(read::profile_of(node.home(), node.account())?)?)
 }
 
 pub(super) fn bookmarks(asked: &Asked) -> Result<Answer, Problem> {
@@ -302,5 +300,6 @@ pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn invite(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&Handle::current().block_on(asked.app.node.invite()))
+    let node = &asked.app.node;
+    Answer::of(&node.named_invite(Handle::current().block_on(node.invite()))?)
 }

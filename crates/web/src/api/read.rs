@@ -23,8 +23,11 @@ impl Asked {
     }
 
     pub(super) fn account(&self) -> Result<Account, Problem> {
-        let account = self.path.get("account").and_then(|text| text.parse().ok());
-        account.ok_or_else(Problem::absent)
+        let who = self.path.get("account").and_then(|text| text.parse().ok());
+        Ok(self
+            .app
+            .node
+            .account_of(&who.ok_or_else(Problem::absent)?)?)
     }
 
     pub(super) fn id(&self) -> Result<ItemId, Problem> {
@@ -91,7 +94,8 @@ pub(super) fn thread(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
-    Answer::of(&read::profile_of(asked.app.node.home(), asked.account()?)?)
+    let node = &asked.app.node;
+    Answer::of(&node.named_profile(read::profile_of(node.home(), asked.account()?)?)?)
 }
 
 pub(super) fn items(asked: &Asked) -> Result<Answer, Problem> {
@@ -112,7 +116,11 @@ pub(super) fn search(asked: &Asked) -> Result<Answer, Problem> {
     let (hits, next) = asked
         .snapshot()?
         .search(query, from.map(SearchCursor), asked.limit()?)?;
-    page(&item_views(&hits), next.map(|next| next.0.to_string()))
+    let page = page(&item_views(&hits), next.map(|next| next.0.to_string()))?;
+    Ok(match asked.app.node.searched_account(query, false) {
+        Some(account) => page.with("account", json!(account)),
+        None => page,
+    })
 }
 
 pub(super) fn notifications(asked: &Asked) -> Result<Answer, Problem> {

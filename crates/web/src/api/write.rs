@@ -258,8 +258,12 @@ pub(super) fn follow(asked: &Asked) -> Result<Answer, Problem> {
 
 pub(super) fn follow_named(asked: &Asked) -> Result<Answer, Problem> {
     let Named { whom, how } = asked.sent()?;
-    let account = asked.app.node.follow(&whom.parse()?, &how.into())?.account;
-    Ok(Answer::of(&json!({ "account": account }))?.made())
+    let followed = asked.app.node.follow(&whom.parse()?, &how.into())?;
+    let answer = Answer::of(&json!({ "account": followed.account }))?.made();
+    Ok(match followed.warnings.is_empty() {
+        true => answer,
+        false => answer.with("warnings", json!(followed.warnings)),
+    })
 }
 
 pub(super) fn unfollow(asked: &Asked) -> Result<Answer, Problem> {

@@ -77,7 +77,7 @@ pub(super) async fn act(
                 let target = FollowTarget::Account(account);
                 match what.as_str() {
                     "follow" => drop(request.node().follow(&target, &FollowOptions::default())?),
-                    _ => request.node().unfollow(&target)?,
+                    _ => drop(request.node().unfollow(&target)?),
                 }
                 Ok(go(&sent.back))
             }

@@ -19,7 +19,7 @@ use ourspace_node::{
     read::ReadError,
     webfeeds::WebFeedError,
 };
-use ourspace_protocol::verify::Refusal;
+use ourspace_protocol::{account::AccountError, verify::Refusal};
 use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::JoinError};
 
 use crate::{i18n::Locale, site::FindError, uploads::UploadError};
@@ -214,8 +214,14 @@ impl From<ReactionError> for PageError {
 }
 
 impl From<TargetError> for PageError {
-    fn from(_: TargetError) -> Self {
-        Self::known("people-nobody")
+    fn from(error: TargetError) -> Self {
+        match error {
+            TargetError::TokenRequest { to, .. } => {
+                Self::known("people-token-request").because(&to)
+            }
+            TargetError::Account(AccountError::Checksum) => Self::known("address-typo"),
+            _ => Self::known("people-nobody"),
+        }
     }
 }
 
@@ -224,6 +230,7 @@ impl From<FollowsError> for PageError {
         match error {
             FollowsError::Store(error) => Self::failed(error),
             FollowsError::Web(error) => error.into(),
+            FollowsError::Name(error) => error.into(),
             error => Self::refused(error),
         }
     }

@@ -16,6 +16,8 @@ use crate::explain::Explain;
 struct Page {
     shell: Shell,
     invite: Invite,
+    /// The user's verified name.
+    name: Option<String>,
     /// Where the link works.
     scope: String,
     /// The link as an SVG picture.
@@ -30,6 +32,7 @@ pub(super) async fn invite(request: PageRequest) -> Response {
             let view = request.view(&snapshot)?;
             html(&Page {
                 shell: request.shell(&view, "people", request.words.t("invite"))?,
+                name: snapshot.name_of(request.own())?.map(|name| name.display()),
                 scope: Explain(request.words).invite(invite.reach),
                 code: Qr::of(&invite.link).map_err(PageError::failed)?.svg(),
                 invite,

@@ -8,17 +8,24 @@ mod backup;
 pub(crate) mod beginning;
 mod bookmarks;
 mod catch_up;
+mod chains;
 mod compose;
 mod demo;
 mod devices;
 mod edit;
 mod error;
+mod handles;
 mod identicon;
 mod import_export;
 mod invite;
 mod lists;
+mod name;
 pub(crate) mod network;
 mod notifications;
+mod pay;
+mod payment;
+mod payment_errors;
+mod payments;
 mod people;
 mod profile;
 mod read_position;
@@ -88,6 +95,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/search", get(search::search))
         .route("/names", get(search::names))
         .merge(connecting())
+        .merge(payments_and_names())
         .route(
             "/settings",
             get(settings::settings).post(settings::save).layer(files()),
@@ -139,6 +147,20 @@ fn connecting() -> Router<Arc<AppState>> {
         .route("/network/public", post(network::share))
 }
 
+fn payments_and_names() -> Router<Arc<AppState>> {
+    Router::new()
+        .route("/pay", get(pay::page).post(pay::prepare))
+        .route("/payments", get(payments::page))
+        .route("/payments/{id}", get(payment::page))
+        .route("/payments/{id}/sign", post(payment::sign))
+        .route("/payments/{id}/wallet", post(payment::wallet))
+        .route("/payments/{id}/transaction", post(payment::transaction))
+        .route("/payments/{id}/discard", post(payment::discard))
+        .route("/settings/chains", get(chains::page).post(chains::save))
+        .route("/settings/handles", post(handles::save))
+        .route("/settings/name", get(name::page).post(name::claim))
+}
+
 /// The pages on which the account was made: whoever goes back to them has it.
 fn begun() -> Router<Arc<AppState>> {
     let pages = ["/new", "/words", "/wallet", "/return", "/join", "/finish"];
@@ -154,7 +176,7 @@ pub(super) fn files() -> DefaultBodyLimit {
 /// What everybody may see who comes by a right name: nothing of anybody.
 fn open<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new()
-        .route("/assets/{version}/{name}", get(assets::asset))
+        .route("/assets/{version}/{*name}", get(assets::asset))
         .route("/manifest.webmanifest", get(assets::manifest))
 }
 
@@ -258,6 +280,7 @@ async fn elsewhere(method: Method, uri: Uri) -> Response {
         "moving" => "/moving",
         "settings" | "tokens" | "backup" => "/settings",
         "network" => "/network",
+        "payments" => "/payments",
         "scan" | "follows" => "/people",
         _ => "/",
     })

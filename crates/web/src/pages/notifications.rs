@@ -2,14 +2,14 @@
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Response};
-use ourspace_node::notices::NotificationView;
+use ourspace_node::{api::Notification, payments::Status};
 use ourspace_protocol::{feed::model::Target, time::parse_rfc3339};
 
 use super::{
     error::PageError,
     request::{PageRequest, Shell, UNREAD, go, html},
 };
-use crate::view::{Person, Post, View};
+use crate::view::{PaymentRow, Person, Post, View};
 
 /// Maximum number of notifications on the page.
 const SHOWN: usize = 100;
@@ -41,6 +41,7 @@ struct Alert {
     about: Option<String>,
     /// What they wrote.
     post: Option<Post>,
+    tip: Option<PaymentRow>,
 }
 
 pub(super) async fn alerts(request: PageRequest) -> Response {
@@ -51,7 +52,8 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
             let (mut alerts, mut strangers) = (Vec::new(), Vec::new());
             for one in &snapshot.notifications(None, SHOWN)? {
                 let shown = alert(&view, one)?;
-                match one.near {
+                // Money that has arrived is not folded away.
+                match one.view.near || shown.tip.as_ref().is_some_and(PaymentRow::is_confirmed) {
                     true => alerts.push(shown),
                     false => strangers.push(shown),
                 }
@@ -79,7 +81,10 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
         .await
 }
 
-fn alert(view: &View<'_>, one: &NotificationView) -> Result<Alert, PageError> {
+fn alert(
+    view: &View<'_>,
+    Notification { view: one, tip }: &Notification,
+) -> Result<Alert, PageError> {
     let speaks = matches!(one.reason, "reply" | "quote" | "mention" | "thread");
     let mut post = None;
     if let (true, Some(item)) = (speaks, &one.item)
@@ -93,7 +98,12 @@ fn alert(view: &View<'_>, one: &NotificationView) -> Result<Alert, PageError> {
     };
     Ok(Alert {
         person: view.person(one.account)?,
-        reason: view.words.t(&format!("reason-{}", one.reason)),
+        reason: match tip.as_ref().map(|tip| tip.status) {
+            Some(Status::Confirmed) => view.words.t("reason-tip"),
+            Some(_) => view.words.t("tip-claimed"),
+            None => view.words.t(&format!("reason-{}", one.reason)),
+        },
+        tip: tip.clone().map(|tip| view.payment(tip)).transpose()?,
         ago: view
             .words
             .ago(parse_rfc3339(&one.date).unwrap_or(view.now), view.now),

@@ -5,7 +5,7 @@ use axum::{
     extract::{Path, Query},
     response::Response,
 };
-use ourspace_node::api::{AccountQuery, Follow, Subject};
+use ourspace_node::api::{AccountQuery, Follow, Subject, Who};
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -17,13 +17,14 @@ use serde::Deserialize;
 
 use super::{
     error::PageError,
-    request::{GIGABYTE, PageRequest, Shell, html},
+    handles::{self, Handle},
+    request::{GIGABYTE, PageRequest, Shell, go, html},
     thread,
     timeline::{BEFORE, Posts, cursor},
 };
 use crate::{
     i18n::Locale,
-    view::{Person, View},
+    view::{Person, View, warning_text},
 };
 
 /// Posts of a page.
@@ -55,6 +56,8 @@ struct Page {
     people: Vec<Person>,
     /// What was tried to find them, while their feed has never arrived.
     tried: Option<Vec<String>>,
+    warnings: Vec<String>,
+    handles: Vec<Handle>,
 }
 
 /// What is known of somebody.
@@ -174,7 +177,10 @@ pub(super) async fn profile(
 ) -> Response {
     request
         .answer(move |request| {
-            let account: Account = account.parse().map_err(|_| PageError::absent())?;
+            let account = match account.parse().map_err(|_| PageError::absent())? {
+                Who::Account(account) => account,
+                name => return Ok(go(&format!("/at/{}", request.node().account_of(&name)?))),
+            };
             let tab = Tab::of(place.tab.as_deref());
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
@@ -188,8 +194,14 @@ pub(super) async fn profile(
                 .pending()
                 .into_iter()
                 .find(|(who, _)| *who == account);
+            let warnings = snapshot.warnings(account)?;
             html(&Page {
                 tried: tried.map(|(_, tried)| tried),
+                warnings: warnings
+                    .iter()
+                    .map(|one| warning_text(request.words, one))
+                    .collect(),
+                handles: handles::of(&profile),
                 shell: request.shell(
                     &view,
                     if account == request.own() { "own" } else { "" },

@@ -46,6 +46,10 @@ pub(super) async fn search(request: PageRequest, Query(asked): Query<Asked>) -> 
             if let Ok(Target::Item(account, id)) = asked.q.trim().parse() {
                 return Ok(go(&format!("/at/{account}/{id}")));
             }
+            let named = match asked.from {
+                None => request.node().searched_account(&asked.q, true),
+                Some(_) => None,
+            };
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let posts = posts(&view, &asked)?;
@@ -54,7 +58,10 @@ pub(super) async fn search(request: PageRequest, Query(asked): Query<Asked>) -> 
             }
             html(&Page {
                 shell: request.shell(&view, "search", request.words.t("search"))?,
-                people: people(&view, &asked.q)?,
+                people: match named {
+                    Some(account) => vec![view.person(account)?],
+                    None => people(&view, &asked.q)?,
+                },
                 query: asked.q,
                 posts,
             })
@@ -111,7 +118,8 @@ fn people(view: &View<'_>, query: &str) -> Result<Vec<Person>, PageError> {
             continue;
         }
         let person = view.person(account)?;
-        if person.name.to_lowercase().contains(&query) && found.len() < PEOPLE {
+        let has_name = person.verified && person.short.contains(&query);
+        if (has_name || person.name.to_lowercase().contains(&query)) && found.len() < PEOPLE {
             found.push(person);
         }
     }

@@ -23,6 +23,7 @@ use serde::Deserialize;
 use super::{
     act::until,
     error::PageError,
+    handles,
     request::{GIGABYTE, PageRequest, Shell, go, html, item},
     upload::Form,
 };

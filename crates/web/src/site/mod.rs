@@ -9,6 +9,7 @@
 //! as in an exported site (`spec/07-static-site.md`). Only GET and HEAD are accepted.
 
 mod kinds;
+mod pay;
 mod reader;
 mod reply;
 mod stream;
@@ -25,7 +26,7 @@ pub(crate) use ourspace_node::api::{Content, FindError, Found, Resource};
 use ourspace_node::{Home, HomeError, api::PublicFiles, mirror::Served};
 use ourspace_protocol::account::Account;
 
-use crate::auth::Hosts;
+use crate::{auth::Hosts, i18n::Locale};
 use reader::READER;
 pub(crate) use reply::found;
 
@@ -96,9 +97,17 @@ async fn answer(
         return reply::method_not_allowed();
     }
     let path = parts.uri.path().trim_start_matches('/').to_owned();
-    // Rendering and reading block.
+    let (query, words) = (
+        parts.uri.query().unwrap_or_default().to_owned(),
+        Locale::wanted(&parts.headers),
+    );
     let openly = hosts.are_any();
-    let found = tokio::task::spawn_blocking(move || site.find(&path, openly)).await;
+    // Rendering and reading block.
+    let found = tokio::task::spawn_blocking(move || match path.strip_prefix(READER) {
+        Some(pay::FILE) => Ok(Found::in_memory(&path, pay::answer(&site.0, &query, words))),
+        _ => site.find(&path, openly),
+    })
+    .await;
     match found {
         Ok(Ok(found)) if openly => reply::open(reply::found(&parts, found)),
         Ok(Ok(found)) => reply::found(&parts, found),

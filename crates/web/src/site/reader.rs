@@ -11,11 +11,16 @@ use crate::i18n;
 pub(super) const READER: &str = ".well-known/ourspace/reader/";
 
 /// Each by its name.
-static FILES: [(&str, &[u8]); 6] = [
+static FILES: [(&str, &[u8]); 8] = [
     (
         "index.html",
         include_bytes!("../../assets/reader/index.html"),
     ),
+    (
+        "ethereum.js",
+        include_bytes!("../../assets/reader/ethereum.js"),
+    ),
+    ("pay.js", include_bytes!("../../assets/reader/pay.js")),
     ("noble.js", include_bytes!("../../assets/reader/noble.js")),
     (
         "reader.css",

@@ -2,7 +2,7 @@
 //!
 //! A feed's signed pages show them as plain text; only the app links them.
 
-use ourspace_node::compose::opens_mark;
+use ourspace_node::compose::{leading_name, opens_mark};
 use ourspace_protocol::{account::Account, feed::text::push_escaped};
 
 /// Elements whose text is left as it is.
@@ -10,14 +10,24 @@ const CLOSED: [(&str, &str); 3] = [("<a ", "</a>"), ("<code", "</code>"), ("<pre
 /// Characters of an address, after its `@`.
 const ADDRESS: usize = 42;
 
-/// Makes links of `#tag` and `@0x…` in the HTML of a text; `name` says what somebody is called.
-pub(super) fn linked(html: &str, name: impl Fn(Account) -> String) -> String {
+/// How mentions are shown.
+struct Mentions<F> {
+    /// What an account is called.
+    name: F,
+    /// Whether `@example.org` becomes a link.
+    by_name: bool,
+}
+
+/// Makes links of `#tag`, `@0x…` and, if `by_name`, `@example.org` in the HTML of a text. `name`
+/// says what somebody is called.
+pub(super) fn linked(html: &str, by_name: bool, name: impl Fn(Account) -> String) -> String {
+    let mentions = Mentions { name, by_name };
     let mut out = String::with_capacity(html.len() + html.len() / 8);
     let mut rest = html;
     while !rest.is_empty() {
         let text = rest.find('<').unwrap_or(rest.len());
         let (words, markup) = rest.split_at(text);
-        push_words(&mut out, words, &name);
+        push_words(&mut out, words, &mentions);
         let closed = CLOSED.iter().find(|(open, _)| markup.starts_with(open));
         let close = closed.map_or(">", |(_, close)| close);
         let end = markup
@@ -31,7 +41,7 @@ pub(super) fn linked(html: &str, name: impl Fn(Account) -> String) -> String {
 }
 
 /// A piece of text between two tags of HTML.
-fn push_words(out: &mut String, text: &str, name: &impl Fn(Account) -> String) {
+fn push_words(out: &mut String, text: &str, mentions: &Mentions<impl Fn(Account) -> String>) {
     let mut rest = text;
     let mut before = None;
     while let Some(at) = rest.find(['#', '@']) {
@@ -39,7 +49,7 @@ fn push_words(out: &mut String, text: &str, name: &impl Fn(Account) -> String) {
         out.push_str(passed);
         before = passed.chars().next_back().or(before);
         let length = match opens_mark(before) {
-            true => push_link(out, marked, name),
+            true => push_link(out, marked, mentions),
             false => 0,
         };
         // What is no link stays, and its mark is passed.
@@ -54,7 +64,11 @@ fn push_words(out: &mut String, text: &str, name: &impl Fn(Account) -> String) {
 }
 
 /// Writes the link that a text begins with, and says how long its words were; nothing where there is none.
-fn push_link(out: &mut String, marked: &str, name: &impl Fn(Account) -> String) -> usize {
+fn push_link(
+    out: &mut String,
+    marked: &str,
+    mentions: &Mentions<impl Fn(Account) -> String>,
+) -> usize {
     let mut chars = marked.chars();
     let mark = chars.next();
     let words = chars.as_str();
@@ -69,12 +83,20 @@ fn push_link(out: &mut String, marked: &str, name: &impl Fn(Account) -> String) 
         out.push_str(&format!("<a href=\"/search?q=%23{query}\">#{word}</a>"));
         return 1 + word.len();
     }
+    if let Some((name, length)) = leading_name(words).filter(|_| mentions.by_name) {
+        // A name has no characters that are special in HTML or in a URL.
+        out.push_str(&format!(
+            "<a href=\"/at/{name}\">@<bdi>{}</bdi></a>",
+            name.display()
+        ));
+        return 1 + length;
+    }
     let account = word.parse::<Account>().ok();
     let Some(account) = account.filter(|_| word.len() == ADDRESS) else {
         return 0;
     };
     out.push_str(&format!("<a href=\"/at/{account}\">@<bdi>"));
-    push_escaped(out, &name(account));
+    push_escaped(out, (mentions.name)(account).trim_start_matches('@'));
     out.push_str("</bdi></a>");
     1 + word.len()
 }
@@ -87,7 +109,7 @@ mod tests {
 
     #[test]
     fn tags_and_people_become_links() {
-        let show = |html: &str| linked(html, |_| "Ada <b>".to_owned());
+        let show = |html: &str| linked(html, false, |_| "Ada <b>".to_owned());
         let rain = "<a href=\"/search?q=%23rain\">#rain</a>";
         for (html, expected) in [
             ("<p>#rain, (#rain)</p>", format!("<p>{rain}, ({rain})</p>")),

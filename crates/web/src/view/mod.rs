@@ -5,6 +5,7 @@
 
 mod linked;
 mod media;
+mod payment;
 mod person;
 mod post;
 
@@ -16,6 +17,7 @@ use std::{
 use ourspace_node::{api::Snapshot, read::ReadError};
 use ourspace_protocol::{account::Account, time::Millis};
 
+pub(crate) use payment::{PaymentRow, amount_error, status_text, warning_text};
 pub(crate) use person::Person;
 pub(crate) use post::{Body, Named, Post};
 

@@ -14,8 +14,10 @@ pub(crate) struct Person {
     pub(crate) account: Account,
     /// What they call themselves, or the short address.
     pub(crate) name: String,
-    /// The short address; of a feed of the ordinary web, its host.
+    /// The verified name or the short address; for a web feed, its host.
     pub(crate) short: String,
+    /// Whether `short` is a verified name.
+    pub(crate) verified: bool,
     /// The address of their picture.
     pub(crate) face: String,
     /// Where a feed of the ordinary web is.
@@ -57,9 +59,11 @@ impl View<'_> {
         profile: &Profile,
     ) -> Result<Person, ReadError> {
         let web = self.snapshot.web_feed(account)?.map(|feed| feed.url);
-        let short = match &web {
-            Some(url) => host(url).to_owned(),
-            None => account.short(),
+        let verified = self.snapshot.verified_name(account, profile)?;
+        let short = match (&web, &verified) {
+            (Some(url), _) => host(url).to_owned(),
+            (None, Some(name)) => format!("@{}", name.display()),
+            (None, None) => account.short(),
         };
         let told = match profile.display_name.value.is_empty() {
             true => self.snapshot.announced_name(account)?,
@@ -74,6 +78,7 @@ impl View<'_> {
             account,
             name: if name.is_empty() { &short } else { name }.to_owned(),
             short,
+            verified: verified.is_some(),
             face,
             web,
         })

@@ -240,7 +240,7 @@ impl View<'_> {
                 edited: item.edits > 0,
             },
             title: item.title.clone(),
-            html: linked(&html, name),
+            html: linked(&html, !item.labels.mentions.is_empty(), name),
             language: item.labels.language.clone(),
             warning: item.labels.warning.clone(),
             media,

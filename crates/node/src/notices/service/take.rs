@@ -20,6 +20,7 @@ use crate::{
     mailbox::{self as book, kept},
     network::NodeEvent,
     read::ReadError,
+    successors,
 };
 
 /// News of the last ten minutes is passed on at once; what is older is compared.
@@ -191,6 +192,17 @@ impl Work {
         Ok(one.into_iter().collect())
     }
 
+    fn learn_successor(
+        &self,
+        target: Account,
+        notices: &[(String, book::Handed)],
+    ) -> Result<(), ReadError> {
+        notices
+            .iter()
+            .filter_map(|(_, handed)| successors::in_notice(&handed.record, &handed.delta))
+            .try_for_each(|statement| successors::learn(&self.home, target, &statement, self.now))
+    }
+
     /// Takes notices for one account, all in one durable change, then answers.
     fn notices(
         &self,
@@ -210,6 +222,7 @@ impl Work {
             }
             return Ok(());
         }
+        self.learn_successor(target, &notices)?;
         let own = self.home.account()?;
         let known = self.desk.known.lock();
         let mut known = known.unwrap_or_else(PoisonError::into_inner);

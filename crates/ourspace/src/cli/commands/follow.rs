@@ -6,6 +6,7 @@ use clap::Args;
 use ourspace_node::{
     api::{FollowOptions, FollowTarget, Followed, FollowsError, TargetError},
     connectivity::{Dht, DhtState},
+    warning::Warning,
 };
 use ourspace_protocol::account::Account;
 use ourspace_store::NetworkStore;
@@ -29,6 +30,9 @@ mirrors the account. A quiet follow is not published or announced, so new posts 
 to 25 minutes to arrive. The peers and DHT servers that your node queries can still see
 which account it is looking up.
 
+A domain that names an account follows that account; any other follows its website's feed.
+Write https://example.org to always mean the website.
+
 If you already follow the account, only the options you specify are changed.
 
 Examples:
@@ -40,9 +44,9 @@ Examples:
   ourspace follow 'ourspace:0x52908400098527886E0F7030069857D2E4169EE7?peer=/ip4/…'
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --peer /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
 pub(crate) struct Arguments {
-    /// Account address, invite link, or URL of a web feed or website (if the site hosts an OurSpace
-    /// feed, its account is followed)
-    #[arg(value_name = "ADDRESS|LINK|URL")]
+    /// Account address, name, invite link, or URL of a web feed or website (if the site hosts an
+    /// OurSpace feed, its account is followed)
+    #[arg(value_name = "ADDRESS|NAME|LINK|URL")]
     whom: String,
     #[command(flatten)]
     manner: Manner,
@@ -91,13 +95,14 @@ impl Arguments {
     fn options(&self, target: &FollowTarget) -> Result<FollowOptions, Failure> {
         let manner = &self.manner;
         let is_web = matches!(target, FollowTarget::WebFeed(_));
+        let is_name = matches!(target, FollowTarget::Name(..));
         let has_source = !self.locations.is_empty() || !self.peers.is_empty();
         let misfit = match is_web {
             true if has_source => Some("--at and --peer only apply to accounts, not to web feeds"),
             true if manner.pin => Some(
                 "--pin only applies to accounts; for web feeds, the newest episodes are stored",
             ),
-            false if manner.private => {
+            false if manner.private && !is_name => {
                 Some("--private only applies to web feeds, which you follow by URL")
             }
             _ => None,
@@ -126,6 +131,8 @@ struct Answer {
     quiet: bool,
     /// Whether a node runs that fetches the feed now.
     node: bool,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<Warning>,
 }
 
 /// Follows.
@@ -133,17 +140,22 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let target = arguments.whom.parse();
     let target = target.map_err(|error: TargetError| Failure::usage(error.to_string()))?;
     let options = arguments.options(&target)?;
-    let followed = context.signing_node()?.follow(&target, &options);
+    let node = context.read_only_node()?;
+    context.signing_time()?;
+    let followed = node.follow(&target, &options);
     let Followed {
         account,
         url,
         quiet,
+        warnings,
+        lookup_error,
     } = followed.map_err(|error| match error {
         FollowsError::QuietTitle => {
             Failure::usage(format!("{error}: remove --title or add --public"))
         }
         error => error.into(),
     })?;
+    report(context, &warnings, lookup_error);
     let mut daemon = Client::connect(&context.home)?;
     // Saved even if the daemon runs: a peer that is offline now is dialed at the next start.
     if !arguments.peers.is_empty() {
@@ -157,10 +169,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     context.notify_daemon()?;
     let web = url.is_some();
     let name = url.clone().unwrap_or_else(|| account.to_string());
-    let has_source = !matches!(target, FollowTarget::Account(_))
+    let has_source = web
+        || matches!(target, FollowTarget::Invite(_))
         || !arguments.locations.is_empty()
         || !arguments.peers.is_empty();
-    let mut text = match account == context.read_only_node()?.account() {
+    let mut text = match account == node.account() {
         true => "that is your own account's link: connecting to that device".to_owned(),
         false => said(&name, daemon.as_mut(), has_source)?,
     };
@@ -169,12 +182,24 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         url,
         quiet,
         node: daemon.is_some(),
+        warnings,
     };
     if quiet && !web {
         text.push_str("\nthis is a quiet follow, so new posts can take up to 25 minutes to arrive");
     }
     context.output.done(&answer, &text)?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn report(context: &Context, warnings: &[Warning], lookup_error: Option<String>) {
+    if let Some(error) = lookup_error {
+        context
+            .output
+            .say(format!("note: following it as a website, because {error}"));
+    }
+    for warning in warnings {
+        context.output.say(format!("warning: {warning}"));
+    }
 }
 
 /// What a person is told: also where nothing can come yet.

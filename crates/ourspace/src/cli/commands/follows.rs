@@ -4,11 +4,12 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
+    api::Who,
     connectivity::FollowStatus,
     follows,
     webfeeds::{self, WebFeedView},
 };
-use ourspace_protocol::account::Account;
+use ourspace_protocol::name::Name;
 use ourspace_web::Explain;
 use serde::Serialize;
 
@@ -27,8 +28,8 @@ use crate::{
   ourspace follows --retry 0x52908400098527886E0F7030069857D2E4169EE7")]
 pub(crate) struct Arguments {
     /// Search for this account again now
-    #[arg(long, value_name = "ADDRESS", value_parser = parse::account)]
-    retry: Option<Account>,
+    #[arg(long, value_name = "ADDRESS|NAME", value_parser = parse::who)]
+    retry: Option<Who>,
 }
 
 /// What it answers.
@@ -41,7 +42,7 @@ struct Answer {
 /// Shows them.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let home = context.open_reader()?;
-    if let Some(account) = arguments.retry {
+    if let Some(account) = context.optional_account(arguments.retry.as_ref())? {
         if follows::options_of(&home, account)?.is_none() {
             return Err(Failure::refused(format!(
                 "you don't follow {account}; run `ourspace follow {account}` first"
@@ -58,10 +59,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         accounts: connectivity.annotate(follows::list_all(&home)?),
         feeds: webfeeds::list_all(&home)?,
     };
-    let accounts = answer.accounts.iter().map(|one| describe(one, now));
-    let lines: Vec<String> = accounts
-        .chain(answer.feeds.iter().map(describe_feed))
-        .collect();
+    let (node, mut lines) = (context.read_only_node()?, Vec::new());
+    let snapshot = node.snapshot()?;
+    for status in &answer.accounts {
+        let account = status.follow.account;
+        lines.push(describe(status, snapshot.name_of(account)?, now));
+        let warnings = snapshot.warnings(account)?.into_iter();
+        lines.extend(warnings.map(|warning| format!("  warning: {warning}")));
+    }
+    lines.extend(answer.feeds.iter().map(describe_feed));
     let text = match lines.is_empty() {
         true => "you don't follow anyone yet; use `ourspace follow ADDRESS`".to_owned(),
         false => lines.join("\n"),
@@ -91,9 +97,12 @@ fn describe_feed(feed: &WebFeedView) -> String {
     text
 }
 
-fn describe(status: &FollowStatus, now: u64) -> String {
+fn describe(status: &FollowStatus, name: Option<Name>, now: u64) -> String {
     let followed = &status.follow;
     let mut text = followed.account.to_string();
+    if let Some(name) = name {
+        push(&mut text, format_args!("  @{}", name.display()));
+    }
     if !followed.display_name.is_empty() {
         push(
             &mut text,

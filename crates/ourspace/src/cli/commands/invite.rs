@@ -1,18 +1,13 @@
 //! `ourspace invite`: shows the user's invite link and its QR code.
 
-use std::{
-    io::{self, IsTerminal as _},
-    path::PathBuf,
-    process::ExitCode,
-};
+use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
-use ourspace_media::Qr;
 use ourspace_node::connectivity::Invite;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, qr},
+    cli::{context::Context, format::push, qr},
     daemon::{control, invite_link},
 };
 
@@ -32,20 +27,25 @@ pub(crate) struct Arguments {
 
 /// Shows the link, and whether it works outside the local network.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let account = context.open_reader()?.account()?;
+    let node = context.read_only_node()?;
     let network = control::network(&context.home)?;
-    let link = invite_link::of(account, &network).to_string();
-    let invite = Invite::new(link, network.connectivity.reach);
-    let code = Qr::of(&invite.link)?;
-    if let Some(path) = &arguments.qr {
-        qr::write(&code, path)?;
+    let link = invite_link::of(node.account(), &network).to_string();
+    let invite = node.named_invite(Invite::new(link, network.connectivity.reach))?;
+    let (link, reach) = (&invite.invite.link, invite.invite.reach);
+    let picture = qr::show(link, arguments.qr.as_deref())?;
+    let mut text = format!(
+        "{picture}{link}\n{}",
+        ourspace_web::Explain::english().invite(reach)
+    );
+    if let Some(name) = &invite.name {
+        push(
+            &mut text,
+            format_args!(
+                "\nPeople can also follow you by your name: {}",
+                name.display()
+            ),
+        );
     }
-    let picture = match io::stdout().is_terminal() {
-        true => code.terminal(),
-        false => String::new(),
-    };
-    let scope = ourspace_web::Explain::english().invite(invite.reach);
-    let text = format!("{picture}{}\n{scope}", invite.link);
     context.output.answer(&invite, text)?;
     Ok(ExitCode::SUCCESS)
 }

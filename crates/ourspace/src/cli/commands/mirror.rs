@@ -46,8 +46,8 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 )]
 pub(crate) struct Arguments {
     /// Show or change only this followed account
-    #[arg(value_name = "ADDRESS", value_parser = parse::account)]
-    whom: Option<Account>,
+    #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
+    whom: Option<Who>,
     /// Never evict their media to free up space
     #[arg(long, requires = "whom", help_heading = "Options for one account")]
     pin: bool,
@@ -96,7 +96,8 @@ impl Arguments {
 
 /// Shows it, or changes it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    if let Some(whom) = arguments.whom.filter(|_| arguments.changes()) {
+    let whom = context.optional_account(arguments.whom.as_ref())?;
+    if let Some(whom) = whom.filter(|_| arguments.changes()) {
         change(arguments, whom, context)?;
     }
     if let Some(total) = arguments.total {
@@ -108,9 +109,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     context.notify_daemon()?;
     let home = context.open_reader()?;
     if arguments.wait {
-        wait(arguments, &home, context)?;
+        wait(whom, &home, context)?;
     }
-    let shown = look(arguments, &home)?;
+    let shown = look(whom, &home)?;
     let mut said = text(&shown);
     if let Some(little) = format::little_room(&context.home) {
         push(&mut said, format_args!("\n{little}"));
@@ -119,14 +120,14 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn look(arguments: &Arguments, home: &Home) -> Result<MirrorsView, Failure> {
+fn look(whom: Option<Account>, home: &Home) -> Result<MirrorsView, Failure> {
     let mut shown = mirror::mirrors(home)?;
-    if let Some(whom) = arguments.whom
+    if let Some(whom) = whom
         && home.account()? == whom
     {
         return Err(own(whom));
     }
-    if let Some(whom) = arguments.whom {
+    if let Some(whom) = whom {
         shown.accounts.retain(|one| one.account == whom);
         if shown.accounts.is_empty() {
             return Err(not_followed(whom));
@@ -171,16 +172,16 @@ fn change(arguments: &Arguments, whom: Account, context: &Context) -> Result<(),
 }
 
 /// Waits while the node fetches.
-fn wait(arguments: &Arguments, home: &Home, context: &Context) -> Result<(), Failure> {
+fn wait(whom: Option<Account>, home: &Home, context: &Context) -> Result<(), Failure> {
     let bar = context.output.progress(0, "bytes of media");
-    let shown = look(arguments, home)?;
+    let shown = look(whom, home)?;
     let begun = came(&shown, context)?.ok_or_else(|| {
         Failure::refused("the node is not running: start it with `ourspace`, then try again")
     })?;
     let first = media_here(&shown);
     let mut last = ((shown, first), Instant::now());
     loop {
-        let shown = look(arguments, home)?;
+        let shown = look(whom, home)?;
         let Some(came) = came(&shown, context)? else {
             bar.finish_and_clear();
             return Err(Failure::refused(

@@ -11,6 +11,8 @@ use crate::{
 };
 
 mod backup;
+mod balance;
+mod chain;
 mod completions;
 mod delete;
 mod demo;
@@ -24,7 +26,10 @@ mod import;
 mod init;
 mod invite;
 mod mirror;
+mod name;
 mod notifications;
+mod pay;
+mod payments;
 mod peers;
 mod post;
 mod posted;
@@ -52,7 +57,8 @@ Exit codes:
   1  The command failed or was refused, e.g. a bad file, post, code or signature
   2  Usage error: unknown option, malformed value, conflicting options or missing input
 
-Set OURSPACE_LOG=debug for detailed logs on standard error.";
+Set OURSPACE_LOG=debug for detailed logs on standard error, OURSPACE_DNS=IP:PORT for another
+DNS server, or OURSPACE_LOCAL=1 to keep payments and name lookups on this computer.";
 
 /// A peer-to-peer social network with no servers.
 ///
@@ -110,6 +116,16 @@ pub(crate) enum Command {
     Unfollow(unfollow::Arguments),
     /// List the accounts and web feeds you follow
     Follows(follows::Arguments),
+    /// Send money to an account, or tip a post
+    Pay(pay::Arguments),
+    /// Show your balances, and how to receive money
+    Balance(balance::Arguments),
+    /// List your payments and the tips you received
+    Payments(payments::Arguments),
+    /// List or edit networks, RPC endpoints and tokens
+    Chain(chain::Arguments),
+    /// Check or claim a domain or ENS name
+    Name(name::Arguments),
     /// Look up an account's latest signed record
     Resolve(resolve::Arguments),
     /// Announce your feed to the network again
@@ -217,6 +233,11 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Follow(arguments) => follow::run(&arguments, context),
         Command::Unfollow(arguments) => unfollow::run(&arguments, context),
         Command::Follows(arguments) => follows::run(&arguments, context),
+        Command::Pay(arguments) => pay::run(&arguments, context),
+        Command::Balance(arguments) => balance::run(&arguments, context),
+        Command::Payments(arguments) => payments::run(&arguments, context),
+        Command::Chain(arguments) => chain::run(&arguments, context),
+        Command::Name(arguments) => name::run(&arguments, context),
         Command::Resolve(arguments) => resolve::run(&arguments, context),
         Command::Publish(arguments) => publish::run(&arguments, context),
         Command::Peers(arguments) => peers::run(&arguments, context),

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::notices::NotificationView;
+use ourspace_node::api::Notification;
 
 use super::Outcome;
 use crate::cli::{
@@ -57,8 +57,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn text(one: &NotificationView) -> String {
+fn text(Notification { view: one, tip }: &Notification) -> String {
+    let tipped = tip.as_ref().map(super::payments::tipped);
     let did = match one.reason {
+        _ if let Some(tipped) = &tipped => tipped,
         "reply" => "replied to you",
         "quote" => "quoted your post",
         "repost" => "reposted your post",
@@ -77,7 +79,7 @@ fn text(one: &NotificationView) -> String {
     if let Some(about) = &one.about {
         push(&mut out, format_args!("\nabout {about}"));
     }
-    if let Some(item) = &one.item {
+    if let Some(item) = one.item.as_ref().filter(|_| tip.is_none()) {
         push(&mut out, format_args!("\n{}", format::item(item)));
     }
     out

@@ -5,12 +5,12 @@ use std::process::ExitCode;
 use clap::{ArgGroup, Args};
 use ourspace_node::{
     Home,
+    api::Who,
     attach::Attacher,
     compose::{Draft, Relation},
     item_ref,
 };
 use ourspace_protocol::{
-    account::Account,
     feed::model::Labels,
     limits,
     time::{Millis, rfc3339},
@@ -38,7 +38,7 @@ Examples:
   ourspace post --date 2019-05-01 \"Found in an old notebook\"
 
 Posts are written in Markdown. Text comes from the arguments, standard input, or $VISUAL or
-$EDITOR. #words become tags and @0x... addresses become mentions. To refer to a post, use its
+$EDITOR. #words become tags and @0x... or @example.org become mentions. To refer to a post, use its
 ID (at least the first 4 characters), its ourspace:ADDRESS/ID link, or the URL of its page.";
 
 /// What it takes.
@@ -95,9 +95,9 @@ struct LabelArgs {
     #[arg(long, value_name = "TEXT", help_heading = "Metadata options")]
     warning: Option<String>,
     /// Mention an account (repeatable)
-    #[arg(long = "mention", value_name = "ADDRESS", value_parser = parse::account)]
+    #[arg(long = "mention", value_name = "ADDRESS|NAME", value_parser = parse::who)]
     #[arg(help_heading = "Metadata options")]
-    mentions: Vec<Account>,
+    mentions: Vec<Who>,
 }
 
 impl Arguments {
@@ -184,6 +184,12 @@ fn publish(
             "nothing to publish: provide text, --title or --media FILE",
         ));
     }
+    let mentions = arguments
+        .labels
+        .mentions
+        .iter()
+        .map(|who| context.account_of(who));
+    let mentions = mentions.collect::<Result<_, _>>()?;
     let node = context.signing_node()?;
     let (home, now) = (node.home(), node.now());
     let there = match (&relation.like, &relation.repost) {
@@ -201,7 +207,7 @@ fn publish(
             language: arguments.labels.lang.filter(|lang| !lang.is_empty()),
             tags: arguments.labels.tags,
             warning: arguments.labels.warning,
-            mentions: arguments.labels.mentions,
+            mentions,
         },
         ..Draft::default()
     };

@@ -8,16 +8,15 @@ use std::{
 
 use clap::Args;
 use ourspace_node::{
-    Home,
-    api::Node,
+    api::{NamedProfile, Node},
     attach::{self, AttachError, Attacher},
     compose::{self, ProfileEdit},
     read,
-    view::ProfileView,
 };
 use ourspace_protocol::{
     feed::model::{Attachment, Followee, Link, Payment},
     limits,
+    payment::handle::Service,
 };
 
 use super::Outcome;
@@ -83,7 +82,7 @@ struct ContactArgs {
     #[arg(long, value_name = "ADDRESS", value_parser = parse::email)]
     #[arg(help_heading = "Contact options")]
     email: Option<String>,
-    /// Additional payment address (repeatable)
+    /// Payment handle, e.g. venmo=NAME; cashapp, paypal and bitcoin also become links (repeatable)
     #[arg(long = "pay", value_name = "KIND=ADDRESS", value_parser = parse::pair)]
     #[arg(help_heading = "Contact options")]
     payments: Option<Vec<Pair>>,
@@ -119,8 +118,9 @@ struct FollowArgs {
 /// Changes it, and shows it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if !arguments.names_something() {
-        let home = context.open_reader()?;
-        return answer(&home, context);
+        let profile = own_profile(&context.read_only_node()?)?;
+        context.output.answer(&profile, describe(&profile))?;
+        return Ok(ExitCode::SUCCESS);
     }
     parse::fits("name", arguments.name.as_ref(), limits::LINE_BYTES)?;
     parse::fits("bio", arguments.bio.as_ref(), limits::BIO_BYTES)?;
@@ -141,7 +141,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if let Some(who) = &arguments.follow.unfollow {
         compose::unfollow(home, now, who)?;
     }
-    let profile = read::profile(home)?;
+    let profile = own_profile(&node)?;
     context.output.done(&profile, &describe(&profile))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -223,13 +223,12 @@ fn pairs<T>(given: Option<&[Pair]>, make: impl Fn(String, String) -> T) -> Optio
     })
 }
 
-fn answer(home: &Home, context: &Context) -> Outcome {
-    let profile = read::profile(home)?;
-    context.output.answer(&profile, describe(&profile))?;
-    Ok(ExitCode::SUCCESS)
+fn own_profile(node: &Node) -> Result<NamedProfile, Failure> {
+    Ok(node.named_profile(read::profile(node.home())?)?)
 }
 
-fn describe(profile: &ProfileView) -> String {
+fn describe(named: &NamedProfile) -> String {
+    let profile = &named.profile;
     let mut text = format!("account   {}", profile.account);
     let mut line = |name: &str, value: &str| {
         if !value.is_empty() {
@@ -256,10 +255,19 @@ fn describe(profile: &ProfileView) -> String {
     line("tox", contact.tox.as_deref().unwrap_or_default());
     line("email", contact.email.as_deref().unwrap_or_default());
     for payment in &contact.payments {
-        line("pay", &format!("{} {}", payment.kind, payment.address));
+        let link = Service::of(&payment.kind).and_then(|service| service.link(&payment.address));
+        line(
+            "pay",
+            &format!(
+                "{} {}",
+                payment.kind,
+                link.as_ref().unwrap_or(&payment.address)
+            ),
+        );
     }
     for name in &contact.names {
-        line("claims", name);
+        let is_verified = named.verified_name.is_some() && name.parse().ok() == named.verified_name;
+        line(if is_verified { "verified" } else { "claims" }, name);
     }
     line("language", contact.language.as_deref().unwrap_or_default());
     for place in &profile.places {

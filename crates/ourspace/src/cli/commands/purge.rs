@@ -53,7 +53,7 @@ struct Answer {
 
 /// Purges.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let what = named(&arguments.what)?;
+    let what = named(&arguments.what, context)?;
     let node = match (what, arguments.undo) {
         (Purge::Account(_), false) => context.signing_node()?,
         _ => context.node()?,
@@ -113,9 +113,9 @@ fn wait(node: &Node) -> Result<bool, Failure> {
     Ok(true)
 }
 
-fn named(text: &str) -> Result<Purge, Failure> {
-    match parse::account(text) {
-        Ok(account) => return Ok(Purge::Account(account)),
+fn named(text: &str, context: &Context) -> Result<Purge, Failure> {
+    match parse::who(text) {
+        Ok(who) => return Ok(Purge::Account(context.account_of(&who)?)),
         // It was meant as one.
         Err(why) if text.starts_with("0x") => return Err(Failure::usage(why.to_string())),
         Err(_) => {}

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use ourspace_node::api::Who;
 use ourspace_protocol::account::Account;
 use serde::Serialize;
 
@@ -26,8 +27,8 @@ use crate::{
 Uses your running node, or starts a temporary one for the lookup.")]
 pub(crate) struct Arguments {
     /// Account to look up
-    #[arg(value_name = "ADDRESS", value_parser = parse::account)]
-    account: Account,
+    #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
+    account: Who,
     /// Website that may host their feed (repeatable)
     #[arg(long = "at", value_name = "URL", value_parser = parse::web_url)]
     locations: Vec<String>,
@@ -54,7 +55,7 @@ struct Answer {
 
 /// Looks.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let account = arguments.account;
+    let account = context.account_of(&arguments.account)?;
     let mut steps: Vec<WayView> = Vec::new();
     let mut take = |step: WayView| {
         if arguments.trace && !context.json {
@@ -73,7 +74,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                 Ok(())
             })?;
         }
-        None => visit(arguments, context, &mut take)?,
+        None => visit((arguments, account), context, &mut take)?,
     }
     // Each one that was found is newer than, or beside, what was found before.
     let newest = steps
@@ -98,7 +99,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 /// Where no node runs, one is there for this question.
 fn visit(
-    arguments: &Arguments,
+    (arguments, account): (&Arguments, Account),
     context: &Context,
     take: &mut dyn FnMut(WayView),
 ) -> Result<(), Failure> {
@@ -109,7 +110,7 @@ fn visit(
         .build()?;
     runtime.block_on(async {
         let visitor = Visitor::enter(&context.home, &arguments.peers, arguments.local).await?;
-        let wanted = (arguments.account, arguments.locations.clone());
+        let wanted = (account, arguments.locations.clone());
         let mut looking = Resolution::begin(&home, &visitor.ways, wanted)?;
         while let Some(step) = looking.next().await {
             take(step);

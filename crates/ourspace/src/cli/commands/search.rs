@@ -18,7 +18,8 @@ use crate::{
   ourspace search '\"green tea\"' --limit 5
   ourspace search '#garden'
 
-Shows posts that contain all the words, newest first. The last word also matches as a prefix.")]
+Shows posts that contain all the words, newest first. The last word also matches as a prefix.
+A query like @example.org also shows the account with that name.")]
 pub(crate) struct Arguments {
     /// Words, "quoted phrases" or #tags
     #[arg(required = true, value_name = "QUERY")]
@@ -38,9 +39,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let (node, query) = (context.read_only_node()?, arguments.words.join(" "));
     let (hits, _) = node.snapshot()?.search(&query, None, arguments.limit)?;
     let items = item_views(&hits);
-    let text = match items.as_slice() {
-        [] => "no results".to_owned(),
-        items => format::items(items),
+    let account = node.searched_account(&query, false).map(|account| {
+        format!("account {account}; see their posts with `ourspace timeline --account {account}`")
+    });
+    let text = match (account, items.as_slice()) {
+        (None, []) => "no results".to_owned(),
+        (None, items) => format::items(items),
+        (Some(account), items) => format!("{account}\n\n{}", format::items(items))
+            .trim_end()
+            .to_owned(),
     };
     context.output.answer(&items, text)?;
     Ok(ExitCode::SUCCESS)

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, process::ExitCode};
 
 use clap::Args;
-use ourspace_node::{item_ref, notices::ThreadView, read, view::ItemView};
+use ourspace_node::{item_ref, notices::ThreadView, view::ItemView};
 use ourspace_protocol::{account::Account, feed::model::Target};
 
 use super::Outcome;
@@ -35,7 +35,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let thread = node.snapshot()?.thread(account, id)?;
     let replies = thread.replies.iter().map(|reply| &reply.item);
     let items: Vec<ItemView> = thread.item.iter().chain(replies).cloned().collect();
-    let text = text(&thread, home.account()?, &read::names(home, &items)?);
+    let text = text(
+        &thread,
+        home.account()?,
+        &node.snapshot()?.author_labels(&items)?,
+    );
     context.output.answer(&thread, text)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -5,15 +5,12 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_node::{
     Home,
-    api::{AccountQuery, Cursor, item_views},
+    api::{AccountQuery, Cursor, Who, item_views},
     item_ref,
     item_ref::WhichError,
     read,
 };
-use ourspace_protocol::{
-    account::Account,
-    feed::model::{ItemId, ItemKey},
-};
+use ourspace_protocol::feed::model::{ItemId, ItemKey};
 
 use super::Outcome;
 use crate::{
@@ -36,8 +33,8 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "POST|DATE")]
     before: Option<String>,
     /// Show only this account's posts [default: you and everyone you follow]
-    #[arg(long, value_name = "ADDRESS", value_parser = parse::account)]
-    account: Option<Account>,
+    #[arg(long, value_name = "ADDRESS|NAME", value_parser = parse::who)]
+    account: Option<Who>,
 }
 
 /// Shows it.
@@ -48,8 +45,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(before) => Some(place(home, before)?),
         None => None,
     };
+    let author = context.optional_account(arguments.account.as_ref())?;
     let snapshot = node.snapshot()?;
-    let page = match arguments.account {
+    let page = match author {
         Some(account) => {
             let before = before.as_ref().map(|place| place.key);
             let query = AccountQuery {
@@ -65,8 +63,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let items = item_views(&page.hits);
     let text = match items.as_slice() {
         [] if before.is_some() => "no older posts".to_owned(),
-        [] if arguments.account.is_some_and(|account| account != own) => {
-            let follow = arguments.account.map(|account| snapshot.follow(account));
+        [] if author.is_some_and(|account| account != own) => {
+            let follow = author.map(|account| snapshot.follow(account));
             match follow.transpose()?.flatten() {
                 Some(_) => {
                     "no posts from that account yet; they will sync when a peer that has them is \
@@ -79,7 +77,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         [] => "no posts yet; write one with `ourspace post`. Posts from people you follow appear \
              here after they sync"
             .to_owned(),
-        items => format::timeline(items, own, &read::names(home, items)?),
+        items => format::timeline(items, own, &snapshot.author_labels(items)?),
     };
     context.output.answer(&items, text)?;
     Ok(ExitCode::SUCCESS)

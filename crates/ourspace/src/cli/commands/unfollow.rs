@@ -4,20 +4,19 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::api::FollowTarget;
-use ourspace_protocol::feed::model::Followee;
 use serde::Serialize;
 
 use super::Outcome;
-use crate::cli::{context::Context, parse};
+use crate::cli::context::Context;
 
 /// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace unfollow 0x52908400098527886E0F7030069857D2E4169EE7")]
 pub(crate) struct Arguments {
-    /// Account address, invite link or web feed URL
-    #[arg(value_name = "ADDRESS|URL", value_parser = parse::followee)]
-    whom: Followee,
+    /// Account address, name, invite link or web feed URL
+    #[arg(value_name = "ADDRESS|NAME|URL")]
+    whom: FollowTarget,
 }
 
 /// What it answers.
@@ -28,11 +27,10 @@ struct Answer<'a> {
 
 /// Forgets.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let (target, whom) = match &arguments.whom {
-        Followee::Account(account) => (FollowTarget::Account(*account), account.to_string()),
-        Followee::Feed(url) => (FollowTarget::WebFeed(url.clone()), url.clone()),
-    };
-    context.signing_node()?.unfollow(&target)?;
+    let whom = context
+        .signing_node()?
+        .unfollow(&arguments.whom)?
+        .to_string();
     let text = format!("unfollowed {whom} and removed your copy of their feed");
     context.output.done(&Answer { whom: &whom }, &text)?;
     Ok(ExitCode::SUCCESS)

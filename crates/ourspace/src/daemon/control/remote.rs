@@ -1,25 +1,37 @@
 //! The `Daemon` of a command's [`Node`](ourspace_node::api::Node): a proxy for another process.
 
 use std::{
-    path::Path,
-    sync::{Mutex, MutexGuard, PoisonError},
+    env,
+    path::PathBuf,
+    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
-use ourspace_node::api::{Daemon, Wake};
+use ourspace_node::{
+    api::{Daemon, Wake},
+    connectivity::Reach,
+    services::Services,
+};
 use ourspace_protocol::{account::Account, link::Address, time::Millis};
 use ourspace_store::NetworkStore;
+use tokio::runtime::{Builder, Runtime};
+use tokio_util::sync::CancellationToken;
 
 use super::{Request, client::Client};
 use crate::{
     clock,
-    daemon::{invite_link::worth_dialling, status::NetworkView},
+    daemon::{invite_link::worth_dialling, services::services, status::NetworkView},
     failure::Failure,
 };
 
 /// Queues requests until [`flush`](Self::flush): a command holds the store's write lock, which
 /// the daemon may need before it can answer.
-#[derive(Debug, Default)]
-pub(crate) struct Remote(Mutex<Queue>);
+#[derive(Debug)]
+pub(crate) struct Remote {
+    home: PathBuf,
+    queue: Mutex<Queue>,
+    /// Started when a command first needs a chain or a name.
+    services: OnceLock<Option<(Services, Runtime)>>,
+}
 
 #[derive(Debug, Default)]
 struct Queue {
@@ -28,13 +40,35 @@ struct Queue {
 }
 
 impl Remote {
-    fn queue(&self) -> MutexGuard<'_, Queue> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn new(home: PathBuf) -> Self {
+        Self {
+            home,
+            queue: Mutex::default(),
+            services: OnceLock::new(),
+        }
     }
 
-    /// Sends what was queued to the daemon of `home`. If none runs, peers are saved for its next
+    /// A command stays on this computer if `OURSPACE_LOCAL` is set, or its node runs with `--local`.
+    fn start_services(&self) -> Result<(Services, Runtime), Failure> {
+        let local = env::var_os("OURSPACE_LOCAL")
+            .is_some_and(|value| !value.is_empty() && value != "0")
+            || super::network(&self.home).is_ok_and(|view| view.connectivity.reach == Reach::Local);
+        let runtime = Builder::new_multi_thread()
+            .worker_threads(1)
+            .enable_all()
+            .build()?;
+        let services = services(local, runtime.handle().clone(), CancellationToken::new())?;
+        Ok((services, runtime))
+    }
+
+    fn queue(&self) -> MutexGuard<'_, Queue> {
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Sends what was queued to the daemon. If none runs, peers are saved for its next
     /// start, and the rest is dropped because it reads the store then.
-    pub(crate) fn flush(&self, home: &Path) -> Result<(), Failure> {
+    pub(crate) fn flush(&self) -> Result<(), Failure> {
+        let home = &self.home;
         let Queue { peers, requests } = std::mem::take(&mut *self.queue());
         if peers.is_empty() && requests.is_empty() {
             return Ok(());
@@ -81,5 +115,15 @@ impl Daemon for Remote {
 
     fn dial(&self, peers: Vec<Address>) {
         self.queue().peers.extend(peers);
+    }
+
+    fn services(&self) -> Option<&Services> {
+        let started = self.services.get_or_init(|| {
+            let log = |error: &Failure| {
+                tracing::error!(error = error.text(), "could not start networking")
+            };
+            self.start_services().inspect_err(log).ok()
+        });
+        started.as_ref().map(|(services, _)| services)
     }
 }

@@ -1,0 +1,137 @@
+//! ENS resolution: through the Universal Resolver (ENSIP-23) with off-chain lookups (EIP-3668), or
+//! through a plain registry (EIP-137) on chains without one.
+
+use alloy_ens::{ENS_ADDRESS, UNIVERSAL_RESOLVER_ADDRESS, namehash, try_dns_encode};
+use alloy_primitives::{Address, B256, Bytes, hex};
+use alloy_sol_types::{SolCall, SolError as _, SolValue as _, sol};
+use ourspace_protocol::{
+    account::Account,
+    name::Name,
+    seams::{ChainError, JsonRequest},
+};
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::rpc::{Rpc, account, address, view};
+
+/// The most off-chain lookups for one name, and the most gateways that are tried for each.
+const MAX_LOOKUPS: usize = 4;
+const MAX_GATEWAYS: usize = 3;
+/// The largest revert data that is decoded. Decoding can take the square of it in memory.
+const MAX_REVERT_BYTES: usize = 16 * 1024;
+
+sol! {
+    function resolver(bytes32 node) returns (address);
+    function addr(bytes32 node) returns (address);
+    function resolve(bytes name, bytes data) returns (bytes result, address resolver);
+    error OffchainLookup(address sender, string[] urls, bytes callData, bytes4 callback, bytes extraData);
+}
+
+/// `None` if the chain has no ENS contracts, `Some(None)` if the name has no address.
+type Resolved = Result<Option<Option<Account>>, ChainError>;
+
+pub(crate) async fn resolve(rpc: &Rpc<'_>, registry: Option<Account>, name: &Name) -> Resolved {
+    check_normalized(name)?;
+    let node = namehash(name.as_str());
+    if registry.is_none()
+        && let Some(found) = universal(rpc, name, node).await?
+    {
+        return Ok(Some(found));
+    }
+    let registry = registry.map_or(ENS_ADDRESS, address);
+    let Some(resolver) = call(rpc, registry, resolverCall { node }).await? else {
+        return Ok(None);
+    };
+    Ok(Some(nonzero(call(rpc, resolver, addrCall { node }).await?)))
+}
+
+/// Refuses names that ENSIP-15 forbids or spells differently, such as mixed scripts. Its tables
+/// are loaded only for names that are not plain letters and digits.
+fn check_normalized(name: &Name) -> Result<(), ChainError> {
+    let text = name.as_str();
+    if text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'.') {
+        return Ok(());
+    }
+    match ens_normalize_rs::normalize(text) {
+        Ok(normalized) if normalized == text => Ok(()),
+        _ => Err(ChainError::Other(
+            "it is not a valid ENS name: it has forbidden or confusable characters".to_owned(),
+        )),
+    }
+}
+
+async fn call<C: SolCall>(
+    rpc: &Rpc<'_>,
+    to: Address,
+    call: C,
+) -> Result<Option<C::Return>, ChainError> {
+    let [reply] = rpc.batch([view(to, call.abi_encode())]).await?;
+    rpc.returned::<C>(reply)
+}
+
+fn nonzero(found: Option<Address>) -> Option<Account> {
+    found.filter(|found| !found.is_zero()).map(account)
+}
+
+async fn universal(rpc: &Rpc<'_>, name: &Name, node: B256) -> Resolved {
+    let name =
+        try_dns_encode(name.as_str()).map_err(|error| ChainError::Other(error.to_string()))?;
+    let (name, data) = (name.into(), addrCall { node }.abi_encode().into());
+    let mut input = resolveCall { name, data }.abi_encode();
+    for _ in 0..=MAX_LOOKUPS {
+        let [reply] = rpc.batch([view(UNIVERSAL_RESOLVER_ADDRESS, input)]).await?;
+        let Some(revert) = reply.as_ref().err().and_then(|fault| fault.revert()) else {
+            let returned = rpc.returned::<resolveCall>(reply)?;
+            let found =
+                |result: Bytes| nonzero(addrCall::abi_decode_returns_validate(&result).ok());
+            return Ok(returned.map(|returned| found(returned.result)));
+        };
+        let revert = Some(revert).filter(|revert| revert.len() <= MAX_REVERT_BYTES);
+        // Every other error says that the name has no resolver or no address.
+        let Some(lookup) = revert.and_then(|revert| OffchainLookup::abi_decode(&revert).ok())
+        else {
+            return Ok(Some(None));
+        };
+        if lookup.sender != UNIVERSAL_RESOLVER_ADDRESS {
+            return Err(rpc.malformed());
+        }
+        let arguments = (gateway(rpc, &lookup).await?, lookup.extraData).abi_encode_params();
+        input = [lookup.callback.as_slice(), &arguments].concat();
+    }
+    Err(ChainError::Other(
+        "its ENS resolver redirects too often".to_owned(),
+    ))
+}
+
+#[derive(Deserialize)]
+struct GatewayResponse {
+    data: Bytes,
+}
+
+/// The first answer of the gateways. The contract verifies it in the callback.
+async fn gateway(rpc: &Rpc<'_>, lookup: &OffchainLookup) -> Result<Bytes, ChainError> {
+    let (sender, data) = (
+        hex::encode_prefixed(lookup.sender),
+        lookup.callData.to_string(),
+    );
+    let body = json!({ "sender": sender, "data": data }).to_string();
+    let urls = lookup.urls.iter().filter(|url| url.starts_with("http"));
+    for template in urls.take(MAX_GATEWAYS) {
+        let url = template
+            .replacen("{sender}", &sender, 1)
+            .replacen("{data}", &data, 1);
+        let request = JsonRequest {
+            url: &url,
+            body: (!template.contains("{data}")).then_some(body.as_bytes()),
+            private: false,
+        };
+        if let Ok((200, bytes)) = rpc.http.send(request).await
+            && let Ok(GatewayResponse { data }) = serde_json::from_slice(&bytes)
+        {
+            return Ok(data);
+        }
+    }
+    Err(ChainError::Other(
+        "its ENS gateway did not answer".to_owned(),
+    ))
+}

@@ -1,0 +1,328 @@
+//! Payments, balances and networks.
+//!
+//! All of this works on a data directory that is open for reading only: the write lock is taken for
+//! each change, and never held while waiting for a chain.
+
+use std::time::{Duration, Instant};
+
+use ourspace_protocol::{
+    account::Account,
+    payment::{PaymentRequest, Transfer, TxHash, Units},
+};
+
+use super::{
+    daemon::Wake,
+    node::Node,
+    public::PublicFiles,
+    settings::DEMO_ACCOUNTS,
+    snapshot::Snapshot,
+    target::{TargetError, Who},
+};
+use crate::{
+    chains::{self, Chain, ChainEdit, ChainsError},
+    payments::{
+        Approval, Asset, PayError, PayRequest, Payment, PaymentView, RequestView, Status, Wallet,
+        balances, external, ledger,
+        quote::{self, Payee},
+        send, tips, track, view,
+    },
+    read::ReadError,
+    successors,
+    warning::Warning,
+};
+
+/// The first and the longest pause between two checks of a pending payment.
+const FIRST_POLL: Duration = Duration::from_millis(2);
+const LAST_POLL: Duration = Duration::from_secs(2);
+
+impl Node {
+    /// Resolves the recipient and estimates the fee. Nothing is stored or signed.
+    ///
+    /// If the same payment was sent before and the user has not seen its outcome, that one is
+    /// returned instead; its status is then not [`Status::Prepared`].
+    ///
+    /// # Errors
+    /// [`PayError`].
+    pub fn quote_payment(&self, request: &PayRequest) -> Result<Payment, PayError> {
+        let who = request.to.parse();
+        let payee =
+            match who.map_err(|error: TargetError| PayError::Recipient(error.to_string()))? {
+                Who::Account(account) if DEMO_ACCOUNTS.get(self.home())?.contains(&account) => {
+                    let why = "that is a demo account: money sent to it is lost";
+                    return Err(PayError::Recipient(why.to_owned()));
+                }
+                Who::Account(account) => request
+                    .to
+                    .parse()
+                    .map_or(Payee::Account(account), Payee::Request),
+                Who::Name(name) => Payee::Name(name),
+            };
+        quote::prepare(self.online()?, &payee, request)
+    }
+
+    /// Like [`quote_payment`](Self::quote_payment), and stores it for a later confirmation.
+    ///
+    /// # Errors
+    /// [`PayError`].
+    pub fn prepare_payment(&self, request: &PayRequest) -> Result<Payment, PayError> {
+        let payment = self.quote_payment(request)?;
+        if payment.progress.status == Status::Prepared {
+            ledger::add(self.home(), &payment, self.now())?;
+        }
+        Ok(payment)
+    }
+
+    /// A stored payment with a current fee, or with its current state on chain as far as the
+    /// endpoint answers.
+    ///
+    /// # Errors
+    /// [`PayError`].
+    pub fn payment(&self, id: &str) -> Result<Payment, PayError> {
+        let payment = self.stored_payment(id)?;
+        match payment.progress.status {
+            Status::Prepared => quote::requote(self.online()?, payment),
+            _ => Ok(self.await_payment(payment, Duration::ZERO)),
+        }
+    }
+
+    /// A payment as it is stored.
+    ///
+    /// # Errors
+    /// [`PayError::Unknown`].
+    pub fn stored_payment(&self, id: &str) -> Result<Payment, PayError> {
+        ledger::get(&self.home().store().read()?, id)
+    }
+
+    /// Signs a payment with the account key, stores it and broadcasts it. Sending it again changes
+    /// nothing.
+    ///
+    /// # Errors
+    /// [`PayError`]; nothing was signed then.
+    pub fn send_payment(
+        &self,
+        payment: &Payment,
+        approval: Approval<'_>,
+    ) -> Result<Payment, PayError> {
+        send::send(self.online()?, payment, approval)
+    }
+
+    /// Polls a payment until it is no longer pending, or until the timeout. If the endpoint fails,
+    /// it stays pending.
+    #[must_use]
+    pub fn await_payment(&self, mut payment: Payment, timeout: Duration) -> Payment {
+        let (start, mut pause) = (Instant::now(), FIRST_POLL);
+        loop {
+            match self.refresh_payment(payment.clone(), pause == LAST_POLL) {
+                Ok(current) => payment = current,
+                Err(error) => tracing::debug!(%error, "could not check a payment"),
+            }
+            let slept = || self.online().and_then(|online| online.sleep(pause));
+            if payment.progress.status != Status::Pending
+                || start.elapsed() >= timeout
+                || slept().is_err()
+            {
+                return payment;
+            }
+            pause = (pause * 2).min(LAST_POLL);
+        }
+    }
+
+    pub(super) fn refresh_payment(
+        &self,
+        payment: Payment,
+        resend: bool,
+    ) -> Result<Payment, PayError> {
+        let (online, tip) = (self.online()?, payment.tip.clone());
+        let chain = track::current_chain(online, &payment)?;
+        let payment = track::refresh(online, &chain, payment, resend)?;
+        if payment.tip != tip {
+            self.daemon().wake(Wake::Changed);
+        }
+        Ok(payment)
+    }
+
+    /// Notes that the user has seen a payment's outcome, so that the same one can be made again.
+    ///
+    /// # Errors
+    /// [`PayError`].
+    pub fn acknowledge_payment(&self, shown: &Payment) -> Result<(), PayError> {
+        ledger::acknowledge(self.home(), shown, self.now())
+    }
+
+    /// Notes that a browser wallet is about to be asked for a payment, or that it has declined.
+    ///
+    /// # Errors
+    /// [`PayError::Sent`] if a wallet was already asked, or there is a transaction.
+    pub fn set_awaiting_wallet(&self, id: &str, awaiting: bool) -> Result<Payment, PayError> {
+        external::set_awaiting(self.home(), (id, self.now()), awaiting)
+    }
+
+    /// Records the transaction with which another wallet made a payment. Unless the hash is the
+    /// answer `from_wallet` to our request, it must be confirmed on chain. `proof` is that wallet's
+    /// signature of [`Tip::statement`](ourspace_protocol::payment::Tip::statement).
+    ///
+    /// # Errors
+    /// [`PayError`].
+    pub fn attach_transaction(
+        &self,
+        id: &str,
+        (hash, from_wallet): (TxHash, bool),
+        proof: Option<&str>,
+    ) -> Result<Payment, PayError> {
+        external::attach(self.online()?, id, (hash, from_wallet), proof)
+    }
+
+    /// Deletes a payment that has no transaction.
+    ///
+    /// # Errors
+    /// [`PayError::Sent`], [`PayError::Unknown`].
+    pub fn discard_payment(&self, id: &str) -> Result<(), PayError> {
+        ledger::discard(self.home(), id)
+    }
+
+    /// A transfer in the forms that wallets take. It needs no network.
+    ///
+    /// # Errors
+    /// [`PayError`] if the node has no adapters.
+    pub fn wallet_request(
+        &self,
+        chain_id: u64,
+        transfer: Transfer,
+    ) -> Result<RequestView, PayError> {
+        Ok(RequestView {
+            uri: PaymentRequest::new(chain_id, transfer).to_string(),
+            transaction: self.online()?.ethereum().wallet_request(chain_id, transfer),
+        })
+    }
+
+    /// The link that a wallet pays this account with, on any network.
+    #[must_use]
+    pub fn receive_uri(&self) -> String {
+        format!("ethereum:{}", self.account())
+    }
+
+    /// The account's balances on all networks, or on the one given by name or endpoint.
+    ///
+    /// # Errors
+    /// [`PayError`]. A network that fails has its error in the result.
+    pub fn wallet(&self, chain: Option<&str>, rpc: Option<&str>) -> Result<Wallet, PayError> {
+        Ok(Wallet {
+            account: self.account(),
+            receive_uri: self.receive_uri(),
+            chains: balances::on(self.online()?, &self.selected_chains(chain, rpc)?)?,
+        })
+    }
+
+    /// Checks pending payments and unconfirmed tips now: on all networks, or through one endpoint.
+    /// No endpoint is called unless there is something to check.
+    ///
+    /// # Errors
+    /// [`PayError`]. If a network fails, its payments stay as they are.
+    pub fn sync_payments(&self, rpc: Option<&str>) -> Result<(), PayError> {
+        let (online, chains) = (self.online()?, self.selected_chains(None, rpc)?);
+        tips::collect(self.home())?;
+        let reader = self.home().store().read()?;
+        let (open, waiting) = (ledger::open(&reader)?, tips::unconfirmed(&reader, None)?);
+        drop(reader);
+        for chain in &chains {
+            tips::check(online, chain, &waiting)?;
+        }
+        if let (Some(_), Some(chain)) = (rpc, chains.first()) {
+            self.daemon().wake(Wake::Changed);
+            return track::refresh_chain(online, chain);
+        }
+        for payment in open {
+            if let Err(error) = self.refresh_payment(payment, true) {
+                tracing::debug!(%error, "could not check a payment");
+            }
+        }
+        self.refresh_clients();
+        Ok(())
+    }
+
+    fn selected_chains(
+        &self,
+        name: Option<&str>,
+        rpc: Option<&str>,
+    ) -> Result<Vec<Chain>, PayError> {
+        chains::mark_in_use(self.home())?;
+        Ok(match (name, rpc) {
+            (None, None) => chains::all(&self.home().store().read()?)?,
+            _ => vec![chains::select(self.online()?, name, rpc)?],
+        })
+    }
+
+    /// Changes a network, or adds one.
+    ///
+    /// # Errors
+    /// [`ChainsError`]; nothing is changed then.
+    pub fn edit_chain(&self, name: &str, edit: &ChainEdit) -> Result<(), ChainsError> {
+        let online = self
+            .online()
+            .map_err(|offline| ChainsError::Rpc(offline.into()))?;
+        chains::edit(online, name, edit)
+    }
+
+    /// Removes a network.
+    ///
+    /// # Errors
+    /// [`ChainsError`].
+    pub fn remove_chain(&self, name: &str) -> Result<(), ChainsError> {
+        chains::remove(self.home(), name)
+    }
+
+    /// Restores the built-in networks.
+    ///
+    /// # Errors
+    /// [`ChainsError`].
+    pub fn reset_chains(&self) -> Result<(), ChainsError> {
+        chains::reset(self.home())
+    }
+}
+
+impl PublicFiles {
+    /// The networks that visitors are offered for paying: the user's.
+    ///
+    /// # Errors
+    /// [`PayError`] if the store cannot be read.
+    pub fn chains(&self) -> Result<Vec<Chain>, PayError> {
+        Ok(chains::all(&self.home().store().read()?)?)
+    }
+
+    /// A visitor's payment of a listed asset, with its amount as text. No endpoint is called.
+    ///
+    /// # Errors
+    /// [`PayError`], also if the account is known to have moved.
+    pub fn payment_request(
+        &self,
+        request: &PayRequest,
+    ) -> Result<(PaymentRequest, String), PayError> {
+        let to = request
+            .to
+            .parse::<Account>()
+            .map_err(|error| PayError::Recipient(error.to_string()))?;
+        if let Some(account) = successors::known(&self.home().store().read()?, to)? {
+            return Err(PayError::Unaccepted(Warning::Successor { account }));
+        }
+        let chain = chains::find(self.chains()?, request.chain.as_deref())?;
+        let symbol = request.token.as_deref().unwrap_or_default();
+        let asset = Asset::listed(&chain, symbol).ok_or_else(|| chain.unknown_token(symbol))?;
+        let (token, amount) = (asset.token, Units::parse(&request.amount, asset.decimals)?);
+        Ok((
+            PaymentRequest::new(chain.id(), Transfer { to, token, amount }),
+            asset.format(amount),
+        ))
+    }
+}
+
+impl Snapshot<'_> {
+    /// The user's networks. The first is the default.
+    pub fn chains(&self) -> Result<Vec<Chain>, ReadError> {
+        Ok(chains::all(&self.reader)?)
+    }
+
+    /// Payments made here and tips received, newest first.
+    pub fn payments(&self, limit: usize) -> Result<Vec<PaymentView>, ReadError> {
+        view::history(&self.reader, self.own, limit)
+    }
+}

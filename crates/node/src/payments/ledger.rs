@@ -1,0 +1,122 @@
+//! Stores outgoing payments, with an index of those that are still tracked.
+
+use std::hash::{BuildHasher as _, RandomState};
+
+use ourspace_protocol::time::Millis;
+use ourspace_store::{Reader, StoreError, Writer};
+
+use super::{
+    error::PayError,
+    model::{DAY, Payment, Status},
+};
+use crate::home::Home;
+
+const PAYMENTS: &str = "payment/";
+const OPEN: &str = "payment.open/";
+/// The most prepared payments that are kept.
+const MAX_PREPARED: usize = 100;
+
+/// IDs need to be unique, not secret.
+pub(super) fn new_id(now: Millis) -> String {
+    format!("{now:012x}{:012x}", RandomState::new().hash_one(()) >> 16)
+}
+
+pub(crate) fn get(reader: &Reader<'_>, id: &str) -> Result<Payment, PayError> {
+    reader
+        .setting(&format!("{PAYMENTS}{id}"))?
+        .ok_or(PayError::Unknown)
+}
+
+pub(super) fn stored(writer: &Writer<'_>, id: &str) -> Result<Option<Payment>, StoreError> {
+    writer.setting(&format!("{PAYMENTS}{id}"))
+}
+
+/// All payments, oldest first.
+pub(crate) fn all(reader: &Reader<'_>) -> Result<Vec<Payment>, StoreError> {
+    reader.settings_under(PAYMENTS)
+}
+
+/// The payments that are still tracked, oldest first.
+pub(crate) fn open(reader: &Reader<'_>) -> Result<Vec<Payment>, PayError> {
+    let ids: Vec<String> = reader.settings_under(OPEN)?;
+    ids.iter().map(|id| get(reader, id)).collect()
+}
+
+/// The nonce after the account's pending transactions on a chain, which its endpoint may not know.
+pub(super) fn next_nonce(writer: &Writer<'_>, chain_id: u64) -> Result<u64, StoreError> {
+    let mut next = 0;
+    for id in writer.settings_under::<String>(OPEN)? {
+        if let Some(Payment {
+            chain, progress, ..
+        }) = stored(writer, &id)?
+            && let Some(signed) = progress.signed
+            && (chain.id(), progress.status) == (chain_id, Status::Pending)
+        {
+            next = next.max(signed.nonce.saturating_add(1));
+        }
+    }
+    Ok(next)
+}
+
+pub(super) fn put(writer: &Writer<'_>, payment: &Payment, now: Millis) -> Result<(), StoreError> {
+    let id = &payment.id;
+    writer.put_setting(&format!("{PAYMENTS}{id}"), payment)?;
+    match payment.is_open(now) {
+        true => writer.put_setting(&format!("{OPEN}{id}"), id),
+        false => writer.remove_setting(&format!("{OPEN}{id}")),
+    }
+}
+
+/// Changes a payment in one transaction, and returns it. Several processes may track a payment at
+/// once, so `change` must check the state that it starts from.
+pub(super) fn update(
+    home: &Home,
+    (id, now): (&str, Millis),
+    change: impl FnOnce(&mut Payment) -> Result<(), PayError>,
+) -> Result<Payment, PayError> {
+    home.write(|writer| {
+        let mut payment = stored(writer, id)?.ok_or(PayError::Unknown)?;
+        change(&mut payment)?;
+        put(writer, &payment, now)?;
+        Ok(payment)
+    })
+}
+
+/// Stores a prepared payment, and drops old ones that were never sent.
+pub(crate) fn add(home: &Home, payment: &Payment, now: Millis) -> Result<(), PayError> {
+    home.write(|writer| {
+        let all: Vec<Payment> = writer.settings_under(PAYMENTS)?;
+        let prepared = all
+            .iter()
+            .rev()
+            .filter(|old| old.progress.status == Status::Prepared);
+        for (newer, old) in prepared.enumerate() {
+            if newer + 1 >= MAX_PREPARED || old.progress.since + DAY < now {
+                writer.remove_setting(&format!("{PAYMENTS}{}", old.id))?;
+            }
+        }
+        Ok(put(writer, payment, now)?)
+    })
+}
+
+/// Deletes a payment for which there is no transaction.
+pub(crate) fn discard(home: &Home, id: &str) -> Result<(), PayError> {
+    home.write(|writer| {
+        let payment = stored(writer, id)?.ok_or(PayError::Unknown)?;
+        match payment.progress.tx_hash {
+            Some(_) => Err(PayError::Sent),
+            None => Ok(writer.remove_setting(&format!("{PAYMENTS}{id}"))?),
+        }
+    })
+}
+
+/// Notes that the user has seen the outcome in `shown`.
+pub(crate) fn acknowledge(home: &Home, shown: &Payment, now: Millis) -> Result<(), PayError> {
+    if shown.progress.unseen.is_some() {
+        update(home, (&shown.id, now), |payment| {
+            payment.progress.unseen = None;
+            Ok(())
+        })?;
+    }
+    Ok(())
+}

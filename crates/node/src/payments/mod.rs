@@ -1,0 +1,27 @@
+//! Payments and tips (spec, chapter 9).
+//!
+//! A payment is quoted, confirmed by the user, and then signed with the account key or handed to a
+//! wallet. Signed bytes are stored before they are broadcast, and only ever rebroadcast. Until the
+//! user has seen the outcome, asking for the same payment again resumes it. So a crash neither
+//! loses a payment nor repeats it.
+//!
+//! Money goes to the account's own address. No part of a feed can name another recipient.
+
+pub(crate) mod balances;
+mod error;
+pub(crate) mod external;
+pub(crate) mod ledger;
+mod model;
+pub(crate) mod quote;
+pub(crate) mod send;
+pub(crate) mod tips;
+pub(crate) mod track;
+pub(crate) mod view;
+
+pub use balances::{Balance, ChainBalances, Wallet};
+pub use error::PayError;
+pub use model::{
+    Asset, PayRequest, Payment, Progress, Quote, Recipient, Status, TipPlan, TipStatus,
+};
+pub use send::Approval;
+pub use view::{AmountView, PartiesView, PaymentView, RequestView, TransactionView};

@@ -1,0 +1,225 @@
+//! Turns what the user typed into a payment to confirm.
+
+use ourspace_protocol::{
+    account::Account,
+    feed::state::FeedState as _,
+    name::Name,
+    payment::{PaymentRequest, Transfer, Units},
+    time::Millis,
+};
+
+use super::{
+    error::PayError,
+    ledger,
+    model::{Asset, PayRequest, Payment, Progress, Quote, Recipient, Status, TipPlan, TipStatus},
+    track,
+};
+use crate::{
+    chains::{self, Chain, ChainsError},
+    item_ref,
+    names::{cache, check, sources::Lookup},
+    read::{self, ReadError},
+    services::Online,
+    successors,
+    warning::Warning,
+};
+
+/// Fees above 0.01 of the native currency need explicit acceptance.
+const HIGH_FEE: Units = Units(10_000_000_000_000_000);
+/// A stored quote that is older is made again before it is shown: one minute.
+const REQUOTE: Millis = 60_000;
+
+/// The recipient, as far as it is known without the network.
+#[derive(Clone, Debug)]
+pub(crate) enum Payee {
+    Account(Account),
+    Name(Name),
+    /// An `ethereum:` link, whose chain and amount must be respected.
+    Request(PaymentRequest),
+}
+
+/// A new payment, which is not stored, or an unsettled one that is the same.
+pub(crate) fn prepare(
+    online: Online<'_>,
+    payee: &Payee,
+    request: &PayRequest,
+) -> Result<Payment, PayError> {
+    Units::check(&request.amount)?;
+    let post = request
+        .post
+        .as_deref()
+        .map(|post| item_ref::item(online.home, post));
+    let post = post.transpose()?;
+    if let Payee::Account(account) | Payee::Request(PaymentRequest { to: account, .. }) = payee {
+        check_recipient(online, *account)?;
+    }
+    chains::mark_in_use(online.home)?;
+    let chain = chain_of(online, payee, request)?;
+    let asset = asset_of(online, &chain, request.token.as_deref().unwrap_or_default())?;
+    let amount = Units::parse(&request.amount, asset.decimals)?;
+    let recipient = recipient_of(online, payee, request.rpc.as_ref().map(|_| &chain))?;
+    let (to, token) = (recipient.account, asset.token);
+    let transfer = Transfer { to, token, amount };
+    check_consistency(&chain, payee, transfer, post.map(|(author, _)| author))?;
+    let post = post.map(|(_, id)| id);
+    track::refresh_chain(online, &chain)?;
+    let earlier = ledger::all(&online.home.store().read()?)?
+        .into_iter()
+        .rfind(|old| {
+            let same = (old.chain.id(), old.transfer()) == (chain.id(), transfer);
+            same && old.tip.as_ref().map(|tip| tip.post) == post && old.is_unsettled(online.now)
+        });
+    if let Some(earlier) = earlier {
+        return Ok(earlier);
+    }
+    Ok(Payment {
+        id: ledger::new_id(online.now),
+        quote: quote(online, &chain, transfer, recipient.name.as_ref())?,
+        recipient,
+        chain,
+        own_endpoint: request.rpc.is_some(),
+        asset,
+        amount,
+        tip: post.map(|post| TipPlan {
+            post,
+            status: TipStatus::Waiting,
+            proof: None,
+        }),
+        progress: Progress {
+            since: online.now,
+            ..Progress::default()
+        },
+    })
+}
+
+/// Renews the fee and the warnings of a stored payment, if they are old.
+pub(crate) fn requote(online: Online<'_>, payment: Payment) -> Result<Payment, PayError> {
+    if payment.progress.status != Status::Prepared || online.now < payment.quote.at + REQUOTE {
+        return Ok(payment);
+    }
+    let chain = track::current_chain(online, &payment)?;
+    let fresh = quote(
+        online,
+        &chain,
+        payment.transfer(),
+        payment.recipient.name.as_ref(),
+    )?;
+    ledger::update(online.home, (&payment.id, online.now), |payment| {
+        if payment.progress.status == Status::Prepared {
+            payment.quote = fresh;
+        }
+        Ok(())
+    })
+}
+
+fn chain_of(online: Online<'_>, payee: &Payee, request: &PayRequest) -> Result<Chain, ChainsError> {
+    let linked = match payee {
+        Payee::Request(link) => link.chain_id.map(|id| id.to_string()),
+        _ => None,
+    };
+    let name = request.chain.as_deref().or(linked.as_deref());
+    chains::select(online, name, request.rpc.as_deref())
+}
+
+fn asset_of(online: Online<'_>, chain: &Chain, text: &str) -> Result<Asset, ChainsError> {
+    if let Some(asset) = Asset::listed(chain, text) {
+        return Ok(asset);
+    }
+    let token = match text.trim().starts_with("0x") {
+        true => online.call(online.ethereum().token(&chain.endpoint, text.parse()?))?,
+        false => None,
+    };
+    token
+        .map(Asset::from)
+        .ok_or_else(|| chain.unknown_token(text))
+}
+
+fn recipient_of(
+    online: Online<'_>,
+    payee: &Payee,
+    via: Option<&Chain>,
+) -> Result<Recipient, PayError> {
+    let (account, typed) = match payee {
+        Payee::Account(account) => (*account, None),
+        Payee::Request(link) => (link.to, None),
+        Payee::Name(name) => {
+            let (account, _) = check::resolve(online, name, Lookup { quick: false, via })?;
+            check_recipient(online, account)?;
+            (account, Some(name.clone()))
+        }
+    };
+    let reader = online.home.store().read()?;
+    let profile = reader.feed(account)?.profile().map_err(ReadError::from)?;
+    Ok(Recipient {
+        account,
+        name: typed.or(cache::verified(&reader, (account, &profile), online.now)?),
+        display_name: read::name(&reader, account)?,
+    })
+}
+
+/// Refuses addresses that nobody has the key of.
+fn check_recipient(online: Online<'_>, account: Account) -> Result<(), PayError> {
+    let why = if account.0.starts_with(&[0; 18]) {
+        "that is the zero address or a reserved one: money sent to it is lost"
+    } else if online.home.store().read()?.web_feed(account)?.is_some() {
+        "that is a web feed, not an account: money sent to it is lost"
+    } else {
+        return Ok(());
+    };
+    Err(PayError::Recipient(why.to_owned()))
+}
+
+fn check_consistency(
+    chain: &Chain,
+    payee: &Payee,
+    transfer: Transfer,
+    author: Option<Account>,
+) -> Result<(), PayError> {
+    let to = transfer.to;
+    let contradicts = |link: &PaymentRequest| {
+        let other = |amount| amount != transfer.amount || transfer.token.is_some();
+        link.chain_id.is_some_and(|id| id != chain.id()) || link.amount.is_some_and(other)
+    };
+    Err(PayError::Recipient(match (payee, author) {
+        _ if transfer.token == Some(to) || chain.token(&to.to_string()).is_some() => {
+            format!("{to} is a token's contract: money sent to it is lost")
+        }
+        (_, Some(author)) if author != to => {
+            format!("that post is by {author}, not by {to}: a tip goes to the post's author")
+        }
+        (Payee::Request(link), _) if contradicts(link) => format!(
+            "that link asks for another network or amount; to pay anyway, use the address {to}"
+        ),
+        _ => return Ok(()),
+    }))
+}
+
+fn quote(
+    online: Online<'_>,
+    chain: &Chain,
+    transfer: Transfer,
+    name: Option<&Name>,
+) -> Result<Quote, PayError> {
+    let (own, to) = (online.home.account()?, transfer.to);
+    let estimate = online.call(online.ethereum().estimate(&chain.endpoint, own, transfer))?;
+    successors::search(online.home, to, online.now)?;
+    let reader = online.home.store().read()?;
+    let mut warnings = cache::warnings(&reader, own, to)?;
+    // An account that lost a name is still the one that the user means.
+    warnings.retain(|one| !matches!(one, Warning::NameMoved { account, .. } if *account != to));
+    if let Some(name) = name
+        && !cache::is_claimed(&reader, to, name)?
+    {
+        warnings.push(Warning::UnverifiedName { name: name.clone() });
+    }
+    let unlisted = transfer
+        .token
+        .filter(|token| chain.token(&token.to_string()).is_none());
+    warnings.extend(unlisted.map(|token| Warning::UnlistedToken { token }));
+    warnings.extend((estimate.fee.max() > HIGH_FEE).then_some(Warning::HighFee));
+    Ok(Quote {
+        at: online.now,
+        estimate,
+        warnings,
+    })
+}

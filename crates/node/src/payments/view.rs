@@ -1,0 +1,235 @@
+//! Payments and received tips as JSON (`spec/schemas/payment.json`).
+
+use ourspace_protocol::{
+    account::Account,
+    feed::model::Target,
+    name::Name,
+    payment::{TxHash, Units},
+    seams::Endpoint,
+    time::rfc3339,
+};
+use ourspace_store::Reader;
+use serde::Serialize;
+
+use super::{
+    ledger,
+    model::{Asset, Payment, Status, TipStatus},
+    tips::{self, Received},
+};
+use crate::{
+    chains::{self, Chain, NATIVE_DECIMALS},
+    read::{self, ReadError},
+    warning::Warning,
+};
+
+/// A payment or a received tip.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PaymentView {
+    /// A payment's ID, or that of a tip's like.
+    pub id: String,
+    /// `sent` or `received`.
+    pub direction: &'static str,
+    /// Its state.
+    pub status: Status,
+    /// When it was prepared, sent or received (RFC 3339).
+    pub date: String,
+    /// Who pays whom.
+    #[serde(flatten)]
+    pub parties: PartiesView,
+    /// How much of what.
+    #[serde(flatten)]
+    pub value: AmountView,
+    /// What happened on chain.
+    #[serde(flatten)]
+    pub transaction: TransactionView,
+    /// What the user was warned of.
+    pub warnings: Vec<Warning>,
+}
+
+/// The parties of a payment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PartiesView {
+    /// The account that pays.
+    pub from: Account,
+    /// The address that is paid.
+    pub to: Account,
+    /// The recipient's domain or ENS name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<Name>,
+    /// The other party's display name; may be empty.
+    pub display_name: String,
+    /// The post that is tipped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub post: Option<Target>,
+    /// Whether the user's tip was announced to the author.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub announcement: Option<TipStatus>,
+}
+
+/// An amount of an asset on a network.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct AmountView {
+    /// A decimal number.
+    pub amount: String,
+    /// The same in the smallest unit.
+    pub units: Units,
+    /// The asset's symbol. For a received token that is not listed, its short address.
+    pub asset: String,
+    /// The token's contract.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token: Option<Account>,
+    /// The network's name.
+    pub chain: String,
+    /// Its chain ID.
+    pub chain_id: u64,
+    /// The symbol of the native currency, which fees are paid in.
+    pub currency: String,
+}
+
+/// The transaction of a payment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct TransactionView {
+    /// Its hash, once there is one.
+    pub tx_hash: Option<TxHash>,
+    /// Its page in a block explorer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub explorer_url: Option<String>,
+    /// The highest fee that was quoted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_fee: Option<String>,
+    /// The fee that was paid.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fee: Option<String>,
+    /// Why it failed, or is not confirmed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+}
+
+/// A transfer in the two forms that wallets take.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct RequestView {
+    /// The EIP-681 link.
+    pub uri: String,
+    /// The argument of `eth_sendTransaction`, without `from`.
+    pub transaction: serde_json::Value,
+}
+
+impl AmountView {
+    fn new(chain: &Chain, asset: Asset, units: Units) -> Self {
+        Self {
+            amount: units.format(asset.decimals),
+            units,
+            asset: asset.symbol,
+            token: asset.token,
+            chain: chain.name.clone(),
+            chain_id: chain.id(),
+            currency: chain.currency.clone(),
+        }
+    }
+}
+
+impl TransactionView {
+    fn new(chain_id: u64, tx_hash: Option<TxHash>, error: Option<String>) -> Self {
+        let explorer = chains::explorer(chain_id).zip(tx_hash);
+        Self {
+            tx_hash,
+            explorer_url: explorer.map(|(explorer, hash)| format!("{explorer}/tx/{hash}")),
+            max_fee: None,
+            fee: None,
+            error,
+        }
+    }
+}
+
+impl PaymentView {
+    /// A payment of the account `own`.
+    #[must_use]
+    pub fn sent(own: Account, payment: &Payment) -> Self {
+        let (progress, recipient, tip) =
+            (&payment.progress, &payment.recipient, payment.tip.as_ref());
+        Self {
+            id: payment.id.clone(),
+            direction: "sent",
+            status: progress.status,
+            date: rfc3339(progress.since),
+            parties: PartiesView {
+                from: progress.payer.unwrap_or(own),
+                to: recipient.account,
+                name: recipient.name.clone(),
+                display_name: recipient.display_name.clone(),
+                post: tip.map(|tip| Target::Item(recipient.account, tip.post)),
+                announcement: tip.map(|tip| tip.status),
+            },
+            value: AmountView::new(&payment.chain, payment.asset.clone(), payment.amount),
+            transaction: TransactionView {
+                max_fee: Some(payment.quote.estimate.fee.max().format(NATIVE_DECIMALS)),
+                fee: progress.fee.map(|fee| fee.format(NATIVE_DECIMALS)),
+                ..TransactionView::new(payment.chain.id(), progress.tx_hash, progress.error.clone())
+            },
+            warnings: payment.quote.warnings.clone(),
+        }
+    }
+
+    pub(crate) fn received(
+        reader: &Reader<'_>,
+        own: Account,
+        received: &Received,
+    ) -> Result<Self, ReadError> {
+        let (chain_id, tip) = (received.tip.chain_id, &received.tip);
+        let listed = chains::all(reader)?
+            .into_iter()
+            .find(|chain| chain.id() == chain_id);
+        let unchecked = listed.is_none() && received.status == Status::Unconfirmed;
+        let error = unchecked.then(|| format!("chain {chain_id} is not among your networks"));
+        let url = String::new();
+        let chain = listed.unwrap_or_else(|| Chain::unlisted(Endpoint { url, chain_id }));
+        let unlisted = tip
+            .token
+            .filter(|token| chain.token(&token.to_string()).is_none());
+        Ok(Self {
+            id: received.like.to_string(),
+            direction: "received",
+            status: received.status,
+            date: rfc3339(received.date),
+            parties: PartiesView {
+                from: received.from,
+                to: own,
+                name: None,
+                display_name: read::name(reader, received.from)?,
+                post: Some(Target::Item(own, received.post)),
+                announcement: None,
+            },
+            value: AmountView::new(&chain, received.asset(&chain), tip.amount),
+            transaction: TransactionView::new(
+                chain_id,
+                Some(tip.tx_hash),
+                received.error.clone().or(error),
+            ),
+            warnings: Vec::from_iter(unlisted.map(|token| Warning::UnlistedToken { token })),
+        })
+    }
+}
+
+/// The newest payments and received tips, newest first.
+pub(crate) fn history(
+    reader: &Reader<'_>,
+    own: Account,
+    limit: usize,
+) -> Result<Vec<PaymentView>, ReadError> {
+    let mut received = tips::all(reader)?;
+    received.sort_by_key(|tip| tip.date);
+    let received = received.iter().rev().take(limit);
+    let mut all = received
+        .map(|tip| PaymentView::received(reader, own, tip))
+        .collect::<Result<Vec<_>, _>>()?;
+    let sent = ledger::all(reader)?;
+    all.extend(
+        sent.iter()
+            .rev()
+            .take(limit)
+            .map(|payment| PaymentView::sent(own, payment)),
+    );
+    all.sort_by(|a, b| b.date.cmp(&a.date));
+    all.truncate(limit);
+    Ok(all)
+}

@@ -1,0 +1,60 @@
+//! `ourspace balance`: shows the account's balances and its receive code.
+
+use std::{path::PathBuf, process::ExitCode};
+
+use clap::Args;
+
+use super::{Outcome, pay::NetworkArgs};
+use crate::{
+    cli::{context::Context, format::push, qr},
+    failure::Failure,
+};
+
+/// The arguments.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Asks the RPC endpoint of each network, which learns your address and IP address.
+
+Examples:
+  ourspace balance
+  ourspace balance --chain base
+  ourspace balance --qr receive.png")]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    network: NetworkArgs,
+    /// Save the QR code for receiving money (.svg or .png)
+    #[arg(long, value_name = "FILE")]
+    qr: Option<PathBuf>,
+}
+
+/// Shows them. It fails only if no network answers.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let (node, NetworkArgs { chain, rpc }) = (context.read_only_node()?, &arguments.network);
+    if let Some(path) = &arguments.qr {
+        qr::show(&node.receive_uri(), Some(path))?;
+    }
+    let wallet = node.wallet(chain.as_deref(), rpc.as_deref())?;
+    let errors: Option<Vec<&str>> = wallet
+        .chains
+        .iter()
+        .map(|one| one.error.as_deref())
+        .collect();
+    if let Some(errors) = errors {
+        return Err(Failure::refused(errors.join("; ")));
+    }
+    let mut text = String::new();
+    for one in &wallet.chains {
+        let held = one
+            .balances
+            .iter()
+            .map(|held| format!("{} {}", held.amount, held.asset));
+        let held = one
+            .error
+            .clone()
+            .unwrap_or_else(|| held.collect::<Vec<_>>().join(", "));
+        push(&mut text, format_args!("{:<12} {held}\n", one.chain));
+    }
+    push(&mut text, format_args!("Receive at {}", wallet.account));
+    context.output.answer(&wallet, text)?;
+    Ok(ExitCode::SUCCESS)
+}

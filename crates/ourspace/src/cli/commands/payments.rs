@@ -1,0 +1,137 @@
+//! `ourspace payments`: lists sent payments and received tips.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::payments::{PaymentView, Status, TipStatus};
+use ourspace_protocol::payment::TxHash;
+
+use super::Outcome;
+use crate::cli::{
+    context::Context,
+    format::{harmless, local_date, push},
+    parse,
+};
+
+/// The arguments.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Checks pending payments and new tips on chain first. Only payments made on this device and tips
+are listed; for other transfers, use a block explorer.
+
+Examples:
+  ourspace payments
+  ourspace payments --rpc http://127.0.0.1:8545
+  ourspace payments --id 019b5a3c7e10c4f1d2a9b8e7 --tx 0x5c50…")]
+pub(crate) struct Arguments {
+    /// Maximum number of payments to show
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
+    limit: usize,
+    /// Check through this RPC endpoint
+    #[arg(long, value_name = "URL", value_parser = parse::web_url)]
+    rpc: Option<String>,
+    /// Payment to change with --tx or --discard
+    #[arg(long, requires = "change", help_heading = "Other wallet options")]
+    id: Option<String>,
+    /// Transaction with which another wallet paid it
+    #[arg(long, value_name = "HASH", group = "change", requires = "id")]
+    #[arg(help_heading = "Other wallet options")]
+    tx: Option<TxHash>,
+    /// Delete it, if it was never sent
+    #[arg(
+        long,
+        group = "change",
+        requires = "id",
+        help_heading = "Other wallet options"
+    )]
+    discard: bool,
+}
+
+/// Lists them.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let node = context.read_only_node()?;
+    match (&arguments.id, arguments.tx) {
+        (Some(id), Some(hash)) => drop(node.attach_transaction(id, (hash, false), None)?),
+        (Some(id), None) => node.discard_payment(id)?,
+        (None, _) => {}
+    }
+    node.sync_payments(arguments.rpc.as_deref())?;
+    let all = node.snapshot()?.payments(arguments.limit)?;
+    let text = match all.as_slice() {
+        [] => "no payments yet; send one with `ourspace pay`".to_owned(),
+        all => all.iter().map(describe).collect::<Vec<_>>().join("\n\n"),
+    };
+    context.output.answer(&all, text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn status(status: Status) -> &'static str {
+    match status {
+        Status::Prepared => "not sent",
+        Status::AwaitingWallet => "waiting for the browser wallet",
+        Status::Pending => "pending",
+        Status::Confirmed => "confirmed",
+        Status::Failed => "failed",
+        Status::Unconfirmed => "unconfirmed",
+        Status::Invalid => "invalid",
+    }
+}
+
+fn amount(view: &PaymentView) -> String {
+    format!("{} {}", view.value.amount, view.value.asset)
+}
+
+/// What the sender of a tip did, for a notification.
+pub(super) fn tipped(tip: &PaymentView) -> String {
+    let amount = format!("{} on {}", amount(tip), tip.value.chain);
+    match tip.status {
+        Status::Confirmed => format!("tipped you {amount} (confirmed)"),
+        Status::Invalid => "claimed a tip that is not valid".to_owned(),
+        _ => format!("says they tipped you {amount} (unconfirmed; `ourspace payments` checks it)"),
+    }
+}
+
+/// A payment in a few lines.
+pub(super) fn describe(view: &PaymentView) -> String {
+    let (parties, transaction) = (&view.parties, &view.transaction);
+    let (preposition, other) = match view.direction {
+        "sent" => ("to", parties.to),
+        _ => ("from", parties.from),
+    };
+    let mut text = format!(
+        "{}: {} {preposition} {other}",
+        status(view.status),
+        amount(view)
+    );
+    let name = parties.name.as_ref().map(|name| name.display());
+    let name = name.unwrap_or_else(|| harmless(&parties.display_name));
+    if !name.is_empty() {
+        push(&mut text, format_args!(" ({name})"));
+    }
+    let (chain, currency) = (&view.value.chain, &view.value.currency);
+    push(
+        &mut text,
+        format_args!("\n  on {chain}, {}", local_date(&view.date)),
+    );
+    let unproven = parties.announcement == Some(TipStatus::Unproven);
+    let details = [
+        transaction
+            .tx_hash
+            .map(|hash| format!("transaction {hash}")),
+        transaction
+            .tx_hash
+            .is_none()
+            .then(|| format!("ID {}", view.id)),
+        transaction
+            .fee
+            .as_ref()
+            .map(|fee| format!("fee {fee} {currency}")),
+        parties.post.as_ref().map(|post| format!("tip for {post}")),
+        unproven.then(|| "the author was not notified, because another address paid".to_owned()),
+        transaction.error.as_deref().map(harmless),
+    ];
+    for detail in details.into_iter().flatten() {
+        push(&mut text, format_args!("\n  {detail}"));
+    }
+    text
+}

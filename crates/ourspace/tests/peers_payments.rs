@@ -1,0 +1,395 @@
+//! Payments from the CLI and the API on anvil. viem reads back every transfer.
+
+use std::process::Stdio;
+
+use serde_json::{Value, json};
+
+use crate::{
+    chain::{Chain, STRANGER, account, list, pay, payments, text},
+    nodes::{Node, until},
+    schema,
+    served::{Guest, Program},
+    support::{PASSWORD, Place},
+};
+
+#[test]
+fn ether_and_tokens_arrive_on_whatever_chain_the_endpoint_reports() {
+    let (mut chain, place) = (Chain::start(&[]), Place::new());
+    let (own, url, token) = (account(&place), chain.0.url.clone(), chain.0.token.clone());
+    chain.call("fund", json!([own, "10", "100"]));
+    let first = pay(&place, &[STRANGER, "0,5", "--rpc", &url]);
+    assert_eq!(first["chain_id"], 31337);
+    assert_eq!(
+        [&first["to"], &first["amount"], &first["status"]],
+        [STRANGER, "0.5", "confirmed"]
+    );
+    // The same again is a second payment, since the first one's outcome was shown.
+    chain.call("configure", json!([{ "noBatches": true }]));
+    let second = pay(&place, &[STRANGER, "0.5", "--rpc", &url]);
+    let third = pay(
+        &place,
+        &[STRANGER, "12.345678", "--rpc", &url, "--token", &token],
+    );
+    assert_eq!(third["warnings"][0]["kind"], "unlisted_token");
+    assert_eq!(
+        chain.call("transfers", json!([STRANGER])),
+        json!([
+            [first["tx_hash"], own, "0.5 ETH"],
+            [second["tx_hash"], own, "0.5 ETH"],
+            [third["tx_hash"], own, "12.345678 TUSD"],
+        ])
+    );
+    let number = |value: &Value| text(value).parse::<f64>().unwrap();
+    assert!(number(&third["fee"]) <= number(&third["max_fee"]));
+    let hashes: Vec<Value> = payments(&place)
+        .iter()
+        .map(|one| one["tx_hash"].clone())
+        .collect();
+    assert_eq!(
+        hashes,
+        [&third, &second, &first].map(|one| one["tx_hash"].clone())
+    );
+
+    chain.join(&place);
+    let wallet = place.json(&["balance"]);
+    schema::holds("balance", &wallet);
+    let held = &wallet["chains"][0]["balances"];
+    assert_eq!(
+        [&held[0]["amount"], &held[1]["amount"]],
+        ["10", "187.654322"]
+    );
+    assert!(
+        text(&wallet["chains"][1]["error"]).contains("publicnode"),
+        "{wallet}"
+    );
+}
+
+#[test]
+fn a_chain_without_eip_1559_gets_legacy_transactions() {
+    let (mut chain, place) = (Chain::start(&["--chain-id", "8453"]), Place::new());
+    chain.call("fund", json!([account(&place), "1"]));
+    chain.call("configure", json!([{ "legacy": true }]));
+    let paid = pay(
+        &place,
+        &[STRANGER, "0.25", "--chain", "base", "--rpc", &chain.0.url],
+    );
+    assert_eq!(paid["chain"], "Base");
+    let sent = chain.call("rpc", json!(["eth_getTransactionByHash", paid["tx_hash"]]));
+    assert_eq!([&sent["type"], &sent["chainId"]], ["0x0", "0x2105"]);
+    assert_eq!(chain.received(STRANGER), ["0.25 ETH"]);
+}
+
+#[test]
+fn bad_input_gets_a_clear_error_and_moves_no_money() {
+    let (mut chain, place) = (Chain::start(&[]), Place::new());
+    let (own, url, token) = (
+        chain.join(&place),
+        chain.0.url.clone(),
+        chain.0.token.clone(),
+    );
+    let feed = place.json(&["follow", "https://example.org/feed.xml"])["account"].clone();
+    let request = format!("ethereum:{token}@31337/transfer?address={STRANGER}&uint256=1");
+    for (arguments, error) in [
+        ("TO 0.0000001 --token tusd", "too many decimals"),
+        ("TO -1", "greater than zero"),
+        ("TO 0", "greater than zero"),
+        ("TO 1,000", "ambiguous"),
+        ("TO 10", "network fee"),
+        ("TO 11", "insufficient funds"),
+        ("TO 101 --token TUSD", "you have 100 TUSD"),
+        ("TO 1 --token DOGE", "unknown token"),
+        ("TO 1 --token TO", "unknown token"),
+        ("TO 1 --chain moon", "unknown network"),
+        (
+            "TO 1 --rpc http://127.0.0.1:2/secret",
+            "127.0.0.1:2 is not working",
+        ),
+        (
+            &format!("TO 1 --chain base --rpc {url}"),
+            "on chain 31337, not on chain 8453",
+        ),
+        ("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAeD 1", "checksum"),
+        (&format!("0x{} 1", "0".repeat(40)), "zero address"),
+        (&format!("{token} 1"), "token's contract"),
+        (&format!("{} 1", text(&feed)), "web feed"),
+        (&format!("{request} 1"), "its recipient is 0x5290"),
+        (
+            "ethereum:TO@31337?value=2e18 1",
+            "another network or amount",
+        ),
+        ("ethereum:TO@1 1 --chain local", "another network or amount"),
+    ] {
+        let arguments = format!("pay --yes {}", arguments.replace("TO", STRANGER));
+        let done = place.run(&arguments.split(' ').collect::<Vec<_>>());
+        assert!(
+            done.code > 0 && done.err.contains(error),
+            "{arguments}: {}",
+            done.err
+        );
+        assert!(!done.err.contains("secret"), "{}", done.err);
+    }
+    assert!(
+        place
+            .run(&["follow", &request])
+            .refused(2)
+            .contains("not an account")
+    );
+    let unasked = place.run(&["pay", STRANGER, "1"]);
+    assert!(unasked.refused(2).contains(STRANGER) && unasked.err.contains("Total"));
+    let mut wrong = place.command(&["pay", STRANGER, "1", "--yes"]);
+    assert!(
+        !wrong
+            .env("OURSPACE_PASSWORD", "no")
+            .output()
+            .unwrap()
+            .status
+            .success()
+    );
+
+    // A configured endpoint that later turns out to be on another chain.
+    let other = Chain::start(&["--chain-id", "5"]);
+    chain.call("configure", json!([{ "upstream": other.0.direct }]));
+    let moved = place.run(&["pay", STRANGER, "1", "--yes"]);
+    assert!(moved.refused(1).contains("on chain 5, not on chain 31337"));
+    assert_eq!(
+        chain.call("rpc", json!(["eth_getTransactionCount", own, "pending"])),
+        "0x0"
+    );
+    assert!(payments(&place).is_empty());
+}
+
+/// Every RPC request of a tip is a step: the command is killed just before the chain gets it, and
+/// just after.
+#[test]
+fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
+    let (mut chain, mut ada, mut bea) = (Chain::start(&[]), Node::new(), Node::new());
+    let post = ada.post(&["Worth a tip"]);
+    bea.follow(&ada.account, &ada);
+    until("the post", || !bea.texts(&ada.account).is_empty());
+    ada.kill();
+    bea.kill();
+    chain.join(&bea.place);
+    let arguments = [
+        "pay",
+        &ada.account,
+        "0.1",
+        "--post",
+        &post,
+        "--yes",
+        "--json",
+    ];
+    let (mut made, mut resumed) = (0, 0);
+    for step in 0.. {
+        chain.call(
+            "configure",
+            json!([{ "hold": step / 2, "forward": step % 2 == 1 }]),
+        );
+        let mut child = bea
+            .place
+            .command(&arguments)
+            .stdout(Stdio::null())
+            .spawn()
+            .unwrap();
+        let mut held = false;
+        until("the step or the end", || {
+            held = chain.call("proxy", json!([]))["held"] == true;
+            held || child.try_wait().unwrap().is_some()
+        });
+        child.kill().unwrap();
+        child.wait().unwrap();
+        made += 1;
+        if !held {
+            break;
+        }
+        chain.call("configure", json!([{}]));
+        let again = bea.place.run(&arguments).json();
+        assert_eq!(
+            [&again["status"], &again["announcement"]],
+            ["confirmed", "published"]
+        );
+        resumed += usize::from(again["resumed"] == true);
+        assert_eq!(chain.received(&ada.account).len(), made, "step {step}");
+    }
+    assert!(resumed >= 4 && made > resumed + 1, "{resumed} of {made}");
+    let transfers = chain.call("transfers", json!([ada.account]));
+    let on_chain: Vec<&Value> = list(&transfers).iter().map(|one| &one[0]).collect();
+    let history = payments(&bea.place);
+    assert_eq!(
+        on_chain,
+        history
+            .iter()
+            .rev()
+            .map(|one| &one["tx_hash"])
+            .collect::<Vec<_>>()
+    );
+    ada.start();
+    bea.start();
+    bea.dial(&ada);
+    let tips = || {
+        ada.unread()
+            .iter()
+            .filter(|one| one["tip"].is_object())
+            .count()
+    };
+    until("one notification for each tip", || tips() == made);
+}
+
+#[test]
+fn payments_survive_slow_blocks_and_endpoints_that_fail() {
+    let (mut chain, place) = (Chain::start(&[]), Place::new());
+    chain.join(&place);
+    let status = |amount: &str| {
+        let done = place.run(&["pay", STRANGER, amount, "--yes", "--json", "--wait", "0"]);
+        serde_json::from_str::<Value>(&done.out).unwrap()["status"].clone()
+    };
+    // A real rejection fails the payment, and frees its nonce.
+    chain.call(
+        "configure",
+        json!([{ "reject": "insufficient funds for gas" }]),
+    );
+    assert_eq!(status("1"), "failed");
+    // Any other error may hide a success, so the same bytes are sent again later.
+    chain.call("rpc", json!(["evm_setAutomine", false]));
+    chain.call("configure", json!([{ "reject": "rate limited" }]));
+    assert_eq!([status("2"), status("2"), status("3")], ["pending"; 3]);
+    chain.call("configure", json!([{}]));
+    chain.call("rpc", json!(["evm_setAutomine", true]));
+    let node = Node::of(place);
+    until("the node's rebroadcast", || {
+        chain.received(STRANGER) == ["2 ETH", "3 ETH"]
+    });
+    let statuses = || {
+        payments(&node.place)
+            .iter()
+            .map(|one| one["status"].clone())
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(statuses(), ["confirmed", "confirmed", "failed"]);
+    // An endpoint that reports a rejection although it took the transaction.
+    chain.call(
+        "configure",
+        json!([{ "reject": "nonce too low", "forward": true }]),
+    );
+    assert_eq!(pay(&node.place, &[STRANGER, "0.5"])["status"], "confirmed");
+}
+
+#[test]
+fn a_token_prepares_a_payment_but_cannot_sign_it() {
+    let (mut chain, node) = (Chain::start(&[]), Node::new());
+    chain.join(&node.place);
+    let guest = Guest::enter(&node.app);
+    let program = Program::new(&guest, &[("name", "shop"), ("writes", "1")]);
+    let draft = json!({ "to": STRANGER, "amount": "0.25" }).to_string();
+    let prepared = program.json("POST /api/v1/payments", "", &draft);
+    schema::holds("payment", &prepared);
+    assert_eq!(prepared["status"], "prepared");
+    assert_eq!(
+        prepared["request"]["uri"],
+        format!("ethereum:{STRANGER}@31337?value=250000000000000000")
+    );
+    let (path, form) = (
+        text(&prepared["confirm_path"]),
+        "Content-Type: application/x-www-form-urlencoded\r\n",
+    );
+    let quoted = crate::served::after(&guest.page(path), "name=\"quoted_at\" value=\"").to_owned();
+    let fields = format!("password={}&quoted_at={quoted}", PASSWORD.replace(' ', "+"));
+    for line in [
+        format!("POST {path}/sign"),
+        format!("POST /api/v1{path}/sign"),
+        "POST /settings/chains".to_owned(),
+    ] {
+        assert!(
+            (401..=404).contains(&program.call(&line, form, &fields).status),
+            "{line}"
+        );
+    }
+    let reader = Program::new(&guest, &[("name", "reader")]);
+    assert_eq!(reader.call("POST /api/v1/payments", "", &draft).status, 403);
+    assert!(chain.received(STRANGER).is_empty());
+
+    // The user confirms it; a double click pays once.
+    let sign = |quoted: &str| {
+        guest.send(
+            &format!("{path}/sign"),
+            &[("password", PASSWORD), ("quoted_at", quoted)],
+        )
+    };
+    assert_eq!(sign("1").status, 422);
+    std::thread::scope(|scope| {
+        let clicks = [(); 2].map(|()| scope.spawn(|| sign(&quoted).status));
+        assert_eq!(clicks.map(|click| click.join().unwrap()), [303; 2]);
+    });
+    assert_eq!(chain.received(STRANGER), ["0.25 ETH"]);
+    assert_eq!(
+        program
+            .call(&format!("DELETE /api/v1{path}"), "", "")
+            .status,
+        422
+    );
+
+    // Another wallet pays, and the program reports it.
+    let draft = json!({ "to": STRANGER, "amount": "3" }).to_string();
+    let id = program.json("POST /api/v1/payments", "", &draft)["id"].clone();
+    let mut report = |ether: &str| {
+        let hash = chain.call("pay", json!([STRANGER, ether]))["hash"].clone();
+        let line = format!("PUT /api/v1/payments/{}/transaction", text(&id));
+        program.json(&line, "", &json!({ "tx_hash": hash }).to_string())
+    };
+    assert!(text(&report("2")["detail"]).contains("does not match"));
+    assert_eq!(report("3")["status"], "confirmed");
+    schema::holds("payments", &program.json("GET /api/v1/payments", "", ""));
+    schema::holds(
+        "balance",
+        &program.json("GET /api/v1/balance?chain=local", "", ""),
+    );
+}
+
+#[test]
+fn an_account_that_has_moved_warns_before_any_payment() {
+    let (mut chain, lost) = (Chain::start(&[]), Place::empty());
+    let made = lost.json(&["init", "--yes"]);
+    let (mut ada, bea) = (Node::of(lost), Node::new());
+    ada.post(&["Before the loss"]);
+    bea.follow(&ada.account, &ada);
+    until("the post", || !bea.texts(&ada.account).is_empty());
+    ada.kill();
+    chain.join(&bea.place);
+    let (heir, words) = (
+        Place::empty(),
+        list(&made["successor_words"]).iter().map(text),
+    );
+    let recover = [
+        "recover",
+        "--account",
+        &ada.account,
+        "--mnemonic",
+        "-",
+        "--yes",
+    ];
+    heir.run_with(&recover, &words.collect::<Vec<_>>().join(" "))
+        .ok();
+    let heir = Node::of(heir);
+    heir.dial(&bea);
+    until("the warning", || {
+        bea.place.run(&["follows"]).ok().contains(&heir.account)
+    });
+
+    let refused = bea.place.run(&["pay", &ada.account, "1", "--yes"]);
+    assert!(
+        refused
+            .refused(1)
+            .contains(&format!("moved to its successor {}", heir.account))
+    );
+    let guest = Guest::enter(&bea.app);
+    let prepared = guest.send("/pay", &[("to", &ada.account), ("amount", "1")]);
+    let page = guest.page(&prepared.headers["location"]);
+    assert!(
+        page.contains(&heir.account)
+            && !page.contains("ethereum:")
+            && !page.contains("data-wallet")
+    );
+    assert!(chain.received(&ada.account).is_empty());
+    // The warning redirects nothing.
+    pay(&bea.place, &[&ada.account, "1", "--ignore-warnings"]);
+    assert_eq!(chain.received(&ada.account), ["1 ETH"]);
+}

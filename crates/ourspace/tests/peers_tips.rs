@@ -1,0 +1,162 @@
+//! Tips between real nodes, on anvil.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use ourspace_node::{
+    Home,
+    compose::{self, Draft, Relation},
+};
+use ourspace_protocol::payment::{Tip, Units};
+use serde_json::{Value, json};
+
+use crate::{
+    chain::{Chain, STRANGER, pay, payments, text},
+    nodes::{Node, until},
+    served::Guest,
+};
+
+/// An author with a post's link, and a follower who has the post.
+fn author_and_follower() -> (Node, String, Node) {
+    let (ada, bea) = (Node::new(), Node::new());
+    let post = format!("ourspace:{}/{}", ada.account, ada.post(&["Worth a tip"]));
+    bea.follow(&ada.account, &ada);
+    until("the post", || !bea.texts(&ada.account).is_empty());
+    (ada, post, bea)
+}
+
+fn tips(node: &Node) -> Vec<Value> {
+    let all = node.unread().into_iter().map(|mut one| one["tip"].take());
+    all.filter(Value::is_object).collect()
+}
+
+/// Publishes a claim of so many tenths of an ether, as another program could.
+fn claim(node: &Node, post: &str, hash: &Value, tenths: u128) {
+    let tip = Tip {
+        chain_id: 31337,
+        tx_hash: text(hash).parse().unwrap(),
+        amount: Units(tenths * 10_u128.pow(17)),
+        token: None,
+        proof: None,
+    };
+    let draft = Draft {
+        relation: Relation::Like(post.parse().unwrap(), None),
+        more: tip.to_more(),
+        ..Draft::default()
+    };
+    let now = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap()
+        .as_millis();
+    let home = Home::open(&node.place.home()).unwrap();
+    compose::post(&home, now.try_into().unwrap(), draft, None).unwrap();
+}
+
+#[test]
+fn a_tip_is_confirmed_only_by_the_authors_own_check() {
+    let (mut chain, (mut ada, post, bea)) = (Chain::start(&[]), author_and_follower());
+    chain.join(&bea.place);
+    // A like does not stand in the way of a tip.
+    bea.post(&["--like", &post]);
+    let wrong = bea
+        .place
+        .run(&["pay", STRANGER, "1", "--post", &post, "--yes"]);
+    assert!(wrong.refused(2).contains("goes to the post's author"));
+    let paid = pay(
+        &bea.place,
+        &[&ada.account, "2.5", "--token", "TUSD", "--post", &post],
+    );
+    until("the notification", || tips(&ada).len() == 1);
+
+    // The author's node knows the endpoint, but its user has never opened a payment feature.
+    ada.stop();
+    chain.join(&ada.place);
+    let store = ourspace_store::Store::open(&ada.place.home()).unwrap();
+    store
+        .write(|writer| writer.remove_setting("payments.used"))
+        .unwrap();
+    drop(store);
+    chain.call("configure", json!([{}]));
+    ada.start();
+    let guest = Guest::enter(&ada.app);
+    assert!(guest.page("/alerts").contains("says they tipped"));
+    guest.page("/");
+    ada.place.run(&["timeline"]).ok();
+    assert_eq!(tips(&ada)[0]["status"], "unconfirmed");
+    assert_eq!(chain.call("proxy", json!([]))["requests"], 0);
+
+    let received = payments(&ada.place);
+    for (key, value) in [
+        ("status", "confirmed"),
+        ("amount", "2.5"),
+        ("asset", "TUSD"),
+        ("from", &bea.account),
+        ("post", &post),
+    ] {
+        assert_eq!(received[0][key], value);
+    }
+    assert_eq!(received[0]["tx_hash"], paid["tx_hash"]);
+    assert!(
+        ada.place
+            .run(&["notifications"])
+            .ok()
+            .contains("tipped you 2.5 TUSD on Local (confirmed)")
+    );
+    // From now on the node checks by itself.
+    bea.dial(&ada);
+    pay(&bea.place, &[&ada.account, "0.1", "--post", &post]);
+    until("the check", || {
+        tips(&ada)
+            .iter()
+            .any(|tip| tip["amount"] == "0.1" && tip["status"] == "confirmed")
+    });
+    assert_eq!(chain.received(&ada.account), ["2.5 TUSD", "0.1 ETH"]);
+}
+
+#[test]
+fn forged_and_replayed_tips_do_not_count() {
+    let (mut chain, (ada, post, bea)) = (Chain::start(&[]), author_and_follower());
+    let other_post = format!("ourspace:{}/{}", ada.account, ada.post(&["Another"]));
+    chain.join(&ada.place);
+    chain.join(&bea.place);
+    let real = pay(&bea.place, &[&ada.account, "0.1", "--post", &post])["tx_hash"].clone();
+    until("the real tip", || tips(&ada).len() == 1);
+    let small = pay(&bea.place, &[&ada.account, "0.2"])["tx_hash"].clone();
+    let elsewhere = pay(&bea.place, &[STRANGER, "0.3"])["tx_hash"].clone();
+    let foreign = chain.call("pay", json!([ada.account, "0.4"]))["hash"].clone();
+    claim(&bea, &other_post, &real, 1);
+    claim(&bea, &post, &small, 20);
+    claim(&bea, &post, &elsewhere, 3);
+    claim(&bea, &post, &foreign, 4);
+    claim(&bea, &post, &json!(format!("0x{}", "7".repeat(64))), 5);
+    until("all claims", || tips(&ada).len() == 6);
+    let confirmed = payments(&ada.place)
+        .into_iter()
+        .filter(|tip| tip["status"] == "confirmed");
+    assert_eq!(
+        confirmed
+            .map(|tip| tip["tx_hash"].clone())
+            .collect::<Vec<_>>(),
+        [real]
+    );
+    let verdict = |tip: &Value| {
+        format!(
+            "{} {} {}",
+            text(&tip["amount"]),
+            text(&tip["status"]),
+            tip["error"].as_str().unwrap_or("-")
+        )
+    };
+    let mut verdicts: Vec<String> = tips(&ada).iter().map(verdict).collect();
+    verdicts.sort();
+    assert_eq!(
+        verdicts,
+        [
+            "0.1 confirmed -",
+            "0.1 invalid the transaction was already claimed as a tip",
+            "0.3 invalid the transaction did not pay you this amount",
+            "0.4 invalid the transaction was sent by somebody else",
+            "0.5 unconfirmed the transaction was not found on chain",
+            "2 invalid the transaction did not pay you this amount",
+        ]
+    );
+}

@@ -1,0 +1,185 @@
+//! Routes for payments.
+//!
+//! No route signs, takes a password or changes a network: a program prepares a payment, and the user
+//! confirms it in the app or in a wallet. A program that could edit tokens or endpoints could make
+//! that confirmation misleading.
+
+use ourspace_node::{
+    chains::Chain,
+    payments::{PayError, PayRequest, Payment, PaymentView, Status},
+};
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{
+    Asked, Route,
+    answer::{Answer, Problem},
+    asking, route,
+    social::LIMIT,
+    taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/chains"),
+        "List the networks and their tokens. The first is the default.",
+        Some("chain"),
+        chains,
+    ),
+    asking(
+        route(
+            ("GET", "/balance"),
+            "Get your balances from each network's RPC endpoint.",
+            Some("balance"),
+            balance,
+        ),
+        &[("chain", "Only this network, by name or chain ID.")],
+    ),
+    asking(
+        route(
+            ("GET", "/payments"),
+            "List your payments and received tips, newest first, after checking open ones on chain.",
+            Some("payments"),
+            list,
+        ),
+        LIMIT,
+    ),
+    taking(
+        route(
+            ("POST", "/payments"),
+            "Prepare a payment. Nothing is signed: send the user to `confirm_path` in the app, or \
+             give `request` to a wallet. If the same payment is already under way, that is returned.",
+            Some("payment"),
+            prepare,
+        ),
+        "payment_draft",
+    ),
+    route(
+        ("GET", "/payments/{payment_id}"),
+        "Get a payment with its current fee or status.",
+        Some("payment"),
+        get,
+    ),
+    route(
+        ("DELETE", "/payments/{payment_id}"),
+        "Delete a payment that was not sent.",
+        None,
+        discard,
+    ),
+    taking(
+        route(
+            ("PUT", "/payments/{payment_id}/transaction"),
+            "Record the confirmed transaction with which another wallet made a prepared payment.",
+            Some("payment"),
+            attach,
+        ),
+        "payment_transaction",
+    ),
+];
+
+impl From<PayError> for Problem {
+    fn from(error: PayError) -> Self {
+        match error {
+            PayError::Read(error) => error.into(),
+            PayError::Unknown => Self::absent(),
+            error => Self::refused(error),
+        }
+    }
+}
+
+fn chains(asked: &Asked) -> Result<Answer, Problem> {
+    let all = asked.snapshot()?.chains()?;
+    Answer::of(&all.iter().map(Chain::view).collect::<Vec<_>>())
+}
+
+fn balance(asked: &Asked) -> Result<Answer, Problem> {
+    let chain = asked.query.get("chain").map(String::as_str);
+    Answer::of(&asked.app.node.wallet(chain, None)?)
+}
+
+fn list(asked: &Asked) -> Result<Answer, Problem> {
+    let limit = asked.limit()?;
+    asked.app.node.sync_payments(None)?;
+    Answer::of(&asked.snapshot()?.payments(limit)?)
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Draft {
+    to: String,
+    amount: String,
+    token: Option<String>,
+    chain: Option<String>,
+    post: Option<String>,
+}
+
+fn prepare(asked: &Asked) -> Result<Answer, Problem> {
+    let Draft {
+        to,
+        amount,
+        token,
+        chain,
+        post,
+    } = asked.sent()?;
+    let request = PayRequest {
+        to,
+        amount,
+        token,
+        chain,
+        rpc: None,
+        post,
+    };
+    let payment = asked.app.node.prepare_payment(&request)?;
+    let answer = describe(asked, &payment)?;
+    Ok(match payment.progress.status {
+        Status::Prepared => answer.made(),
+        _ => answer.with("resumed", json!(true)),
+    })
+}
+
+fn id(asked: &Asked) -> &str {
+    asked.path.get("payment_id").map_or("", String::as_str)
+}
+
+fn get(asked: &Asked) -> Result<Answer, Problem> {
+    describe(asked, &asked.app.node.payment(id(asked))?)
+}
+
+fn discard(asked: &Asked) -> Result<Answer, Problem> {
+    asked.app.node.discard_payment(id(asked))?;
+    Ok(Answer::done())
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Transaction {
+    tx_hash: String,
+    proof: Option<String>,
+}
+
+fn attach(asked: &Asked) -> Result<Answer, Problem> {
+    let Transaction { tx_hash, proof } = asked.sent()?;
+    let hash = tx_hash.parse().map_err(Problem::unreadable)?;
+    asked
+        .app
+        .node
+        .attach_transaction(id(asked), (hash, false), proof.as_deref())?;
+    get(asked)
+}
+
+fn describe(asked: &Asked, payment: &Payment) -> Result<Answer, Problem> {
+    let node = &asked.app.node;
+    let answer = Answer::of(&PaymentView::sent(node.account(), payment))?;
+    // A payment that is signed here is the user's to see, in the app or in the terminal.
+    if payment.progress.signed.is_none() {
+        node.acknowledge_payment(payment)?;
+    }
+    if payment.progress.status != Status::Prepared {
+        return Ok(answer);
+    }
+    let request = node.wallet_request(payment.chain.id(), payment.transfer())?;
+    let path = format!("/payments/{}", payment.id);
+    Ok(answer
+        .with("request", json!(request))
+        .with("confirm_path", json!(path)))
+}

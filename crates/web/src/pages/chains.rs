@@ -1,0 +1,71 @@
+//! Settings for networks, RPC endpoints and tokens.
+
+use askama::Template;
+use axum::{Form, response::Response};
+use ourspace_node::chains::{Chain, ChainEdit, ChainsError};
+use serde::Deserialize;
+
+use super::request::{PageRequest, Shell, go, html};
+
+#[derive(Template)]
+#[template(path = "chains.html")]
+struct Page {
+    shell: Shell,
+    chains: Vec<Chain>,
+}
+
+pub(super) async fn page(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let snapshot = request.snapshot()?;
+            let view = request.view(&snapshot)?;
+            html(&Page {
+                shell: request.shell(&view, "settings", request.words.t("chains"))?,
+                chains: snapshot.chains()?,
+            })
+        })
+        .await
+}
+
+/// The fields of all forms on the page. Empty ones change nothing, except the ENS registry.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Change {
+    /// `remove`, `reset`, `default`, or empty.
+    change: String,
+    name: String,
+    rpc: String,
+    currency: String,
+    add_token: String,
+    remove_token: String,
+    ens_registry: Option<String>,
+}
+
+impl Change {
+    fn edit(&self) -> Result<ChainEdit, ChainsError> {
+        let given = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
+        let address = |text: &str| given(text).map(|text| text.parse()).transpose();
+        Ok(ChainEdit {
+            rpc: given(&self.rpc),
+            currency: given(&self.currency),
+            add_token: address(&self.add_token)?,
+            remove_token: given(&self.remove_token),
+            ens_registry: self.ens_registry.as_deref().map(address).transpose()?,
+            default: self.change == "default",
+        })
+    }
+}
+
+pub(super) async fn save(request: PageRequest, Form(sent): Form<Change>) -> Response {
+    request
+        .answer(move |request| {
+            let node = request.node();
+            match sent.change.as_str() {
+                "remove" => node.remove_chain(&sent.name)?,
+                "reset" => node.reset_chains()?,
+                _ => node.edit_chain(&sent.name, &sent.edit()?)?,
+            }
+            Ok(go("/settings/chains"))
+        })
+        .await
+}

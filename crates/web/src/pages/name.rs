@@ -1,0 +1,113 @@
+//! Guides the user through claiming a domain or ENS name, and tests it.
+
+use askama::Template;
+use axum::{Form, extract::Query, response::Response};
+use ourspace_node::names::{NameCheck, Outcome, Source, Step};
+use ourspace_protocol::name::{self, Name};
+use serde::Deserialize;
+
+use super::request::{PageRequest, Shell, go, html};
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Chosen {
+    name: Option<String>,
+    remove: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "name.html")]
+struct Page {
+    shell: Shell,
+    /// The names in the user's profile.
+    claims: Vec<Name>,
+    /// The name that is being set up.
+    check: Option<NameCheck>,
+}
+
+impl Page {
+    fn record(&self) -> String {
+        name::record(self.shell.own.account)
+    }
+
+    fn link(&self) -> String {
+        format!(
+            "<a rel=\"me\" href=\"ethereum:{}\">OurSpace</a>",
+            self.shell.own.account
+        )
+    }
+
+    fn is_done(&self, check: &NameCheck) -> bool {
+        check.verified && check.account == Some(self.shell.own.account)
+    }
+
+    fn verdict(&self, check: &NameCheck) -> String {
+        let disagree = check.steps.iter().any(|step| step.account.is_some());
+        let key = match check.account {
+            _ if self.is_done(check) => "name-done",
+            Some(account) if account == self.shell.own.account => "name-unclaimed",
+            Some(_) => "name-other",
+            None if disagree => "name-conflict",
+            None => "name-waiting",
+        };
+        self.shell.words.x(key, &check.name.display())
+    }
+
+    fn source(&self, step: &Step) -> String {
+        self.shell.words.t(match step.source {
+            Source::Dns => "step-dns",
+            Source::Site => "step-site",
+            Source::Page => "step-page",
+            Source::Ens => "step-ens",
+            Source::Profile => "step-profile",
+        })
+    }
+
+    fn outcome(&self, step: &Step) -> String {
+        self.shell.words.t(match step.outcome {
+            Outcome::Found => "step-found",
+            Outcome::Absent => "step-absent",
+            Outcome::Unreachable => "step-unreachable",
+            Outcome::Invalid => "step-invalid",
+        })
+    }
+}
+
+pub(super) async fn page(request: PageRequest, Query(chosen): Query<Chosen>) -> Response {
+    request
+        .answer(move |request| {
+            let name: Option<Name> = chosen.name.map(|name| name.parse()).transpose()?;
+            let check = name
+                .map(|name| request.node().check_name(&name, None))
+                .transpose()?;
+            let snapshot = request.snapshot()?;
+            let view = request.view(&snapshot)?;
+            let claims = snapshot.profile(request.own())?.names.value;
+            html(&Page {
+                shell: request.shell(&view, "settings", request.words.t("name-title"))?,
+                claims: claims.iter().filter_map(|name| name.parse().ok()).collect(),
+                check,
+            })
+        })
+        .await
+}
+
+pub(super) async fn claim(request: PageRequest, Form(chosen): Form<Chosen>) -> Response {
+    request
+        .answer(move |request| {
+            if let Some(name) = chosen.remove {
+                request.node().claim_name(&name.parse()?, false)?;
+                return Ok(go("/settings/name"));
+            }
+            // People paste their website's address.
+            let typed = chosen.name.unwrap_or_default();
+            let typed = typed
+                .split_once("://")
+                .map_or(typed.as_str(), |(_, rest)| rest);
+            let name: Name = typed.trim().trim_end_matches('/').parse()?;
+            request.node().claim_name(&name, true)?;
+            let name: String =
+                url::form_urlencoded::byte_serialize(name.as_str().as_bytes()).collect();
+            Ok(go(&format!("/settings/name?name={name}")))
+        })
+        .await
+}

@@ -1,0 +1,100 @@
+//! The first step of a payment: recipient, amount, asset and network.
+
+use askama::Template;
+use axum::{Form, extract::Query, response::Response};
+use ourspace_node::{
+    chains::Chain,
+    payments::{PayRequest, Status},
+};
+use ourspace_protocol::feed::model::ItemId;
+use serde::Deserialize;
+
+use super::request::{PageRequest, Shell, go, html};
+use crate::view::Person;
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Prefilled {
+    #[serde(default)]
+    to: String,
+    post: Option<ItemId>,
+}
+
+#[derive(Template)]
+#[template(path = "pay.html")]
+struct Page {
+    shell: Shell,
+    to: String,
+    /// The recipient, if it was given by address.
+    person: Option<Person>,
+    post: Option<ItemId>,
+    chains: Vec<Chain>,
+}
+
+impl Page {
+    /// The assets of all networks, those of the default one first.
+    fn symbols(&self) -> Vec<&str> {
+        let mut symbols = Vec::new();
+        for symbol in self.chains.iter().flat_map(Chain::symbols) {
+            if !symbols.contains(&symbol) {
+                symbols.push(symbol);
+            }
+        }
+        symbols
+    }
+}
+
+pub(super) async fn page(
+    request: PageRequest,
+    Query(Prefilled { to, post }): Query<Prefilled>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let snapshot = request.snapshot()?;
+            let view = request.view(&snapshot)?;
+            let person = to
+                .parse()
+                .ok()
+                .map(|account| view.person(account))
+                .transpose()?;
+            let post = post.filter(|_| person.is_some());
+            let title = request.words.t(if post.is_some() { "tip" } else { "pay" });
+            html(&Page {
+                shell: request.shell(&view, "payments", title)?,
+                to,
+                person,
+                post,
+                chains: snapshot.chains()?,
+            })
+        })
+        .await
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Sent {
+    to: String,
+    amount: String,
+    token: Option<String>,
+    chain: Option<String>,
+    /// Present if the author is to be told.
+    post: Option<String>,
+}
+
+pub(super) async fn prepare(request: PageRequest, Form(sent): Form<Sent>) -> Response {
+    request
+        .answer(move |request| {
+            let payment = request.node().prepare_payment(&PayRequest {
+                to: sent.to,
+                amount: sent.amount,
+                token: sent.token,
+                chain: sent.chain,
+                rpc: None,
+                post: sent.post,
+            })?;
+            let query = match payment.progress.status {
+                Status::Prepared => "",
+                _ => "?resumed=1",
+            };
+            Ok(go(&format!("/payments/{}{query}", payment.id)))
+        })
+        .await
+}

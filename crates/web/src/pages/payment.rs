@@ -1,0 +1,239 @@
+//! One payment: its confirmation with the three ways to pay, and later its state.
+
+use std::time::Duration;
+
+use askama::Template;
+use axum::{
+    Form,
+    extract::{Path, Query},
+    response::Response,
+};
+use ourspace_media::Qr;
+use ourspace_node::{
+    chains,
+    payments::{Approval, PayError, Payment, PaymentView, Status, TipStatus},
+};
+use ourspace_protocol::{
+    payment::{Tip, TxHash},
+    time::Millis,
+};
+use ourspace_wallet::keystore;
+use serde::Deserialize;
+use serde_json::json;
+use zeroize::Zeroizing;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+};
+use crate::view::{Person, status_text, warning_text};
+
+/// How long signing waits for the confirmation before the page shows the payment as pending.
+const BRIEF_WAIT: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Flags {
+    /// The user asked for this payment again without having seen its outcome.
+    resumed: Option<String>,
+    /// The user has accepted the serious warnings.
+    accepted: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "payment.html")]
+struct Page {
+    shell: Shell,
+    person: Person,
+    payment: Payment,
+    view: PaymentView,
+    warnings: Vec<String>,
+    resumed: bool,
+    /// Absent until the serious warnings are accepted, and after the payment is sent.
+    methods: Option<Methods>,
+}
+
+/// The three ways to pay.
+struct Methods {
+    /// Whether the account key is on this device.
+    has_key: bool,
+    /// Why the account itself cannot afford it.
+    shortfall: Option<String>,
+    /// What `pay.js` needs, as JSON.
+    wallet: String,
+    uri: String,
+    /// The same as an SVG image.
+    qr: String,
+}
+
+impl Page {
+    fn is(&self, status: Status) -> bool {
+        self.view.status == status
+    }
+
+    fn status(&self) -> String {
+        status_text(self.shell.words, self.view.status)
+    }
+
+    /// Whether the user may name the transaction of another wallet.
+    fn takes_hash(&self) -> bool {
+        let progress = &self.payment.progress;
+        progress.signed.is_none() && progress.fee.is_none()
+    }
+
+    fn tip_note(&self) -> Option<String> {
+        Some(self.shell.words.t(match self.view.parties.announcement? {
+            TipStatus::Waiting => "tip-waiting",
+            TipStatus::Published => "tip-published",
+            TipStatus::Unproven => "tip-unproven",
+        }))
+    }
+}
+
+pub(super) async fn page(
+    request: PageRequest,
+    Path(id): Path<String>,
+    Query(flags): Query<Flags>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let payment = request.node().payment(&id)?;
+            let is_prepared = payment.progress.status == Status::Prepared;
+            let accepted = flags.accepted.is_some() || payment.serious_warning().is_none();
+            let snapshot = request.snapshot()?;
+            let view = request.view(&snapshot)?;
+            let title = request.words.t(if is_prepared {
+                "pay-confirm"
+            } else {
+                "payment"
+            });
+            let warnings = payment.quote.warnings.iter().filter(|_| is_prepared);
+            let page = html(&Page {
+                shell: request.shell(&view, "payments", title)?,
+                person: view.person(payment.recipient.account)?,
+                view: PaymentView::sent(request.own(), &payment),
+                warnings: warnings
+                    .map(|one| warning_text(request.words, one))
+                    .collect(),
+                resumed: flags.resumed.is_some(),
+                methods: (is_prepared && accepted)
+                    .then(|| methods(request, &payment))
+                    .transpose()?,
+                payment: payment.clone(),
+            })?;
+            request.node().acknowledge_payment(&payment)?;
+            Ok(page)
+        })
+        .await
+}
+
+fn methods(request: &PageRequest, payment: &Payment) -> Result<Methods, PageError> {
+    let (chain, own) = (&payment.chain, request.own());
+    let forms = request
+        .node()
+        .wallet_request(chain.id(), payment.transfer())?;
+    // The script puts in the real hash.
+    let statement = Tip::statement(own, chain.id(), TxHash([0; 32]));
+    let wallet = json!({
+        "transaction": forms.transaction,
+        "network": { "id": chain.id(), "name": chain.name, "currency": chain.currency, "rpc": chains::public_rpc(chain.id()) },
+        "account": own,
+        "statement": payment.tip.as_ref().map(|_| statement),
+    });
+    let shortfall = payment.check_funds().err();
+    Ok(Methods {
+        has_key: request.home().keystore_path().exists(),
+        shortfall: shortfall.map(|error| PageError::from(error).said(request.words).1),
+        wallet: wallet.to_string(),
+        qr: Qr::of(&forms.uri).map_err(PageError::failed)?.svg(),
+        uri: forms.uri,
+    })
+}
+
+#[derive(Deserialize)]
+pub(super) struct Confirmation {
+    password: Zeroizing<String>,
+    quoted_at: Millis,
+    accepted: Option<String>,
+}
+
+/// Pays with the account key. The key is decrypted for this request only.
+pub(super) async fn sign(
+    request: PageRequest,
+    Path(id): Path<String>,
+    Form(sent): Form<Confirmation>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let node = request.node();
+            let key = keystore::open(&request.home().keystore_path(), &sent.password)?;
+            let approval = Approval {
+                key: &key,
+                quoted_at: sent.quoted_at,
+                accepts_warnings: sent.accepted.is_some(),
+            };
+            let payment = node.send_payment(&node.stored_payment(&id)?, approval)?;
+            drop(key);
+            Ok(show(&node.await_payment(payment, BRIEF_WAIT)))
+        })
+        .await
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct WalletStep {
+    /// True before the browser wallet is asked, false after it has declined.
+    awaiting: bool,
+}
+
+pub(super) async fn wallet(
+    request: PageRequest,
+    Path(id): Path<String>,
+    Form(step): Form<WalletStep>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let payment = request.node().set_awaiting_wallet(&id, step.awaiting)?;
+            Ok(request.lead(&format!("/payments/{}", payment.id)))
+        })
+        .await
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Reported {
+    hash: String,
+    /// The script reports it, not the user.
+    #[serde(default)]
+    from_wallet: bool,
+    proof: Option<String>,
+}
+
+pub(super) async fn transaction(
+    request: PageRequest,
+    Path(id): Path<String>,
+    Form(sent): Form<Reported>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let hash = (sent.hash.parse().map_err(PayError::from)?, sent.from_wallet);
+            let payment = request
+                .node()
+                .attach_transaction(&id, hash, sent.proof.as_deref())?;
+            Ok(match sent.from_wallet {
+                true => request.lead(&format!("/payments/{}", payment.id)),
+                false => show(&payment),
+            })
+        })
+        .await
+}
+
+pub(super) async fn discard(request: PageRequest, Path(id): Path<String>) -> Response {
+    request
+        .answer(move |request| {
+            request.node().discard_payment(&id)?;
+            Ok(go("/payments"))
+        })
+        .await
+}
+
+fn show(payment: &Payment) -> Response {
+    go(&format!("/payments/{}", payment.id))
+}
