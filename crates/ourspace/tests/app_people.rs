@@ -289,7 +289,7 @@ fn a_slow_host_holds_up_no_other() {
 
 #[test]
 fn handles_are_edited_in_settings_and_shown_as_links() {
-    let node = crate::nodes::Node::new();
+    let node = Node::new();
     node.place
         .run(&["profile", "--pay", "monero=4<b>", "--pay", "paypal=old"])
         .ok();

@@ -10,7 +10,7 @@ use std::{
 use clap::{ArgGroup, Args};
 use ourspace_node::{
     Home,
-    api::{FollowOptions, FollowTarget},
+    api::{FollowOptions, FollowTarget, Who},
     follows,
     mirror::{self, MirrorView, MirrorsView},
 };
