@@ -48,8 +48,8 @@ fn timeline(node: &Node) -> String {
     node.place.run(&["timeline"]).ok().to_owned()
 }
 
-#[test]
-fn a_name_works_wherever_an_address_does() {
+/// Ada, whose verified name is `ada.example`, and Bea. `fan.example` only points to Ada.
+fn ada_with_a_name() -> (Dnsmasq, Node, Node) {
     let mut dns = Dnsmasq::start(&[]).unwrap();
     let (ada, bea) = (Node::of(place(&dns)), Node::of(place(&dns)));
     let advice = ada.place.run(&["name", "claim", "Ada.Example"]);
@@ -63,8 +63,13 @@ fn a_name_works_wherever_an_address_does() {
     ])
     .unwrap();
     assert_eq!(check(&ada.place, "ada.example")["verified"], true);
+    (dns, ada, bea)
+}
+
+#[test]
+fn a_name_is_verified_only_in_both_directions() {
+    let (_dns, ada, bea) = ada_with_a_name();
     assert_eq!(ada.place.json(&["invite"])["name"], "ada.example");
-    // Each direction alone is not enough.
     let one_way = check(&ada.place, "fan.example");
     assert_eq!(
         (&one_way["account"], &one_way["verified"]),
@@ -72,7 +77,13 @@ fn a_name_works_wherever_an_address_does() {
     );
     bea.place.run(&["name", "claim", "ada.example"]).ok();
     assert!(bea.place.json(&["profile"])["verified_name"].is_null());
+    ada.place.run(&["name", "remove", "ada.example"]).ok();
+    assert!(ada.place.json(&["profile"])["verified_name"].is_null());
+}
 
+#[test]
+fn a_name_works_wherever_an_address_does() {
+    let (_dns, ada, bea) = ada_with_a_name();
     ada.post(&["Hello by name"]);
     let invite = format!("ourspace:ada.example?peer={}", ada.listen);
     assert_eq!(bea.place.json(&["follow", &invite])["account"], ada.account);
@@ -107,6 +118,17 @@ fn a_name_works_wherever_an_address_does() {
         program.json("GET /api/v1/names/ada.example", "", "")["verified"],
         true
     );
+}
+
+#[test]
+fn names_are_paid_and_shown_and_dns_may_be_down() {
+    let (mut dns, ada, bea) = ada_with_a_name();
+    ada.post(&["Hello"]);
+    bea.follow("ada.example", &ada);
+    until("the verified name", || {
+        timeline(&bea).contains("@ada.example")
+    });
+    let guest = Guest::enter(&bea.app);
     let mut chain = Chain::start(&[]);
     chain.join(&bea.place);
     assert_eq!(
@@ -222,13 +244,11 @@ fn look_alikes_and_names_that_move_raise_warnings() {
     assert!(chain.received(STRANGER).is_empty());
 }
 
-#[test]
-fn a_website_names_an_account_and_sources_must_agree() {
+/// Serves Ada's exported site and some home pages over HTTPS, and puts their records in DNS.
+fn websites(dns: &mut Dnsmasq, ada: &Place) -> Lines {
     // Port 443 of a loopback address that no other test run uses.
     let [.., high, low] = std::process::id().to_be_bytes();
-    let (ip, mut dns) = (format!("127.77.{high}.{low}"), Dnsmasq::start(&[]).unwrap());
-    let (ada, mut bea) = (place(&dns), place(&dns));
-    let (own, root) = (account(&ada), ada.folder());
+    let (ip, own, root) = (format!("127.77.{high}.{low}"), account(ada), ada.folder());
     ada.run(&["profile", "--claim-name", "site.example"]).ok();
     ada.run(&["post", "From my site"]).ok();
     ada.run(&["export", "site.example"]).ok();
@@ -269,7 +289,14 @@ fn a_website_names_an_account_and_sources_must_agree() {
         "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAeD",
     ));
     dns.replace(&records).unwrap();
+    server
+}
 
+#[test]
+fn a_website_names_an_account_and_sources_must_agree() {
+    let mut dns = Dnsmasq::start(&[]).unwrap();
+    let (ada, mut bea) = (place(&dns), place(&dns));
+    let (_server, own, root) = (websites(&mut dns, &ada), account(&ada), ada.folder());
     assert!(
         check(&bea, "site.example")["account"].is_null(),
         "the certificate is not trusted yet"

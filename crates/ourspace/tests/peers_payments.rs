@@ -1,6 +1,6 @@
 //! Payments from the CLI and the API on anvil. viem reads back every transfer.
 
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 
@@ -134,6 +134,16 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
             .refused(2)
             .contains("not an account")
     );
+    assert_eq!(
+        chain.call("rpc", json!(["eth_getTransactionCount", own, "pending"])),
+        "0x0"
+    );
+}
+
+#[test]
+fn nothing_is_sent_without_consent_or_to_another_chain() {
+    let (mut chain, place) = (Chain::start(&[]), Place::new());
+    let own = chain.join(&place);
     let unasked = place.run(&["pay", STRANGER, "1"]);
     assert!(unasked.refused(2).contains(STRANGER) && unasked.err.contains("Total"));
     let mut wrong = place.command(&["pay", STRANGER, "1", "--yes"]);
@@ -158,8 +168,23 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
     assert!(payments(&place).is_empty());
 }
 
-/// Every RPC request of a tip is a step: the command is killed just before the chain gets it, and
-/// just after.
+/// Kills a command with SIGKILL at a step. Each RPC request is two steps: just before the chain gets
+/// it, and just after. False if the command ended before that step.
+fn kill_at(chain: &mut Chain, mut command: Command, step: usize) -> bool {
+    chain.call(
+        "configure",
+        json!([{ "hold": step / 2, "forward": step % 2 == 1 }]),
+    );
+    let (mut child, mut held) = (command.stdout(Stdio::null()).spawn().unwrap(), false);
+    until("the step or the end", || {
+        held = chain.call("proxy", json!([]))["held"] == true;
+        held || child.try_wait().unwrap().is_some()
+    });
+    child.kill().unwrap();
+    child.wait().unwrap();
+    held
+}
+
 #[test]
 fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
     let (mut chain, mut ada, mut bea) = (Chain::start(&[]), Node::new(), Node::new());
@@ -180,23 +205,7 @@ fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
     ];
     let (mut made, mut resumed) = (0, 0);
     for step in 0.. {
-        chain.call(
-            "configure",
-            json!([{ "hold": step / 2, "forward": step % 2 == 1 }]),
-        );
-        let mut child = bea
-            .place
-            .command(&arguments)
-            .stdout(Stdio::null())
-            .spawn()
-            .unwrap();
-        let mut held = false;
-        until("the step or the end", || {
-            held = chain.call("proxy", json!([]))["held"] == true;
-            held || child.try_wait().unwrap().is_some()
-        });
-        child.kill().unwrap();
-        child.wait().unwrap();
+        let held = kill_at(&mut chain, bea.place.command(&arguments), step);
         made += 1;
         if !held {
             break;
@@ -326,8 +335,14 @@ fn a_token_prepares_a_payment_but_cannot_sign_it() {
             .status,
         422
     );
+}
 
-    // Another wallet pays, and the program reports it.
+#[test]
+fn a_program_reports_the_transaction_of_another_wallet() {
+    let (mut chain, node) = (Chain::start(&[]), Node::new());
+    chain.join(&node.place);
+    let guest = Guest::enter(&node.app);
+    let program = Program::new(&guest, &[("name", "shop"), ("writes", "1")]);
     let draft = json!({ "to": STRANGER, "amount": "3" }).to_string();
     let id = program.json("POST /api/v1/payments", "", &draft)["id"].clone();
     let mut report = |ether: &str| {

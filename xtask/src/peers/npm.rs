@@ -37,7 +37,7 @@ pub(super) fn modules() -> Result<Part> {
         (
             "npm",
             "npm, with Node.js 22",
-            "240 MB download, 780 MB on disk",
+            "270 MB download, 900 MB on disk",
         ),
         &FILES,
         put,

@@ -228,10 +228,10 @@ impl Payment {
         self.asset.format(self.amount)
     }
 
-    /// The highest possible fee, with its symbol.
+    /// The highest possible fee, rounded up to three digits, with its symbol.
     #[must_use]
     pub fn fee_text(&self) -> String {
-        Asset::native(&self.chain).format(self.quote.estimate.fee.max())
+        Asset::native(&self.chain).format(self.shown_fee())
     }
 
     /// The amount plus the highest possible fee.
@@ -239,8 +239,16 @@ impl Payment {
     pub fn total_text(&self) -> String {
         match self.asset.token {
             Some(_) => format!("{} + {}", self.amount_text(), self.fee_text()),
-            None => self.asset.format(self.native_total()),
+            None => self
+                .asset
+                .format(self.amount.saturating_add(self.shown_fee())),
         }
+    }
+
+    fn shown_fee(&self) -> Units {
+        let Units(fee) = self.quote.estimate.fee.max();
+        let step = 10_u128.pow(fee.checked_ilog10().unwrap_or(0).saturating_sub(2));
+        Units(fee.div_ceil(step).saturating_mul(step))
     }
 
     fn native_total(&self) -> Units {

@@ -72,7 +72,7 @@ pub(crate) fn send(
         Ok((payment, true))
     })?;
     match is_new {
-        true => Ok(track::submit(online, &chain, payment)),
+        true => Ok(track::submit(online, &chain, payment, true)),
         false => Ok(payment),
     }
 }

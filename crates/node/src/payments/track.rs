@@ -28,15 +28,15 @@ pub(crate) fn current_chain(online: Online<'_>, payment: &Payment) -> Result<Cha
     Ok(current.unwrap_or_else(|| payment.chain.clone()))
 }
 
-/// The first broadcast. Whatever goes wrong, the stored transaction is tracked further.
-pub(super) fn submit(online: Online<'_>, chain: &Chain, payment: Payment) -> Payment {
-    broadcast(online, chain, &payment, true).unwrap_or_else(|error| {
+/// Broadcasts a stored transaction, which is tracked further whatever goes wrong. A rejection fails
+/// the payment only if it `counts`, and the endpoint does not have the transaction after all.
+pub(super) fn submit(online: Online<'_>, chain: &Chain, payment: Payment, counts: bool) -> Payment {
+    broadcast(online, chain, &payment, counts).unwrap_or_else(|error| {
         tracing::warn!(%error, "could not broadcast a payment; it will be retried");
         payment
     })
 }
 
-/// A rejection fails the payment only if it `counts`, and the endpoint does not have it after all.
 fn broadcast(
     online: Online<'_>,
     chain: &Chain,
@@ -92,7 +92,7 @@ pub(crate) fn refresh(
             give_up(online, &payment, why.to_owned())
         }
         (TxState::Unknown, Status::Pending) if resend => {
-            broadcast(online, chain, &payment, age > PROPAGATION)
+            Ok(submit(online, chain, payment, age > PROPAGATION))
         }
         // Storing it again takes it out of the index.
         _ if !payment.is_open(online.now) => {

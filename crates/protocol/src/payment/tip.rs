@@ -1,4 +1,4 @@
-//! Tips: likes that claim a payment to the post's author (spec 9.3).
+//! Tips: likes that claim a payment to the post's author (spec 9.2).
 
 use std::collections::BTreeMap;
 

@@ -107,7 +107,6 @@ const functions = {
     const { transactionHash } = await mined(wallet.sendTransaction(request))
     return { hash: transactionHash, time: performance.now() - start }
   },
-  sign: (message) => account.signMessage({ message }),
   // Registers NAME.eth in the real ENS registry and public resolver. Returns the registry.
   async register(name, address) {
     ens ??= await deployEns()
