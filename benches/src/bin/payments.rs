@@ -2,7 +2,6 @@
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{
-    net::UdpSocket,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -29,8 +28,6 @@ use tokio_util::sync::CancellationToken;
 
 const ROUNDS: usize = 100;
 const RECIPIENT: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
-/// A query for the TXT record of `_ourspace.ada.example` (RFC 1035, 4.1).
-const QUERY: &[u8] = b"\0\x01\x01\0\0\x01\0\0\0\0\0\0\x09_ourspace\x03ada\x07example\0\0\x10\0\x01";
 
 struct Adapters(Services, Instant);
 
@@ -125,11 +122,7 @@ fn payments(node: &Node, key: &SecretKey, anvil: &mut Anvil) -> Result<(f64, f64
 
 /// The medians of alternating lookups. Each of ours must be exactly one query.
 fn lookups(node: &Node, dns: &Dnsmasq) -> Result<(f64, f64)> {
-    let (name, socket) = (
-        Who::Name("ada.example".parse()?),
-        UdpSocket::bind("127.0.0.1:0")?,
-    );
-    socket.set_read_timeout(Some(Duration::from_secs(5)))?;
+    let name = Who::Name("ada.example".parse()?);
     let (mut ours, mut bare) = (Vec::new(), Vec::new());
     for _ in 0..ROUNDS {
         let start = Instant::now();
@@ -137,8 +130,7 @@ fn lookups(node: &Node, dns: &Dnsmasq) -> Result<(f64, f64)> {
         ours.push(millis(start));
         ensure!(account.to_string() == RECIPIENT, "{account}");
         let start = Instant::now();
-        socket.send_to(QUERY, dns.address)?;
-        socket.recv(&mut [0; 512])?;
+        dns.ask_txt("_ourspace.ada.example")?;
         bare.push(millis(start));
     }
     ensure!(dns.queries()? == 2 * ROUNDS, "a lookup was not one query");

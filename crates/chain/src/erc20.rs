@@ -25,9 +25,8 @@ pub(crate) fn balance_call(token: Account, owner: Account) -> Request {
     view(address(token), balanceOfCall { owner }.abi_encode())
 }
 
-pub(crate) fn balance(rpc: &Rpc<'_>, token: Account, reply: Reply) -> Result<Units, ChainError> {
-    let balance = rpc.returned::<balanceOfCall>(reply)?.map(units);
-    balance.ok_or_else(|| ChainError::Other(format!("{token} is not a token on this network")))
+pub(crate) fn balance(rpc: &Rpc<'_>, reply: Reply) -> Result<Option<Units>, ChainError> {
+    Ok(rpc.returned::<balanceOfCall>(reply)?.map(units))
 }
 
 /// Reads a token's decimals and symbol. One without a usable symbol is named by its address.

@@ -58,7 +58,10 @@ pub(crate) async fn estimate(
         .await?;
     let native_balance = units(rpc.value(native)?);
     let (balance, typical) = match transfer.token {
-        Some(token) => (erc20::balance(rpc, token, held)?, TOKEN_GAS),
+        Some(token) => {
+            let absent = || ChainError::Other(format!("{token} is not a token on this network"));
+            (erc20::balance(rpc, held)?.ok_or_else(absent)?, TOKEN_GAS)
+        }
         None => (native_balance, TRANSFER_GAS),
     };
     let gas = gas_limit(rpc, gas, balance >= transfer.amount)?.unwrap_or(typical);

@@ -63,7 +63,7 @@ impl Ethereum for Client {
         at: &'a Endpoint,
         account: Account,
         tokens: &'a [Account],
-    ) -> Call<'a, Vec<Units>> {
+    ) -> Call<'a, Vec<Option<Units>>> {
         Box::pin(async move {
             let rpc = self.rpc(at);
             let native = ("eth_getBalance", json!([address(account), "latest"]));
@@ -74,10 +74,8 @@ impl Ethereum for Client {
             let mut replies = replies.await?.into_iter();
             let native = replies
                 .next()
-                .map(|reply| rpc.value::<U256>(reply).map(units));
-            let held = replies
-                .zip(tokens)
-                .map(|(reply, token)| erc20::balance(&rpc, *token, reply));
+                .map(|reply| Ok(Some(units(rpc.value::<U256>(reply)?))));
+            let held = replies.map(|reply| erc20::balance(&rpc, reply));
             native.into_iter().chain(held).collect()
         })
     }

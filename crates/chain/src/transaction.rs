@@ -22,11 +22,12 @@ const KNOWN: [&str; 4] = [
     "alreadyknown",
     "known transaction",
 ];
+/// Errors that mean that another transaction has taken its place.
+const NONCE_USED: [&str; 2] = ["nonce too low", "replacement"];
 /// Errors that are about the transaction itself. After any other one, such as a rate limit, it may
 /// still have been accepted.
-const INVALID: [&str; 9] = [
+const INVALID: [&str; 8] = [
     "insufficient funds",
-    "nonce too low",
     "underpriced",
     "less than block base fee",
     "exceeds the configured cap",
@@ -103,6 +104,7 @@ pub(crate) async fn broadcast(rpc: &Rpc<'_>, tx: &SignedTx) -> Result<(), ChainE
         .await?
     {
         Ok(_) => Ok(()),
+        Err(fault) if fault.mentions(&NONCE_USED) => Err(ChainError::NonceUsed(fault.text())),
         Err(fault) if fault.mentions(&INVALID) => Err(ChainError::Rejected(fault.text())),
         Err(fault) if fault.mentions(&KNOWN) => Ok(()),
         Err(fault) => Err(rpc.unavailable(fault.text())),

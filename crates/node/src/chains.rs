@@ -258,6 +258,15 @@ pub(crate) fn all(reader: &Reader<'_>) -> Result<Vec<Chain>, StoreError> {
     Ok(reader.setting(CHAINS)?.unwrap_or_else(built_in))
 }
 
+/// Whether an address is a token's contract on any configured or built-in network.
+pub(crate) fn is_token(reader: &Reader<'_>, address: Account) -> Result<bool, StoreError> {
+    let mut tokens = all(reader)?
+        .into_iter()
+        .chain(built_in())
+        .flat_map(|chain| chain.tokens);
+    Ok(tokens.any(|token| token.address == address))
+}
+
 /// Whether the user has ever used a payment feature. Until then nothing calls an RPC endpoint in
 /// the background.
 pub(crate) fn in_use(reader: &Reader<'_>) -> Result<bool, StoreError> {

@@ -30,6 +30,8 @@ pub enum Warning {
         /// The account that it points to now.
         account: Account,
     },
+    /// The same payment was recently replaced by another transaction, which may have paid it.
+    MaybePaid,
     /// The fee may exceed 0.01 of the native currency.
     HighFee,
     /// The name points to the account, but no stored profile of it claims the name.
@@ -77,6 +79,10 @@ impl fmt::Display for Warning {
                     "{name} used to point to {previous}, but now points to {account}"
                 )
             }
+            Self::MaybePaid => f.write_str(
+                "you sent the same payment in the last day, and another transaction replaced it; \
+                 check whether that one has paid it",
+            ),
             Self::HighFee => f.write_str("the network fee is unusually high"),
             Self::UnverifiedName { name } => write!(
                 f,

@@ -52,6 +52,7 @@ mod peers_lab;
 mod peers_names;
 mod peers_payments;
 mod peers_payments_app;
+mod peers_payments_retries;
 mod peers_schemas;
 mod peers_site;
 mod peers_tips;

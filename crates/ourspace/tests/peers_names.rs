@@ -129,6 +129,14 @@ fn names_are_paid_and_shown_and_dns_may_be_down() {
         timeline(&bea).contains("@ada.example")
     });
     let guest = Guest::enter(&bea.app);
+    // Testing again asks the website again, however often it has failed.
+    for _ in 0..5 {
+        assert!(
+            guest
+                .page("/settings/name?name=ada.example")
+                .contains("could not resolve")
+        );
+    }
     let mut chain = Chain::start(&[]);
     chain.join(&bea.place);
     assert_eq!(
@@ -335,7 +343,7 @@ fn a_website_names_an_account_and_sources_must_agree() {
     assert!(chain.received(&own).is_empty() && chain.received(STRANGER).is_empty());
     assert_eq!(
         bea.json(&["follow", "blog.example"])["url"],
-        "https://blog.example/"
+        "https://blog.example"
     );
 
     // No peer has the feed: it comes from the site.

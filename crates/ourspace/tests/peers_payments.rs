@@ -1,7 +1,5 @@
 //! Payments from the CLI and the API on anvil. viem reads back every transfer.
 
-use std::process::{Command, Stdio};
-
 use serde_json::{Value, json};
 
 use crate::{
@@ -74,6 +72,9 @@ fn a_chain_without_eip_1559_gets_legacy_transactions() {
         &[STRANGER, "0.25", "--chain", "base", "--rpc", &chain.0.url],
     );
     assert_eq!(paid["chain"], "Base");
+    // USDC has no contract here, which hides no other balance.
+    let wallet = place.json(&["balance", "--rpc", &chain.0.url]);
+    assert!(text(&wallet["chains"][0]["balances"][0]["amount"]).starts_with("0.74"));
     let sent = chain.call("rpc", json!(["eth_getTransactionByHash", paid["tx_hash"]]));
     assert_eq!([&sent["type"], &sent["chainId"]], ["0x0", "0x2105"]);
     assert_eq!(chain.received(STRANGER), ["0.25 ETH"]);
@@ -82,11 +83,8 @@ fn a_chain_without_eip_1559_gets_legacy_transactions() {
 #[test]
 fn bad_input_gets_a_clear_error_and_moves_no_money() {
     let (mut chain, place) = (Chain::start(&[]), Place::new());
-    let (own, url, token) = (
-        chain.join(&place),
-        chain.0.url.clone(),
-        chain.0.token.clone(),
-    );
+    let own = chain.join(&place);
+    let (url, token) = (chain.0.url.clone(), chain.0.token.clone());
     let feed = place.json(&["follow", "https://example.org/feed.xml"])["account"].clone();
     let request = format!("ethereum:{token}@31337/transfer?address={STRANGER}&uint256=1");
     for (arguments, error) in [
@@ -111,6 +109,10 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
         ("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAeD 1", "checksum"),
         (&format!("0x{} 1", "0".repeat(40)), "zero address"),
         (&format!("{token} 1"), "token's contract"),
+        (
+            "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913 1",
+            "token's contract",
+        ),
         (&format!("{} 1", text(&feed)), "web feed"),
         (&format!("{request} 1"), "its recipient is 0x5290"),
         (
@@ -168,120 +170,6 @@ fn nothing_is_sent_without_consent_or_to_another_chain() {
     assert!(payments(&place).is_empty());
 }
 
-/// Kills a command with SIGKILL at a step. Each RPC request is two steps: just before the chain gets
-/// it, and just after. False if the command ended before that step.
-fn kill_at(chain: &mut Chain, mut command: Command, step: usize) -> bool {
-    chain.call(
-        "configure",
-        json!([{ "hold": step / 2, "forward": step % 2 == 1 }]),
-    );
-    let (mut child, mut held) = (command.stdout(Stdio::null()).spawn().unwrap(), false);
-    until("the step or the end", || {
-        held = chain.call("proxy", json!([]))["held"] == true;
-        held || child.try_wait().unwrap().is_some()
-    });
-    child.kill().unwrap();
-    child.wait().unwrap();
-    held
-}
-
-#[test]
-fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
-    let (mut chain, mut ada, mut bea) = (Chain::start(&[]), Node::new(), Node::new());
-    let post = ada.post(&["Worth a tip"]);
-    bea.follow(&ada.account, &ada);
-    until("the post", || !bea.texts(&ada.account).is_empty());
-    ada.kill();
-    bea.kill();
-    chain.join(&bea.place);
-    let arguments = [
-        "pay",
-        &ada.account,
-        "0.1",
-        "--post",
-        &post,
-        "--yes",
-        "--json",
-    ];
-    let (mut made, mut resumed) = (0, 0);
-    for step in 0.. {
-        let held = kill_at(&mut chain, bea.place.command(&arguments), step);
-        made += 1;
-        if !held {
-            break;
-        }
-        chain.call("configure", json!([{}]));
-        let again = bea.place.run(&arguments).json();
-        assert_eq!(
-            [&again["status"], &again["announcement"]],
-            ["confirmed", "published"]
-        );
-        resumed += usize::from(again["resumed"] == true);
-        assert_eq!(chain.received(&ada.account).len(), made, "step {step}");
-    }
-    assert!(resumed >= 4 && made > resumed + 1, "{resumed} of {made}");
-    let transfers = chain.call("transfers", json!([ada.account]));
-    let on_chain: Vec<&Value> = list(&transfers).iter().map(|one| &one[0]).collect();
-    let history = payments(&bea.place);
-    assert_eq!(
-        on_chain,
-        history
-            .iter()
-            .rev()
-            .map(|one| &one["tx_hash"])
-            .collect::<Vec<_>>()
-    );
-    ada.start();
-    bea.start();
-    bea.dial(&ada);
-    let tips = || {
-        ada.unread()
-            .iter()
-            .filter(|one| one["tip"].is_object())
-            .count()
-    };
-    until("one notification for each tip", || tips() == made);
-}
-
-#[test]
-fn payments_survive_slow_blocks_and_endpoints_that_fail() {
-    let (mut chain, place) = (Chain::start(&[]), Place::new());
-    chain.join(&place);
-    let status = |amount: &str| {
-        let done = place.run(&["pay", STRANGER, amount, "--yes", "--json", "--wait", "0"]);
-        serde_json::from_str::<Value>(&done.out).unwrap()["status"].clone()
-    };
-    // A real rejection fails the payment, and frees its nonce.
-    chain.call(
-        "configure",
-        json!([{ "reject": "insufficient funds for gas" }]),
-    );
-    assert_eq!(status("1"), "failed");
-    // Any other error may hide a success, so the same bytes are sent again later.
-    chain.call("rpc", json!(["evm_setAutomine", false]));
-    chain.call("configure", json!([{ "reject": "rate limited" }]));
-    assert_eq!([status("2"), status("2"), status("3")], ["pending"; 3]);
-    chain.call("configure", json!([{}]));
-    chain.call("rpc", json!(["evm_setAutomine", true]));
-    let node = Node::of(place);
-    until("the node's rebroadcast", || {
-        chain.received(STRANGER) == ["2 ETH", "3 ETH"]
-    });
-    let statuses = || {
-        payments(&node.place)
-            .iter()
-            .map(|one| one["status"].clone())
-            .collect::<Vec<_>>()
-    };
-    assert_eq!(statuses(), ["confirmed", "confirmed", "failed"]);
-    // An endpoint that reports a rejection although it took the transaction.
-    chain.call(
-        "configure",
-        json!([{ "reject": "nonce too low", "forward": true }]),
-    );
-    assert_eq!(pay(&node.place, &[STRANGER, "0.5"])["status"], "confirmed");
-}
-
 #[test]
 fn a_token_prepares_a_payment_but_cannot_sign_it() {
     let (mut chain, node) = (Chain::start(&[]), Node::new());
@@ -290,6 +178,11 @@ fn a_token_prepares_a_payment_but_cannot_sign_it() {
     let program = Program::new(&guest, &[("name", "shop"), ("writes", "1")]);
     let draft = json!({ "to": STRANGER, "amount": "0.25" }).to_string();
     let prepared = program.json("POST /api/v1/payments", "", &draft);
+    // As after the Back button: there is still only one payment to confirm.
+    assert_eq!(
+        program.json("POST /api/v1/payments", "", &draft)["id"],
+        prepared["id"]
+    );
     schema::holds("payment", &prepared);
     assert_eq!(prepared["status"], "prepared");
     assert_eq!(
@@ -351,7 +244,25 @@ fn a_program_reports_the_transaction_of_another_wallet() {
         program.json(&line, "", &json!({ "tx_hash": hash }).to_string())
     };
     assert!(text(&report("2")["detail"]).contains("does not match"));
-    assert_eq!(report("3")["status"], "confirmed");
+    chain.call("rpc", json!(["evm_setAutomine", false]));
+    let path = format!("/payments/{}", text(&id));
+    let paste = |hash: &str| {
+        guest
+            .send(&format!("{path}/transaction"), &[("hash", hash)])
+            .status
+    };
+    let status = || program.json(&format!("GET /api/v1{path}"), "", "")["status"].clone();
+    // A hash that is not mined yet is kept, and checked later.
+    for (ether, outcome) in [("2", "failed"), ("3", "confirmed")] {
+        let hash = chain.call("submit", json!([STRANGER, ether]));
+        assert_eq!(
+            paste(&format!("https://etherscan.io/tx/{}", text(&hash))),
+            303
+        );
+        assert_eq!(status(), "pending");
+        chain.call("rpc", json!(["evm_mine"]));
+        assert_eq!(status(), outcome);
+    }
     schema::holds("payments", &program.json("GET /api/v1/payments", "", ""));
     schema::holds(
         "balance",

@@ -72,8 +72,16 @@ impl Client {
     pub fn new(net: Arc<dyn Net>, more: &[CertificateDer<'_>]) -> io::Result<Self> {
         Ok(Self {
             connector: Connector::new(net, more)?,
-            pool: Pool::new(CONNECTIONS),
+            pool: Pool::new(CONNECTIONS, true),
         })
+    }
+
+    /// A client for requests that a user is waiting for: it tries a host again at once after a
+    /// failure. It still obeys `Retry-After`.
+    #[must_use]
+    pub fn without_backoff(self) -> Self {
+        let pool = Pool::new(CONNECTIONS, false);
+        Self { pool, ..self }
     }
 
     /// Asks (GET). Any status is an answer, but for the redirects that were followed.

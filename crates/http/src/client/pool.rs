@@ -46,14 +46,17 @@ struct Hosts {
 #[derive(Debug)]
 pub(super) struct Pool {
     seats: usize,
+    /// Whether a host that has failed is left alone for a while.
+    backs_off: bool,
     hosts: Mutex<Hosts>,
 }
 
 impl Pool {
     /// With so many connections to a host at once.
-    pub(super) fn new(seats: usize) -> Arc<Self> {
+    pub(super) fn new(seats: usize, backs_off: bool) -> Arc<Self> {
         Arc::new(Self {
             seats: seats.max(1),
+            backs_off,
             hosts: Mutex::default(),
         })
     }
@@ -102,7 +105,8 @@ impl Pool {
         if let Some(host) = self.hosts().known.get_mut(origin) {
             match deed {
                 Deed::Answered => host.backoff.answered(),
-                Deed::Failed => host.backoff.failed(now),
+                Deed::Failed if self.backs_off => host.backoff.failed(now),
+                Deed::Failed => {}
                 Deed::Refused(wait) => host.backoff.asked(now, wait),
             }
         }

@@ -8,7 +8,11 @@ use ourspace_protocol::{
 };
 use ourspace_store::StoreError;
 
-use super::{daemon::Wake, node::Node, target::FollowTarget};
+use super::{
+    daemon::Wake,
+    node::Node,
+    target::{FollowTarget, Who},
+};
 use crate::{
     follows::{self, AccountOptions, FollowError},
     home::HomeError,
@@ -153,7 +157,7 @@ impl Node {
             (None, Ok((account, sources))) => {
                 options
                     .locations
-                    .extend(sources.contains(&Source::Site).then_some(url));
+                    .extend(sources.contains(&Source::Site).then(|| format!("{url}/")));
                 account
             }
             (None, Err(error @ (LookupError::Conflict(..) | LookupError::Read(_)))) => {
@@ -240,7 +244,7 @@ impl Node {
             FollowTarget::Account(account) => Followee::Account(*account),
             FollowTarget::Invite(link) => Followee::Account(link.account),
             FollowTarget::Name(name, _) => cache::followed(&home.store().read()?, name)?
-                .map_or_else(|| Followee::Feed(website(name)), Followee::Account),
+                .map_or_else(|| Followee::Feed(website(name) + "/"), Followee::Account),
         };
         match &followee {
             Followee::Feed(url) => webfeeds::unfollow(home, now, url)?,
@@ -251,6 +255,27 @@ impl Node {
         }
         self.daemon().wake(Wake::Changed);
         Ok(followee)
+    }
+
+    /// A target as an entry of the public follow list. A domain that names no account is its website.
+    ///
+    /// # Errors
+    /// [`FollowsError`].
+    pub fn followee(&self, target: &FollowTarget) -> Result<Followee, FollowsError> {
+        let url = match target {
+            FollowTarget::Account(account) => return Ok(Followee::Account(*account)),
+            FollowTarget::Invite(link) => return Ok(Followee::Account(link.account)),
+            FollowTarget::WebFeed(url) => url.clone(),
+            FollowTarget::Name(name, _) => match self.account_of(&Who::Name(name.clone())) {
+                Ok(account) => return Ok(Followee::Account(account)),
+                Err(error @ LookupError::Conflict(..)) => return Err(error.into()),
+                Err(error) if name.is_ens() => return Err(error.into()),
+                Err(_) => website(name),
+            },
+        };
+        Ok(Followee::Feed(
+            clean::url(&url).ok_or(WebFeedError::Address(url))?,
+        ))
     }
 
     /// Searches for a followed account again now.
@@ -294,7 +319,7 @@ impl Node {
 }
 
 fn website(name: &Name) -> String {
-    format!("https://{name}/")
+    format!("https://{name}")
 }
 
 fn quiet(options: &FollowOptions, before: bool) -> Result<bool, FollowsError> {

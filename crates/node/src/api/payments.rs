@@ -158,7 +158,7 @@ impl Node {
     }
 
     /// Records the transaction with which another wallet made a payment. Unless the hash is the
-    /// answer `from_wallet` to our request, it must be confirmed on chain. `proof` is that wallet's
+    /// answer `from_wallet` to our request, it must turn out to be this transfer. `proof` is that wallet's
     /// signature of [`Tip::statement`](ourspace_protocol::payment::Tip::statement).
     ///
     /// # Errors
@@ -172,12 +172,12 @@ impl Node {
         external::attach(self.online()?, id, (hash, from_wallet), proof)
     }
 
-    /// Deletes a payment that has no transaction.
+    /// Deletes a payment that has no transaction, or notes that another wallet has canceled it.
     ///
     /// # Errors
     /// [`PayError::Sent`], [`PayError::Unknown`].
     pub fn discard_payment(&self, id: &str) -> Result<(), PayError> {
-        ledger::discard(self.home(), id)
+        ledger::discard(self.home(), id, self.now())
     }
 
     /// A transfer in the forms that wallets take. It needs no network.

@@ -171,5 +171,6 @@ pub(crate) fn warnings(
             }
         }
     }
+    warnings.sort_by_key(|warning| matches!(warning, Warning::LookAlike { .. }));
     Ok(warnings)
 }

@@ -25,9 +25,9 @@ pub struct ChainBalances {
     pub chain: String,
     /// Its chain ID.
     pub chain_id: u64,
-    /// The native currency, then the listed tokens. Empty after an error.
+    /// The native currency, then the listed tokens. Empty if the endpoint failed.
     pub balances: Vec<Balance>,
-    /// Why they are not known.
+    /// Why some or all are missing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
@@ -59,21 +59,29 @@ async fn of_chain(online: Online<'_>, chain: &Chain, own: Account) -> ChainBalan
         .ethereum()
         .balances(&chain.endpoint, own, &tokens)
         .await;
-    let error = held.as_ref().err().map(ToString::to_string);
+    let mut error = held.as_ref().err().map(ToString::to_string);
     let tokens = chain.tokens.iter().cloned().map(Asset::from);
-    let assets = [Asset::native(chain)].into_iter().chain(tokens);
-    let balances = assets
-        .zip(held.unwrap_or_default())
-        .map(|(asset, units)| Balance {
-            amount: units.format(asset.decimals),
-            asset: asset.symbol,
-            token: asset.token,
-            units,
-        });
+    let (assets, mut balances) = ([Asset::native(chain)].into_iter().chain(tokens), Vec::new());
+    for (asset, units) in assets.zip(held.unwrap_or_default()) {
+        match units {
+            Some(units) => balances.push(Balance {
+                amount: units.format(asset.decimals),
+                asset: asset.symbol,
+                token: asset.token,
+                units,
+            }),
+            None => {
+                error = Some(format!(
+                    "{} has no working contract on this network",
+                    asset.symbol
+                ))
+            }
+        }
+    }
     ChainBalances {
         chain: chain.name.clone(),
         chain_id: chain.id(),
-        balances: balances.collect(),
+        balances,
         error,
     }
 }

@@ -33,7 +33,7 @@ pub(crate) fn set_awaiting(
 /// Records a payment's transaction, and the `proof` for a tip from another address.
 ///
 /// A hash `from_wallet` answers our own request, so it is stored without asking the chain. Any
-/// other must be a mined transaction with exactly this transfer.
+/// other must have exactly this transfer, which is checked now or once it is mined.
 pub(crate) fn attach(
     online: Online<'_>,
     id: &str,
@@ -53,15 +53,16 @@ pub(crate) fn attach(
     }
     let answers_request = from_wallet && payment.progress.status == Status::AwaitingWallet;
     if !answers_request && payment.progress.tx_hash != Some(hash) {
-        check_mined(online, &payment, hash)?;
+        check_entered(online, &payment, hash)?;
     }
     ledger::update(online.home, (id, online.now), |payment| {
         let progress = &mut payment.progress;
         if progress.tx_hash != Some(hash) {
             // A wallet's transaction gets another hash when the user speeds it up.
-            if progress.signed.is_some() || progress.fee.is_some() {
+            if progress.fee.is_some() {
                 return Err(PayError::Sent);
             }
+            (progress.signed, progress.entered) = (None, !answers_request);
             (progress.status, progress.since) = (Status::Pending, online.now);
             (progress.tx_hash, progress.error) = (Some(hash), None);
         }
@@ -74,12 +75,16 @@ pub(crate) fn attach(
     })
 }
 
-fn check_mined(online: Online<'_>, payment: &Payment, hash: TxHash) -> Result<(), PayError> {
+/// A transaction that we signed is given up only for one that is known to have paid.
+fn check_entered(online: Online<'_>, payment: &Payment, hash: TxHash) -> Result<(), PayError> {
     let chain = track::current_chain(online, payment)?;
     let TxState::Mined(mined) =
         online.call(online.ethereum().transaction(&chain.endpoint, hash))?
     else {
-        return Err(PayError::NotMined);
+        return match payment.progress.signed {
+            Some(_) => Err(PayError::NotMined),
+            None => Ok(()),
+        };
     };
     match mined
         .transfers

@@ -2,7 +2,7 @@
 
 use std::hash::{BuildHasher as _, RandomState};
 
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{payment::TxHash, time::Millis};
 use ourspace_store::{Reader, StoreError, Writer};
 
 use super::{
@@ -85,6 +85,9 @@ pub(super) fn update(
 /// Stores a prepared payment, and drops old ones that were never sent.
 pub(crate) fn add(home: &Home, payment: &Payment, now: Millis) -> Result<(), PayError> {
     home.write(|writer| {
+        if stored(writer, &payment.id)?.is_some_and(|old| old.progress.status != Status::Prepared) {
+            return Err(PayError::Sent);
+        }
         let all: Vec<Payment> = writer.settings_under(PAYMENTS)?;
         let prepared = all
             .iter()
@@ -92,22 +95,45 @@ pub(crate) fn add(home: &Home, payment: &Payment, now: Millis) -> Result<(), Pay
             .filter(|old| old.progress.status == Status::Prepared);
         for (newer, old) in prepared.enumerate() {
             if newer + 1 >= MAX_PREPARED || old.progress.since + DAY < now {
-                writer.remove_setting(&format!("{PAYMENTS}{}", old.id))?;
+                remove(writer, &old.id)?;
             }
         }
         Ok(put(writer, payment, now)?)
     })
 }
 
-/// Deletes a payment for which there is no transaction.
-pub(crate) fn discard(home: &Home, id: &str) -> Result<(), PayError> {
+/// Deletes a payment that has no transaction. One that another wallet has canceled fails, but is
+/// still watched.
+pub(crate) fn discard(home: &Home, id: &str, now: Millis) -> Result<(), PayError> {
     home.write(|writer| {
-        let payment = stored(writer, id)?.ok_or(PayError::Unknown)?;
-        match payment.progress.tx_hash {
-            Some(_) => Err(PayError::Sent),
-            None => Ok(writer.remove_setting(&format!("{PAYMENTS}{id}"))?),
+        let mut payment = stored(writer, id)?.ok_or(PayError::Unknown)?;
+        let progress = &mut payment.progress;
+        match (progress.tx_hash, &progress.signed, progress.status) {
+            (None, ..) => Ok(remove(writer, id)?),
+            (Some(_), None, Status::Pending) => {
+                progress.status = Status::Failed;
+                progress.error = Some("canceled in the wallet".to_owned());
+                Ok(put(writer, &payment, now)?)
+            }
+            _ => Err(PayError::Sent),
         }
     })
+}
+
+fn remove(writer: &Writer<'_>, id: &str) -> Result<(), StoreError> {
+    writer.remove_setting(&format!("{OPEN}{id}"))?;
+    writer.remove_setting(&format!("{PAYMENTS}{id}"))
+}
+
+/// Drops a rejected attempt that was signed again to the same bytes, so that one transaction is not
+/// listed as two payments.
+pub(super) fn drop_attempt(writer: &Writer<'_>, hash: TxHash) -> Result<(), StoreError> {
+    for id in writer.settings_under::<String>(OPEN)? {
+        if stored(writer, &id)?.is_some_and(|old| old.progress.tx_hash == Some(hash)) {
+            remove(writer, &id)?;
+        }
+    }
+    Ok(())
 }
 
 /// Notes that the user has seen the outcome in `shown`.

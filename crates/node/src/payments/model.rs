@@ -116,6 +116,8 @@ pub enum Status {
     Confirmed,
     /// The money has not moved.
     Failed,
+    /// Another transaction with its nonce took its place, and may have paid the same.
+    Replaced,
     /// A received tip has not been checked on chain.
     Unconfirmed,
     /// A received tip is forged, or was counted already.
@@ -133,6 +135,8 @@ pub struct Progress {
     pub tx_hash: Option<TxHash>,
     /// The transaction's bytes, if the account key signed it here.
     pub signed: Option<SignedTx>,
+    /// Whether the user entered the hash, so that the transaction must be checked to be this payment.
+    pub entered: bool,
     /// The address that the chain shows as the sender.
     pub payer: Option<Account>,
     /// The fee that was paid. Set once the transaction is in a block.
@@ -292,7 +296,9 @@ impl Payment {
         } = self.progress;
         match status {
             Status::Pending => true,
-            Status::Failed => fee.is_none() && now < since + DAY,
+            Status::Failed | Status::Replaced => {
+                self.progress.tx_hash.is_some() && fee.is_none() && now < since + DAY
+            }
             Status::Confirmed => self
                 .tip
                 .as_ref()

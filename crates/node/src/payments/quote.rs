@@ -15,7 +15,7 @@ use super::{
     track,
 };
 use crate::{
-    chains::{self, Chain, ChainsError},
+    chains::{self, Chain, ChainsError, NATIVE_DECIMALS},
     item_ref,
     names::{cache, check, sources::Lookup},
     read::{self, ReadError},
@@ -63,17 +63,18 @@ pub(crate) fn prepare(
     check_consistency(&chain, payee, transfer, post.map(|(author, _)| author))?;
     let post = post.map(|(_, id)| id);
     track::refresh_chain(online, &chain)?;
-    let earlier = ledger::all(&online.home.store().read()?)?
-        .into_iter()
-        .rfind(|old| {
-            let same = (old.chain.id(), old.transfer()) == (chain.id(), transfer);
-            same && old.tip.as_ref().map(|tip| tip.post) == post && old.is_unsettled(online.now)
-        });
-    if let Some(earlier) = earlier {
-        return Ok(earlier);
+    let mut same = ledger::all(&online.home.store().read()?)?;
+    same.retain(|old| (old.chain.id(), old.transfer()) == (chain.id(), transfer));
+    same.retain(|old| old.tip.as_ref().map(|tip| tip.post) == post);
+    if let Some(earlier) = same.iter().rfind(|old| old.is_unsettled(online.now)) {
+        return Ok(earlier.clone());
     }
+    // Two confirmations of the same payment, as after the Back button, must not both be payable.
+    let unsent = same
+        .iter()
+        .rfind(|old| old.progress.status == Status::Prepared);
     Ok(Payment {
-        id: ledger::new_id(online.now),
+        id: unsent.map_or_else(|| ledger::new_id(online.now), |old| old.id.clone()),
         quote: quote(online, &chain, transfer, recipient.name.as_ref())?,
         recipient,
         chain,
@@ -163,6 +164,8 @@ fn check_recipient(online: Online<'_>, account: Account) -> Result<(), PayError>
         "that is the zero address or a reserved one: money sent to it is lost"
     } else if online.home.store().read()?.web_feed(account)?.is_some() {
         "that is a web feed, not an account: money sent to it is lost"
+    } else if chains::is_token(&online.home.store().read()?, account)? {
+        "that is a token's contract: money sent to it is lost"
     } else {
         return Ok(());
     };
@@ -181,17 +184,30 @@ fn check_consistency(
         link.chain_id.is_some_and(|id| id != chain.id()) || link.amount.is_some_and(other)
     };
     Err(PayError::Recipient(match (payee, author) {
-        _ if transfer.token == Some(to) || chain.token(&to.to_string()).is_some() => {
+        _ if transfer.token == Some(to) => {
             format!("{to} is a token's contract: money sent to it is lost")
         }
         (_, Some(author)) if author != to => {
             format!("that post is by {author}, not by {to}: a tip goes to the post's author")
         }
         (Payee::Request(link), _) if contradicts(link) => format!(
-            "that link asks for another network or amount; to pay anyway, use the address {to}"
+            "that link asks for another network or amount ({}): choose those, or use the address {to}",
+            asked_for(link)
         ),
         _ => return Ok(()),
     }))
+}
+
+fn asked_for(link: &PaymentRequest) -> String {
+    let chain = link.chain_id.map(|id| format!("chain ID {id}"));
+    let amount = link
+        .amount
+        .map(|amount| format!("amount {}", amount.format(NATIVE_DECIMALS)));
+    chain
+        .into_iter()
+        .chain(amount)
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 fn quote(
@@ -216,6 +232,11 @@ fn quote(
         .token
         .filter(|token| chain.token(&token.to_string()).is_none());
     warnings.extend(unlisted.map(|token| Warning::UnlistedToken { token }));
+    let replaced = ledger::open(&reader)?.into_iter().any(|old| {
+        (old.progress.status, old.chain.id(), old.transfer())
+            == (Status::Replaced, chain.id(), transfer)
+    });
+    warnings.extend(replaced.then_some(Warning::MaybePaid));
     warnings.extend((estimate.fee.max() > HIGH_FEE).then_some(Warning::HighFee));
     Ok(Quote {
         at: online.now,

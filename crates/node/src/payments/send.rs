@@ -57,6 +57,7 @@ pub(crate) fn send(
             fee: payment.quote.estimate.fee,
         };
         let signed = online.ethereum().sign(&unsigned, approval.key)?;
+        ledger::drop_attempt(writer, signed.hash)?;
         let progress = Progress {
             status: Status::Pending,
             since: online.now,

@@ -21,6 +21,9 @@ use crate::{
 /// For so long after a broadcast, an endpoint that denies the transaction may just be lagging.
 pub(crate) const PROPAGATION: Millis = 60_000;
 
+const REPLACED: &str = "another transaction with the same nonce took its place; if that one paid the \
+                        same, add its hash";
+
 /// The payment's network with its current settings, so that a broken endpoint can be replaced.
 pub(crate) fn current_chain(online: Online<'_>, payment: &Payment) -> Result<Chain, PayError> {
     let mut all = chains::all(&online.home.store().read()?)?.into_iter();
@@ -28,10 +31,15 @@ pub(crate) fn current_chain(online: Online<'_>, payment: &Payment) -> Result<Cha
     Ok(current.unwrap_or_else(|| payment.chain.clone()))
 }
 
-/// Broadcasts a stored transaction, which is tracked further whatever goes wrong. A rejection fails
-/// the payment only if it `counts`, and the endpoint does not have the transaction after all.
-pub(super) fn submit(online: Online<'_>, chain: &Chain, payment: Payment, counts: bool) -> Payment {
-    broadcast(online, chain, &payment, counts).unwrap_or_else(|error| {
+/// Broadcasts a stored transaction, which is tracked further whatever goes wrong. A rejection counts
+/// only if the endpoint does not have the transaction after all.
+pub(super) fn submit(
+    online: Online<'_>,
+    chain: &Chain,
+    payment: Payment,
+    is_first: bool,
+) -> Payment {
+    broadcast(online, chain, &payment, is_first).unwrap_or_else(|error| {
         tracing::warn!(%error, "could not broadcast a payment; it will be retried");
         payment
     })
@@ -41,29 +49,38 @@ fn broadcast(
     online: Online<'_>,
     chain: &Chain,
     payment: &Payment,
-    counts: bool,
+    is_first: bool,
 ) -> Result<Payment, PayError> {
     let Some(signed) = &payment.progress.signed else {
         return Ok(payment.clone());
     };
     let (ethereum, at) = (online.ethereum(), &chain.endpoint);
     match online.call(ethereum.broadcast(at, signed)) {
-        Err(error @ ChainError::Rejected(_)) => {
+        Err(error @ (ChainError::Rejected(_) | ChainError::NonceUsed(_))) => {
             let unknown = online.call(ethereum.transaction(at, signed.hash))? == TxState::Unknown;
-            match counts && unknown {
-                true => give_up(online, payment, error.to_string()),
-                false => Ok(payment.clone()),
+            let age = online.now.saturating_sub(payment.progress.since);
+            match error {
+                _ if !unknown || !is_first && age <= PROPAGATION => Ok(payment.clone()),
+                ChainError::NonceUsed(_) if !is_first => {
+                    give_up(online, payment, Status::Replaced, REPLACED)
+                }
+                error => give_up(online, payment, Status::Failed, &error.to_string()),
             }
         }
         result => Ok(result.map(|()| payment.clone())?),
     }
 }
 
-fn give_up(online: Online<'_>, payment: &Payment, why: String) -> Result<Payment, PayError> {
+fn give_up(
+    online: Online<'_>,
+    payment: &Payment,
+    status: Status,
+    why: &str,
+) -> Result<Payment, PayError> {
     ledger::update(online.home, (&payment.id, online.now), |payment| {
         if payment.progress.status == Status::Pending {
-            payment.progress.status = Status::Failed;
-            payment.progress.error = Some(why);
+            payment.progress.status = status;
+            payment.progress.error = Some(why.to_owned());
         }
         Ok(())
     })
@@ -89,11 +106,9 @@ pub(crate) fn refresh(
         (TxState::Mined(mined), _) => announce(online, settle(online, &payment, &mined)?),
         (TxState::Unknown, Status::Pending) if payment.progress.signed.is_none() && age > DAY => {
             let why = "the transaction was not found; the wallet may have replaced it";
-            give_up(online, &payment, why.to_owned())
+            give_up(online, &payment, Status::Failed, why)
         }
-        (TxState::Unknown, Status::Pending) if resend => {
-            Ok(submit(online, chain, payment, age > PROPAGATION))
-        }
+        (TxState::Unknown, Status::Pending) if resend => Ok(submit(online, chain, payment, false)),
         // Storing it again takes it out of the index.
         _ if !payment.is_open(online.now) => {
             ledger::update(online.home, (&payment.id, online.now), |_| Ok(()))
@@ -130,7 +145,13 @@ fn settle(online: Online<'_>, payment: &Payment, mined: &Mined) -> Result<Paymen
     let hash = payment.progress.tx_hash;
     ledger::update(online.home, (&payment.id, online.now), |payment| {
         let progress = &mut payment.progress;
-        if progress.fee.is_none() && progress.tx_hash == hash {
+        if progress.fee.is_some() || progress.tx_hash != hash {
+            return Ok(());
+        }
+        if progress.entered && exact.is_none() {
+            (progress.status, progress.tx_hash) = (Status::Failed, None);
+            progress.error = Some(PayError::Mismatch.to_string());
+        } else {
             progress.status = error.map_or(Status::Confirmed, |_| Status::Failed);
             progress.error = error.map(str::to_owned);
             progress.payer = exact.map(|(payer, _)| *payer);

@@ -91,6 +91,9 @@ pub struct AmountView {
 pub struct TransactionView {
     /// Its hash, once there is one.
     pub tx_hash: Option<TxHash>,
+    /// Its nonce, if it was signed here. Another wallet needs it to speed it up or cancel it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub nonce: Option<u64>,
     /// Its page in a block explorer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub explorer_url: Option<String>,
@@ -134,6 +137,7 @@ impl TransactionView {
         Self {
             tx_hash,
             explorer_url: explorer.map(|(explorer, hash)| format!("{explorer}/tx/{hash}")),
+            nonce: None,
             max_fee: None,
             fee: None,
             error,
@@ -162,6 +166,7 @@ impl PaymentView {
             },
             value: AmountView::new(&payment.chain, payment.asset.clone(), payment.amount),
             transaction: TransactionView {
+                nonce: progress.signed.as_ref().map(|signed| signed.nonce),
                 max_fee: Some(payment.quote.estimate.fee.max().format(NATIVE_DECIMALS)),
                 fee: progress.fee.map(|fee| fee.format(NATIVE_DECIMALS)),
                 ..TransactionView::new(payment.chain.id(), progress.tx_hash, progress.error.clone())

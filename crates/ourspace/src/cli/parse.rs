@@ -6,10 +6,10 @@ use std::{
 };
 
 use jiff::{Timestamp, civil, tz::TimeZone};
-use ourspace_node::api::{FollowTarget, TargetError, Who};
+use ourspace_node::api::{TargetError, Who};
 use ourspace_protocol::{
     account::Account,
-    feed::{check::forms, clean, model::Followee},
+    feed::{check::forms, clean},
     time::{MAX_MILLIS, Millis, parse_rfc3339},
 };
 
@@ -172,24 +172,6 @@ pub(crate) fn place(text: &str) -> Result<String, String> {
         "" => Ok(String::new()),
         _ if text.starts_with('/') => peer(text),
         _ => web_url(text),
-    }
-}
-
-/// Whom one can follow: an account, or the address of a web feed.
-pub(crate) fn followee(text: &str) -> Result<Followee, String> {
-    match text
-        .parse()
-        .map_err(|error: TargetError| error.to_string())?
-    {
-        FollowTarget::Account(account) => Ok(Followee::Account(account)),
-        FollowTarget::Invite(link) => Ok(Followee::Account(link.account)),
-        FollowTarget::Name(name, _) if !name.is_ens() => {
-            Ok(Followee::Feed(format!("https://{name}/")))
-        }
-        FollowTarget::Name(..) => Err("use `ourspace follow` for an ENS name".to_owned()),
-        FollowTarget::WebFeed(url) => clean::url(&url)
-            .map(Followee::Feed)
-            .ok_or_else(|| "not a valid web feed URL".to_owned()),
     }
 }
 

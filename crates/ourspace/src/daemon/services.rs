@@ -30,7 +30,7 @@ pub(crate) fn services(
     runtime: Handle,
     stop: CancellationToken,
 ) -> Result<Services, Failure> {
-    let client = Arc::new(http_client(local)?);
+    let client = Arc::new(http_client(local)?.without_backoff());
     let dns = match net::name_server()? {
         Some(server) if !local || server.ip().is_loopback() => Resolver::Server(server),
         _ if local => Resolver::Off("the node is in --local mode"),

@@ -28,6 +28,17 @@ pub struct TxHash(pub [u8; 32]);
 #[error("not a transaction hash: expected 0x followed by 64 hexadecimal digits")]
 pub struct TxHashError;
 
+impl TxHash {
+    /// Parses a hash, or a block explorer's link that ends in one.
+    ///
+    /// # Errors
+    /// [`TxHashError`].
+    pub fn pasted(text: &str) -> Result<Self, TxHashError> {
+        let path = text.split(['?', '#']).next().unwrap_or(text);
+        path.rsplit('/').next().unwrap_or(path).parse()
+    }
+}
+
 impl FromStr for TxHash {
     type Err = TxHashError;
 

@@ -19,13 +19,14 @@ pub trait Ethereum: Send + Sync {
     /// The chain that an endpoint is on.
     fn chain_id<'a>(&'a self, url: &'a str) -> Call<'a, u64>;
 
-    /// An account's balance of the native currency, followed by those of `tokens`.
+    /// An account's balance of the native currency, followed by those of `tokens`. A token without
+    /// a working contract has none.
     fn balances<'a>(
         &'a self,
         at: &'a Endpoint,
         account: Account,
         tokens: &'a [Account],
-    ) -> Call<'a, Vec<Units>>;
+    ) -> Call<'a, Vec<Option<Units>>>;
 
     /// What an ERC-20 contract says about itself; `None` if there is none at this address.
     fn token<'a>(&'a self, at: &'a Endpoint, address: Account) -> Call<'a, Option<Token>>;
@@ -209,6 +210,9 @@ pub enum ChainError {
     /// The transaction is invalid as it stands, or would revert.
     #[error("the network rejected the transaction: {0}")]
     Rejected(String),
+    /// Another transaction of the account has the same nonce.
+    #[error("the network rejected the transaction: {0}")]
+    NonceUsed(String),
     /// The chain has no ENS contracts.
     #[error("there is no ENS registry on chain {0}")]
     NoEns(u64),

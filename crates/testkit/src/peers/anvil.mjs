@@ -107,6 +107,7 @@ const functions = {
     const { transactionHash } = await mined(wallet.sendTransaction(request))
     return { hash: transactionHash, time: performance.now() - start }
   },
+  submit: (to, ether) => wallet.sendTransaction({ to, value: viem.parseEther(ether) }),
   // Registers NAME.eth in the real ENS registry and public resolver. Returns the registry.
   async register(name, address) {
     ens ??= await deployEns()

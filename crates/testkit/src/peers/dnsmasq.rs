@@ -5,6 +5,8 @@ use std::{
     process::Command,
 };
 
+use std::{net::UdpSocket, time::Duration};
+
 use anyhow::Result;
 
 use crate::lab::dns::Server;
@@ -48,6 +50,24 @@ impl Dnsmasq {
     /// Stops it, so that lookups fail.
     pub fn stop(&mut self) {
         self.server = None;
+    }
+
+    /// One bare round trip: sends a TXT query (RFC 1035, 4.1) and waits for the response.
+    ///
+    /// # Errors
+    /// If none comes within five seconds.
+    pub fn ask_txt(&self, host: &str) -> Result<()> {
+        let mut query = vec![0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0];
+        for label in host.split('.') {
+            query.push(label.len().try_into()?);
+            query.extend(label.bytes());
+        }
+        query.extend([0, 0, 16, 0, 1]);
+        let socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?;
+        socket.set_read_timeout(Some(Duration::from_secs(5)))?;
+        socket.send_to(&query, self.address)?;
+        socket.recv(&mut [0; 512])?;
+        Ok(())
     }
 
     /// The number of queries since it last started.

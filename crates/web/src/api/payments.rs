@@ -62,14 +62,14 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     route(
         ("DELETE", "/payments/{payment_id}"),
-        "Delete a payment that was not sent.",
+        "Delete a payment that was not sent, or note that another wallet canceled it.",
         None,
         discard,
     ),
     taking(
         route(
             ("PUT", "/payments/{payment_id}/transaction"),
-            "Record the confirmed transaction with which another wallet made a prepared payment.",
+            "Record the transaction with which another wallet made a prepared payment.",
             Some("payment"),
             attach,
         ),

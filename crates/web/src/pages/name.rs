@@ -98,12 +98,7 @@ pub(super) async fn claim(request: PageRequest, Form(chosen): Form<Chosen>) -> R
                 request.node().claim_name(&name.parse()?, false)?;
                 return Ok(go("/settings/name"));
             }
-            // People paste their website's address.
-            let typed = chosen.name.unwrap_or_default();
-            let typed = typed
-                .split_once("://")
-                .map_or(typed.as_str(), |(_, rest)| rest);
-            let name: Name = typed.trim().trim_end_matches('/').parse()?;
+            let name = Name::pasted(&chosen.name.unwrap_or_default())?;
             request.node().claim_name(&name, true)?;
             let name: String =
                 url::form_urlencoded::byte_serialize(name.as_str().as_bytes()).collect();

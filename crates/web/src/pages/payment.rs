@@ -77,7 +77,7 @@ impl Page {
     /// Whether the user may name the transaction of another wallet.
     fn takes_hash(&self) -> bool {
         let progress = &self.payment.progress;
-        progress.signed.is_none() && progress.fee.is_none()
+        progress.fee.is_none() && (progress.signed.is_none() || self.is(Status::Replaced))
     }
 
     fn tip_note(&self) -> Option<String> {
@@ -213,7 +213,10 @@ pub(super) async fn transaction(
 ) -> Response {
     request
         .answer(move |request| {
-            let hash = (sent.hash.parse().map_err(PayError::from)?, sent.from_wallet);
+            let hash = (
+                TxHash::pasted(&sent.hash).map_err(PayError::from)?,
+                sent.from_wallet,
+            );
             let payment = request
                 .node()
                 .attach_transaction(&id, hash, sent.proof.as_deref())?;

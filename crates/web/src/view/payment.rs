@@ -75,6 +75,7 @@ pub(crate) fn status_text(words: Locale, status: Status) -> String {
         Status::Pending => "status-pending",
         Status::Confirmed => "status-confirmed",
         Status::Failed => "status-failed",
+        Status::Replaced => "status-replaced",
         Status::Unconfirmed => "status-unconfirmed",
         Status::Invalid => "status-invalid",
     })
@@ -85,6 +86,7 @@ pub(crate) fn warning_text(words: Locale, warning: &Warning) -> String {
         Warning::Successor { account } => ("warn-successor", account.to_string()),
         Warning::LookAlike { name, .. } => ("warn-look-alike", name.display()),
         Warning::NameMoved { name, .. } => ("warn-name-moved", name.display()),
+        Warning::MaybePaid => ("warn-maybe-paid", String::new()),
         Warning::HighFee => ("warn-high-fee", String::new()),
         Warning::UnverifiedName { name } => ("warn-unverified", name.display()),
         Warning::UnlistedToken { token } => ("warn-unlisted-token", token.to_string()),

@@ -34,25 +34,22 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         qr::show(&node.receive_uri(), Some(path))?;
     }
     let wallet = node.wallet(chain.as_deref(), rpc.as_deref())?;
-    let errors: Option<Vec<&str>> = wallet
-        .chains
-        .iter()
-        .map(|one| one.error.as_deref())
-        .collect();
-    if let Some(errors) = errors {
-        return Err(Failure::refused(errors.join("; ")));
-    }
     let mut text = String::new();
     for one in &wallet.chains {
         let held = one
             .balances
             .iter()
             .map(|held| format!("{} {}", held.amount, held.asset));
-        let held = one
-            .error
-            .clone()
-            .unwrap_or_else(|| held.collect::<Vec<_>>().join(", "));
-        push(&mut text, format_args!("{:<12} {held}\n", one.chain));
+        let parts: Vec<String> = held.chain(one.error.clone()).collect();
+        push(
+            &mut text,
+            format_args!("{:<12} {}\n", one.chain, parts.join(", ")),
+        );
+    }
+    if wallet.chains.iter().all(|one| one.balances.is_empty()) {
+        return Err(Failure::refused(format!(
+            "no network answered:\n{text}To use another endpoint, run `ourspace chain set NAME --rpc URL`."
+        )));
     }
     push(&mut text, format_args!("Receive at {}", wallet.account));
     context.output.answer(&wallet, text)?;

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::names::{NameCheck, Outcome as StepOutcome};
+use ourspace_node::names::{NameCheck, Outcome as StepOutcome, Source};
 use ourspace_protocol::{
     account::Account,
     name::{self, Name},
@@ -54,6 +54,7 @@ Examples:
 #[derive(Debug, Args)]
 struct Lookup {
     /// Domain or ENS name
+    #[arg(value_parser = Name::pasted)]
     name: Name,
     /// RPC endpoint to use for an ENS name
     #[arg(long, value_name = "URL", value_parser = parse::web_url)]
@@ -90,6 +91,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 fn describe(check: &NameCheck) -> String {
     let (name, mut text) = (check.name.display(), String::new());
     for step in &check.steps {
+        let source = match step.source {
+            Source::Dns => "DNS",
+            Source::Site => "site",
+            Source::Page => "home page",
+            Source::Ens => "ENS",
+            Source::Profile => "profile",
+        };
         let outcome = match step.outcome {
             StepOutcome::Found => "found",
             StepOutcome::Absent => "not found",
@@ -98,7 +106,7 @@ fn describe(check: &NameCheck) -> String {
         };
         push(
             &mut text,
-            format_args!("{outcome:<10} {}\n", harmless(&step.detail)),
+            format_args!("{source:<10} {outcome:<10} {}\n", harmless(&step.detail)),
         );
     }
     for warning in &check.warnings {

@@ -6,6 +6,7 @@ use clap::Args;
 use ourspace_node::{
     api::Node,
     payments::{Approval, PayError, PayRequest, Payment, PaymentView, Status},
+    warning::Warning,
 };
 use serde::Serialize;
 
@@ -126,10 +127,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         .map_err(explained)?;
     let resumed = payment.progress.status != Status::Prepared;
     if resumed {
-        context.output.say(
-            "This payment was already started, so nothing new is sent. Once it is confirmed, run \
-             the command again to pay a second time.",
-        );
+        context.output.say(match payment.progress.status {
+            Status::Confirmed => {
+                "Nothing new was sent: an earlier run of this command made the \
+                payment below. To pay a second time, run it again."
+            }
+            _ => "Nothing new was sent: this payment is already under way.",
+        });
     } else {
         payment = send(&arguments.sending, &node, &payment, context)?;
     }
@@ -159,8 +163,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         tracing::warn!(%error, "could not mark the payment as seen");
     }
     match (status, payment.progress.error) {
-        (Status::Failed, why) => Err(Failure::refused(format!(
-            "the payment failed: {}",
+        (Status::Failed | Status::Replaced, why) => Err(Failure::refused(format!(
+            "the payment did not go through as sent: {}",
             why.unwrap_or_default()
         ))),
         _ => Ok(ExitCode::SUCCESS),
@@ -233,10 +237,15 @@ fn link(arguments: &Arguments, node: &Node, context: &Context) -> Outcome {
 /// What the user confirms.
 fn summary(payment: &Payment) -> String {
     let (recipient, mut text) = (&payment.recipient, String::new());
-    let name = recipient
-        .name
-        .as_ref()
-        .map(|name| format!("@{}", name.display()));
+    let unverified = |warning: &Warning| matches!(warning, Warning::UnverifiedName { .. });
+    let name =
+        recipient
+            .name
+            .as_ref()
+            .map(|name| match payment.quote.warnings.iter().any(unverified) {
+                true => format!("({}, not verified)", name.display()),
+                false => format!("@{}", name.display()),
+            });
     let called = format!(
         "{} {}",
         harmless(&recipient.display_name),

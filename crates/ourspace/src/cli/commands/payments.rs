@@ -35,9 +35,9 @@ pub(crate) struct Arguments {
     id: Option<String>,
     /// Transaction with which another wallet paid it
     #[arg(long, value_name = "HASH", group = "change", requires = "id")]
-    #[arg(help_heading = "Other wallet options")]
+    #[arg(value_parser = TxHash::pasted, help_heading = "Other wallet options")]
     tx: Option<TxHash>,
-    /// Delete it, if it was never sent
+    /// Delete it if it was never sent, or note that the other wallet canceled it
     #[arg(
         long,
         group = "change",
@@ -72,6 +72,7 @@ fn status(status: Status) -> &'static str {
         Status::Pending => "pending",
         Status::Confirmed => "confirmed",
         Status::Failed => "failed",
+        Status::Replaced => "replaced",
         Status::Unconfirmed => "unconfirmed",
         Status::Invalid => "invalid",
     }
@@ -114,14 +115,16 @@ pub(super) fn describe(view: &PaymentView) -> String {
         format_args!("\n  on {chain}, {}", local_date(&view.date)),
     );
     let unproven = parties.announcement == Some(TipStatus::Unproven);
+    let unfinished = view.direction == "sent" && view.status != Status::Confirmed;
     let details = [
+        transaction
+            .nonce
+            .filter(|_| unfinished)
+            .map(|nonce| format!("nonce {nonce}")),
         transaction
             .tx_hash
             .map(|hash| format!("transaction {hash}")),
-        transaction
-            .tx_hash
-            .is_none()
-            .then(|| format!("ID {}", view.id)),
+        unfinished.then(|| format!("ID {}", view.id)),
         transaction
             .fee
             .as_ref()

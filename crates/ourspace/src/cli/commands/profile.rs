@@ -8,13 +8,13 @@ use std::{
 
 use clap::Args;
 use ourspace_node::{
-    api::{NamedProfile, Node},
+    api::{FollowTarget, NamedProfile, Node},
     attach::{self, AttachError, Attacher},
     compose::{self, ProfileEdit},
     read,
 };
 use ourspace_protocol::{
-    feed::model::{Attachment, Followee, Link, Payment},
+    feed::model::{Attachment, Link, Payment},
     limits,
     payment::handle::Service,
 };
@@ -98,9 +98,9 @@ struct ContactArgs {
 #[derive(Debug, Args)]
 struct FollowArgs {
     /// Add an account or web feed to your public following list
-    #[arg(long, value_name = "ADDRESS|URL", value_parser = parse::followee)]
+    #[arg(long, value_name = "ADDRESS|NAME|URL")]
     #[arg(help_heading = "Following options")]
-    follow: Option<Followee>,
+    follow: Option<FollowTarget>,
     /// Nickname for the account or feed given to --follow
     #[arg(
         long,
@@ -110,9 +110,9 @@ struct FollowArgs {
     )]
     title: Option<String>,
     /// Remove an account or web feed from your public following list
-    #[arg(long, value_name = "ADDRESS|URL", value_parser = parse::followee)]
+    #[arg(long, value_name = "ADDRESS|NAME|URL")]
     #[arg(conflicts_with = "follow", help_heading = "Following options")]
-    unfollow: Option<Followee>,
+    unfollow: Option<FollowTarget>,
 }
 
 /// Changes it, and shows it.
@@ -136,10 +136,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         compose::lies_at(home, now, &places)?;
     }
     if let Some(who) = &arguments.follow.follow {
-        compose::follow(home, now, who, arguments.follow.title.as_deref())?;
+        compose::follow(
+            home,
+            now,
+            &node.followee(who)?,
+            arguments.follow.title.as_deref(),
+        )?;
     }
     if let Some(who) = &arguments.follow.unfollow {
-        compose::unfollow(home, now, who)?;
+        compose::unfollow(home, now, &node.followee(who)?)?;
     }
     let profile = own_profile(&node)?;
     context.output.done(&profile, &describe(&profile))?;
