@@ -1,4 +1,5 @@
-//! The composition root: assembles a node, and is the only module that knows every adapter.
+//! The composition root: assembles a node from its network adapters. Those for payments and names
+//! are in `services`.
 
 use std::{
     collections::BTreeSet,
