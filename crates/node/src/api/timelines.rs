@@ -43,7 +43,7 @@ pub struct AccountQuery {
 /// A notification. That of a tip has the reason `like`, which is how older clients show it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Notification {
-    /// Who did what.
+    /// The sender, the reason and the item.
     #[serde(flatten)]
     pub view: NotificationView,
     /// The tip that the like claims, and whether it is confirmed.

@@ -50,21 +50,21 @@ impl fmt::Debug for PayRequest {
 pub struct Payment {
     /// Its ID: 24 hexadecimal digits that sort by time.
     pub id: String,
-    /// Who is paid.
+    /// The recipient.
     pub recipient: Recipient,
     /// The network, as it was when the payment was prepared.
     pub chain: Chain,
     /// Whether the network's endpoint was given for this payment alone.
     pub own_endpoint: bool,
-    /// What is sent.
+    /// The asset.
     pub asset: Asset,
-    /// How much.
+    /// The amount.
     pub amount: Units,
     /// Set if it is a tip.
     pub tip: Option<TipPlan>,
-    /// What the user was shown.
+    /// The fee and warnings shown for confirmation.
     pub quote: Quote,
-    /// How far it has come.
+    /// The status and the transaction.
     pub progress: Progress,
 }
 

@@ -33,10 +33,10 @@ pub struct PaymentView {
     pub status: Status,
     /// When it was prepared, sent or received (RFC 3339).
     pub date: String,
-    /// Who pays whom.
+    /// The payer and the recipient.
     #[serde(flatten)]
     pub parties: PartiesView,
-    /// How much of what.
+    /// The amount, asset and network.
     #[serde(flatten)]
     pub value: AmountView,
     /// What happened on chain.
