@@ -25,6 +25,13 @@ use ourspace_store::{Stage, StoreError};
 
 use crate::home::Home;
 
+use ourspace_e2ee::{
+    Rng,
+    file::Encryptor,
+    post::{FileKey, FileKeys},
+};
+use ourspace_protocol::{carrier, dag::Cid};
+
 /// Bytes by which a file is recognised.
 pub const HEAD: u64 = 8 * 1024;
 
@@ -111,6 +118,8 @@ pub struct Attacher<'h> {
     scratch: &'h Path,
     /// The folder of the tree.
     folder: String,
+    /// The keys of the files so far, if they are encrypted.
+    keys: Option<FileKeys>,
 }
 
 impl<'h> Attacher<'h> {
@@ -124,7 +133,22 @@ impl<'h> Attacher<'h> {
             stage: home.store().stage()?,
             scratch: home.path(),
             folder: format!("media/{year:04}/{month:02}"),
+            keys: None,
         })
+    }
+
+    /// Like [`new`](Self::new), but only ciphertext is staged.
+    pub(crate) fn encrypting(home: &'h Home, date: Millis) -> Result<Self, AttachError> {
+        let keys = Some(FileKeys::new());
+        Ok(Self {
+            keys,
+            ..Self::new(home, date)?
+        })
+    }
+
+    /// The staged files, and their keys if they are encrypted.
+    pub(crate) fn finish_with_keys(self) -> (Stage<'h>, FileKeys) {
+        (self.stage, self.keys.unwrap_or_default())
     }
 
     /// What is taken from now on is for an item of this date.
@@ -232,14 +256,45 @@ impl<'h> Attacher<'h> {
         (mime, extension): (&str, &str),
         pixels: Option<(u32, u32)>,
     ) -> Result<FeedFile, AttachError> {
-        let dag = self.stage.add(input)?;
+        let (name, size) = match &mut self.keys {
+            None => self.stage.add(input).map(|dag| (dag.cid, dag.size))?,
+            Some(keys) => {
+                // An item names its files by CID. This one is random and addresses nothing.
+                let (key, size) = encrypt(&mut self.stage, input)?;
+                let name = Cid::from_digest(carrier::codec_of(size), rng()?.bytes());
+                keys.insert(format!("{}/{name}.{extension}", self.folder), key);
+                (name, size)
+            }
+        };
         Ok(FeedFile {
-            path: format!("{}/{}.{extension}", self.folder, dag.cid),
-            size: dag.size,
+            path: format!("{}/{name}.{extension}", self.folder),
+            size,
             mime: mime.to_owned(),
             pixels,
         })
     }
+}
+
+/// Stages the ciphertext of a file under a new key, and returns the size of the plaintext too.
+pub(crate) fn encrypt(
+    stage: &mut Stage<'_>,
+    input: &mut dyn Read,
+) -> Result<(FileKey, u64), StoreError> {
+    let key = rng()?.key();
+    let mut ciphertext = Encryptor::new(input, key.clone());
+    let cid = stage.add(&mut ciphertext)?.cid;
+    Ok((FileKey { cid, key }, ciphertext.size()))
+}
+
+/// A generator that the operating system has seeded.
+pub(crate) fn rng() -> Result<Rng, StoreError> {
+    let mut seed = [0; 32];
+    getrandom::fill(&mut seed).map_err(|error| StoreError::File {
+        doing: "read",
+        path: "the system's random number generator".into(),
+        source: io::Error::other(error.to_string()),
+    })?;
+    Ok(Rng::new(seed))
 }
 
 fn description(alt: &str) -> Result<String, AttachError> {

@@ -15,6 +15,8 @@ use ourspace_store::{Reader, StoreError};
 
 use crate::home::{Home, HomeError};
 
+use ourspace_protocol::carrier;
+
 /// Fewer characters of an id are no name for an item.
 pub const SHORTEST: usize = 4;
 /// So many of those that may be meant are named.
@@ -88,7 +90,7 @@ pub fn item(home: &Home, text: &str) -> Result<(Account, ItemId), WhichError> {
             (first, last, begin)
         }
         Some(Name::Item(account, id)) => {
-            let noticed = reader.noticed_ids((id, id), AMBIGUOUS)?;
+            let noticed = outside_feeds(&reader, (id, id))?;
             return match noticed.contains(&(account, id)) {
                 true => Ok((account, id)),
                 false => mine,
@@ -102,7 +104,7 @@ pub fn item(home: &Home, text: &str) -> Result<(Account, ItemId), WhichError> {
         found.extend(ids.into_iter().map(|id| (follow.account, id)));
     }
     let of_feeds = !found.is_empty();
-    for noticed in reader.noticed_ids((first, last), AMBIGUOUS)? {
+    for noticed in outside_feeds(&reader, (first, last))? {
         if !found.contains(&noticed) {
             found.push(noticed);
         }
@@ -124,6 +126,17 @@ pub fn item(home: &Home, text: &str) -> Result<(Account, ItemId), WhichError> {
                 .collect(),
         }),
     }
+}
+
+/// The items in a range of IDs that notices have brought, or that were decrypted.
+fn outside_feeds(
+    reader: &Reader<'_>,
+    range: (ItemId, ItemId),
+) -> Result<Vec<(Account, ItemId)>, StoreError> {
+    let mut found = reader.noticed_ids(range, AMBIGUOUS)?;
+    found.retain(|(_, id)| *id != carrier::REQUEST);
+    found.extend(reader.private()?.ids(range, AMBIGUOUS)?);
+    Ok(found)
 }
 
 /// An item of the own feed, or one that is named with its account.
@@ -242,7 +255,10 @@ fn complete(reader: &Reader<'_>, account: Account, begin: &str) -> Result<ItemId
 }
 
 fn there(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<(), WhichError> {
-    if reader.item(account, id)?.is_some() {
+    let is_public = reader
+        .item(account, id)?
+        .is_some_and(|item| !carrier::is_carrier(&item));
+    if is_public || reader.private()?.item((account, id))?.is_some() {
         return Ok(());
     }
     Err(match reader.feed(account)?.tombstone(id)? {

@@ -9,6 +9,7 @@
 //! | writing | `compose`, `attach`, `import`, `publish`, `site` |
 //! | reading | `read`, `view`, `item_ref`, `sources`, `moderation` |
 //! | following | `follows`, `mirror`, `reservation`, `webfeeds` |
+//! | friends-only posts | `friends` |
 //! | notifications | `notices`, `mailbox` |
 //! | payments and names | `payments`, `chains`, `names`, `warning`, `services` |
 //! | daemon | `running`, `network`, `discovery`, `connectivity`, `replication_status` |
@@ -29,6 +30,7 @@ pub mod connectivity;
 pub mod devices;
 pub mod discovery;
 pub mod follows;
+pub mod friends;
 pub mod home;
 pub mod identity;
 pub mod import;

@@ -120,7 +120,9 @@ pub fn status(home: &Home, now: Millis) -> Result<Status, IdentityError> {
         timestamp,
         holdings: Holdings {
             posts: counts.posts,
-            reactions: counts.reactions,
+            reactions: counts
+                .reactions
+                .saturating_sub(reader.private()?.carriers_in(own)?),
             tombstones: counts.tombstones,
             media_files: kept.files,
             media_bytes: kept.bytes,

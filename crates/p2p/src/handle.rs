@@ -47,6 +47,8 @@ pub(crate) enum Way {
 pub(crate) struct Join {
     pub(crate) heads: Heads,
     pub(crate) own: bool,
+    /// Whether the node announces itself as a provider.
+    pub(crate) provide: bool,
 }
 
 /// What a node is asked to do.
@@ -282,7 +284,25 @@ impl Node {
 
 impl Push for Node {
     fn join(&self, account: Account, heads: Heads, own: bool) -> BoxFuture<'_, ()> {
-        self.quietly(Command::Join(account, Join { heads, own }))
+        self.quietly(Command::Join(
+            account,
+            Join {
+                heads,
+                own,
+                provide: true,
+            },
+        ))
+    }
+
+    fn subscribe(&self, account: Account, heads: Heads) -> BoxFuture<'_, ()> {
+        self.quietly(Command::Join(
+            account,
+            Join {
+                heads,
+                own: false,
+                provide: false,
+            },
+        ))
     }
 
     fn leave(&self, account: Account) -> BoxFuture<'_, ()> {

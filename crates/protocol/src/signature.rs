@@ -68,6 +68,14 @@ impl Signature {
     /// # Errors
     /// [`SignatureError`] when no key can have made it.
     pub fn signer(&self, hash: &[u8; 32]) -> Result<Account, SignatureError> {
+        self.public_key(hash).map(|xy| Account::of_public_key(&xy))
+    }
+
+    /// The public key that signed `hash`, as its two coordinates.
+    ///
+    /// # Errors
+    /// [`SignatureError`] when no key can have made it.
+    pub fn public_key(&self, hash: &[u8; 32]) -> Result<[u8; 64], SignatureError> {
         let mut rs = self.0;
         let odd = rs[32] & 0x80 != 0;
         rs[32] &= 0x7f;
@@ -87,7 +95,7 @@ impl Signature {
             .serialize_uncompressed();
         let mut xy = [0; 64];
         xy.copy_from_slice(&key[1..]);
-        Ok(Account::of_public_key(&xy))
+        Ok(xy)
     }
 }
 

@@ -15,6 +15,7 @@ mod db;
 mod error;
 mod feeds;
 mod net;
+mod private;
 mod snapshot;
 mod social;
 pub mod steps;
@@ -37,6 +38,13 @@ pub use feeds::{
     timeline::{Cursor, Timeline},
 };
 pub use net::{locations::Named, network::NetworkStore};
+pub use private::{
+    Private,
+    files::PrivateFile,
+    items::{PrivateItem, Relay},
+    keys::{Recipient, SendingKey},
+    notices::PrivateNotice,
+};
 pub use snapshot::SnapshotFile;
 pub use social::{
     circle::Circle,
@@ -49,6 +57,7 @@ pub use social::{
 };
 pub use store::Store;
 pub use tables::{
+    carriers::CarrierState,
     feed::Feed,
     listing::{Branch, Place},
     search::{Found, Hit, Search, SearchCursor},

@@ -34,6 +34,8 @@ use crate::{
     },
 };
 
+use crate::tables::carriers;
+
 /// So long are packs rewritten before others have their turn.
 const FREEING: Duration = Duration::from_secs(1);
 /// How long the reader of an older home waits for whoever writes to it.
@@ -148,6 +150,7 @@ impl Store {
         let codec = Codec::default();
         renew_search(&conn, &codec)?;
         replies::fill(&conn, &codec)?;
+        carriers::fill(&conn, &codec)?;
         served::fill(&conn)?;
         let volumes = Volumes::open(home, &conn, folder, observer)?;
         let side = WriteSide {
@@ -224,15 +227,21 @@ impl Store {
     /// [`StoreError::Corrupt`].
     pub fn open_reader(home: &Path) -> Result<Self, StoreError> {
         let database = shared::database(home);
+        let mut oldest = schema::known();
         let conn = match schema::open_reader(&database) {
             // Only a writer can bring it up to date, and then all can read it.
-            Err(StoreError::Older { .. }) => {
-                drop(Self::open_waiting(home, UPDATE)?);
-                schema::open_reader(&database)?
+            Err(StoreError::Older { found, .. }) => {
+                match Self::open_waiting(home, UPDATE) {
+                    // The disk may be read-only, or in use by a node of the released version.
+                    Err(_) if found == schema::RELEASED => oldest = found,
+                    migrated => drop(migrated?),
+                }
+                schema::open_reader_since(&database, oldest)?
             }
             opened => opened?,
         };
-        let store = Self::new(home, None)?;
+        let mut store = Self::new(home, None)?;
+        store.shared.oldest_layout = oldest;
         store.shared.give_back(conn);
         Ok(store)
     }
@@ -306,6 +315,10 @@ impl Store {
         };
         let value = change(&writer).and_then(|value| {
             encoder.borrow_mut().fresh.write(&tx)?;
+            let unlisted = std::mem::take(&mut encoder.borrow_mut().unlisted);
+            unlisted
+                .into_iter()
+                .try_for_each(|cid| writer.release(cid))?;
             served.take().write(&tx)?;
             compact::settle(&tx, volumes, &mut files.borrow_mut())?;
             Ok(value)

@@ -1,8 +1,6 @@
-//! The place of a device's encryption key.
+//! The `encryptionKeyHash` field of a grant, which is unused.
 //!
-//! Sealed items will give every device a key that friends encrypt to, and its grant
-//! carries that key's hash. Until then grants carry [`NONE`]: the field is part of the
-//! frozen format, the key is not part of this version.
+//! A device signs its own encryption key (spec 11.3), so that no wallet signature is needed for it.
 
-/// The `encryptionKeyHash` of a device without an encryption key.
+/// The `encryptionKeyHash` of every grant.
 pub const NONE: [u8; 32] = [0; 32];

@@ -76,6 +76,16 @@ impl SecretKey {
         Signature(compact)
     }
 
+    /// ECDH: the x coordinate of the point shared with a public key. `None` if `xy` is not on the
+    /// curve.
+    #[must_use]
+    pub fn agree(&self, xy: &[u8; 64]) -> Option<zeroize::Zeroizing<[u8; 32]>> {
+        let public = PublicKey::from_slice(&[&[4], &xy[..]].concat()).ok()?;
+        let point = secp256k1::ecdh::shared_secret_point(&public, &self.scalar);
+        let point = zeroize::Zeroizing::new(point);
+        point.first_chunk().copied().map(zeroize::Zeroizing::new)
+    }
+
     /// The secret itself: for this room's files only.
     pub(crate) fn expose(&self) -> &[u8; 32] {
         self.scalar.as_secret_bytes()

@@ -12,7 +12,7 @@
 //! | [`keystore`] | the password-encrypted account key (Web3 Secret Storage, version 3) |
 //! | [`device`] | the device key, without a password, so that restarts publish unattended |
 //! | [`successor`] | the address that takes over the account if its key is lost |
-//! | [`encryption_key`] | a placeholder for the device's encryption key |
+//! | [`encryption_key`] | the unused encryption key field of a grant |
 //! | [`backup`] | password encryption for data of any size |
 //! | [`join`] | the exchange that gives a second device its grant |
 //! | [`elsewhere`] | signatures from external wallets, in all their encodings |

@@ -12,6 +12,15 @@ const about = $("[type=hidden]", composer);
 const draft = "draft:" + (about ? about.name + about.value : "");
 
 const warning = $("[name=warning]", composer);
+// The last audience stays selected. A group that is gone never falls back to Public.
+const audience = $("[name=audience]", composer);
+function address(to) {
+  if (!audience || !to) return;
+  audience.value = to;
+  if (!audience.value) audience.value = "friends";
+}
+if (audience && !("chosen" in audience.dataset)) address(localStorage.getItem("audience"));
+const isPrivate = () => (audience ? audience.value !== "public" : !!$("[data-private]", composer));
 const stored = () => JSON.parse(localStorage.getItem(draft) ?? "{}");
 const saved = stored();
 const alts = saved.alts ?? {};
@@ -22,7 +31,8 @@ const grow = () => {
   text.style.height = text.scrollHeight + "px";
 };
 // Also what was written on another page: beside this one, or before one came back.
-function take({ text: said = "", warning: why = "" }) {
+function take({ text: said = "", warning: why = "", to }) {
+  address(to);
   text.value = said;
   warning.value = why;
   if (why) warning.closest("details").open = true;
@@ -76,7 +86,7 @@ function written() {
 
 function keep() {
   for (const alt of all("[data-number]", composer)) alts[alt.dataset.number] = alt.value;
-  localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted }));
+  localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted, to: audience?.value }));
 }
 composer.addEventListener("input", () => {
   grow();
@@ -232,7 +242,8 @@ const card = $("[data-card]", composer);
 const LINK = /https?:\/\/(?:[^\s<>()]|\([^\s<>()]*\))+(?<![.,;:!?'"])/;
 let linked, pause;
 async function preview() {
-  const [url] = text.value.match(LINK) ?? [];
+  // Fetching a page would tell its host what a friends-only post links to.
+  const [url] = (!isPrivate() && text.value.match(LINK)) || [];
   if (url === linked) return;
   linked = url;
   const answer = url && url !== unwanted && (await fetch("/card", { method: "POST", headers: { "X-Part": "1" }, body: new URLSearchParams({ url }) }));
@@ -248,6 +259,10 @@ async function preview() {
 text.addEventListener("input", () => {
   clearTimeout(pause);
   pause = setTimeout(preview, 700);
+});
+audience?.addEventListener("change", () => {
+  localStorage.setItem("audience", audience.value);
+  preview();
 });
 // That of a draft, when one turns to it: not with every page that shows it.
 text.addEventListener("focus", preview, { once: true });
@@ -317,6 +332,7 @@ composer.addEventListener("submit", async (event) => {
       return location.assign(path);
     }
     composer.reset();
+    address(body.get("audience"));
     files.replaceChildren();
     card.replaceChildren();
     linked = unwanted = undefined;

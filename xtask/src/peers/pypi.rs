@@ -25,7 +25,7 @@ const NOSTR: &str = "benches/peers/requirements-nostr.txt";
 
 pub(super) fn tools() -> Result<Part> {
     Part::new(
-        ("pypi", "PyPI", "95 MB download, 285 MB on disk"),
+        ("pypi", "PyPI", "155 MB download, 420 MB on disk"),
         &["requirements.txt"],
         |folder| environment(folder, "venv", "requirements.txt"),
     )

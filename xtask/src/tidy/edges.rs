@@ -9,7 +9,8 @@ use super::Complaints;
 const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-protocol", &[]),
     ("ourspace-media", &[]),
-    ("ourspace-store", &["ourspace-protocol"]),
+    ("ourspace-e2ee", &["ourspace-protocol"]),
+    ("ourspace-store", &["ourspace-protocol", "ourspace-e2ee"]),
     ("ourspace-wallet", &["ourspace-protocol"]),
     ("ourspace-p2p", &["ourspace-protocol"]),
     ("ourspace-http", &["ourspace-protocol"]),
@@ -20,6 +21,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "ourspace-node",
         &[
             "ourspace-protocol",
+            "ourspace-e2ee",
             "ourspace-store",
             "ourspace-wallet",
             "ourspace-media",

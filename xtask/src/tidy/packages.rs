@@ -20,6 +20,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         ],
         &["ourspace-protocol"],
     ),
+    (&["hpke", "hkdf", "chacha20"], &["ourspace-e2ee"]),
     (&["rusqlite", "zstd"], &["ourspace-store"]),
     (
         &[

@@ -1,6 +1,6 @@
-//! The daemon's periodic work for payments and names.
+//! The daemon's periodic work for payments, names and friends.
 //!
-//! Payments and names have a loop each, so that a slow website cannot delay a confirmation.
+//! They have a loop each, so that a slow website cannot delay a confirmation.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -24,6 +24,8 @@ use crate::{
 const PAYMENT_INTERVAL: Duration = Duration::from_secs(10);
 /// How often the claims of all follows are looked at. Each name has its own time for a lookup.
 const NAME_INTERVAL: Duration = Duration::from_secs(3_600);
+/// How often friends are synced without an event, for changes that commands have made.
+const FRIEND_INTERVAL: Duration = Duration::from_secs(2);
 /// How long events are collected before they are handled.
 const DEBOUNCE: Duration = Duration::from_millis(500);
 /// A payment that is older (ten minutes), or has failed, is checked only every 30th time.
@@ -31,7 +33,7 @@ const RECENT: Millis = 600_000;
 const SLOW_ROUNDS: u64 = 30;
 
 impl Node {
-    /// Tracks pending payments, checks received tips, verifies names and announces a recovery,
+    /// Tracks pending payments, checks received tips, verifies names, syncs friends and announces a recovery,
     /// until `stop`. It calls no RPC endpoint before the user has used a payment feature.
     pub async fn run_background_checks(self, stop: CancellationToken) {
         let Some(events) = self.daemon().events().cloned() else {
@@ -41,10 +43,24 @@ impl Node {
         let work = async {
             tokio::join!(
                 node.watch_payments(events.hear()),
-                node.watch_names(events.hear())
+                node.watch_names(events.hear()),
+                node.watch_friends(events.hear())
             )
         };
         stop.run_until_cancelled(work).await;
+    }
+
+    /// Events are not debounced here, so that an encrypted post shows as soon as a public one.
+    async fn watch_friends(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {
+        loop {
+            self.run_job(Self::sync_friends).await;
+            if let Ok(Err(RecvError::Closed)) =
+                timeout_at(Instant::now() + FRIEND_INTERVAL, events.recv()).await
+            {
+                return;
+            }
+            events = events.resubscribe();
+        }
     }
 
     async fn watch_payments(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {

@@ -22,6 +22,8 @@ use crate::{
     webfeeds::{self, WebFeedError, WebFeedOptions},
 };
 
+use crate::friends::FriendError;
+
 /// A follow could not be started, changed or ended.
 #[derive(Debug, thiserror::Error)]
 pub enum FollowsError {
@@ -37,6 +39,14 @@ pub enum FollowsError {
     /// See [`LookupError`].
     #[error(transparent)]
     Name(#[from] LookupError),
+    /// See [`FriendError`].
+    #[error(transparent)]
+    Friend(#[from] FriendError),
+    /// A friend's posts arrive with their feed.
+    #[error(
+        "{0} is your friend, so you follow them quietly; use `ourspace friend remove` to end both"
+    )]
+    IsFriend(Account),
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -250,11 +260,35 @@ impl Node {
             Followee::Feed(url) => webfeeds::unfollow(home, now, url)?,
             Followee::Account(account) => match self.web_feed_url(*account)? {
                 Some(url) => webfeeds::unfollow(home, now, &url)?,
-                None => follows::unfollow(home, now, *account)?,
+                None => self.unfollow_account(*account)?,
             },
         }
         self.daemon().wake(Wake::Changed);
         Ok(followee)
+    }
+
+    /// A friend who is followed publicly stays followed, quietly.
+    fn unfollow_account(&self, account: Account) -> Result<(), FollowsError> {
+        let (home, now) = (self.home(), self.now());
+        let is_friend = home
+            .store()
+            .read()?
+            .private()?
+            .added_friends()?
+            .contains(&account);
+        match follows::options_of(home, account)?.filter(|_| is_friend) {
+            Some(options) if options.quiet => Err(FollowsError::IsFriend(account)),
+            Some(options) => Ok(follows::follow(
+                home,
+                now,
+                account,
+                AccountOptions {
+                    quiet: true,
+                    ..options
+                },
+            )?),
+            None => Ok(follows::unfollow(home, now, account)?),
+        }
     }
 
     /// A target as an entry of the public follow list. A domain that names no account is its website.

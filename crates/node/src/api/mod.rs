@@ -2,20 +2,24 @@
 //!
 //! A [`Node`] makes changes and wakes the [`Daemon`] itself. Reads go through a [`Snapshot`],
 //! which applies mutes and subscribed block lists to every timeline, thread, profile, search and
-//! notification list. [`FollowTarget`] parses what a user typed.
+//! notification list, and adds the friends-only posts that were decrypted. [`FollowTarget`] parses what a user typed.
 //!
 //! Methods block on the store, and those for payments and names also on the network, so async callers use `spawn_blocking`.
 
 mod background;
+mod composer;
 mod daemon;
 mod demo;
 mod follows;
+mod friends;
 mod moderation;
 mod names;
 mod node;
+mod notifications;
 mod payments;
 mod people;
 mod posts;
+mod private;
 mod public;
 mod read_position;
 pub mod settings;
@@ -23,23 +27,28 @@ mod snapshot;
 mod target;
 mod timelines;
 mod tokens;
+mod views;
 
+pub use composer::Composer;
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
 pub use follows::{FollowOptions, Followed, FollowsError};
 pub use moderation::ModerationError;
 pub use names::{ClaimError, NamedInvite, NamedProfile};
 pub use node::Node;
+pub use notifications::Notification;
 pub use ourspace_store::{
     Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
     Timeline, WebFeed,
 };
 pub use posts::{Reaction, ReactionError};
+pub use private::EncryptedFile;
 pub use public::{Content, FindError, Found, PublicFiles, Resource};
 pub use read_position::{ReadPosition, Visit};
 pub use snapshot::Snapshot;
 pub use target::{FollowTarget, TargetError, Who};
-pub use timelines::{AccountQuery, Notification, item_views};
+pub use timelines::AccountQuery;
 pub use tokens::{Scope, Token};
+pub use views::{PostView, Reply, Thread};
 
 pub use crate::moderation::{
     block_lists::{Listing, Subject},

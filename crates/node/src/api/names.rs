@@ -14,7 +14,7 @@ use crate::{
     names::{LookupError, NameCheck, cache, check, sources::Lookup},
     publish::PublishError,
     read::{self, ReadError},
-    view::{ItemView, ProfileView},
+    view::ProfileView,
     warning::Warning,
 };
 
@@ -210,7 +210,7 @@ impl Snapshot<'_> {
     /// name, the address, or a web feed's URL.
     pub fn author_labels(
         &self,
-        items: &[ItemView],
+        items: &[super::PostView],
     ) -> Result<BTreeMap<Account, String>, ReadError> {
         let mut labels = BTreeMap::new();
         for account in items

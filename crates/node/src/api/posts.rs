@@ -35,7 +35,7 @@ pub enum ReactionError {
 }
 
 impl Node {
-    /// Publishes a post, with the media that an [`Attacher`](crate::attach::Attacher) staged. An
+    /// Publishes a public post, with the media that an [`Attacher`](crate::attach::Attacher) staged. An
     /// `@name` in its text mentions the name's account; one that leads nowhere stays plain text.
     ///
     /// # Errors
@@ -54,6 +54,20 @@ impl Node {
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
     pub fn edit(&self, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
+        if self
+            .home()
+            .store()
+            .read()?
+            .private()?
+            .is_private((self.account(), id))?
+        {
+            return self.published(Ok(crate::friends::posts::edit(
+                self.home(),
+                self.now(),
+                id,
+                edit,
+            )?));
+        }
         let mut named = NamedMentions::default();
         if let Some(text) = &edit.text {
             let old = self.home().store().read()?.item(self.account(), id)?;
@@ -73,7 +87,9 @@ impl Node {
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
     pub fn delete(&self, ids: &[ItemId]) -> Result<Published, PublishError> {
-        self.published(compose::delete(self.home(), self.now(), ids))
+        let published = self.published(compose::delete(self.home(), self.now(), ids))?;
+        self.decrypt()?;
+        Ok(published)
     }
 
     /// Changes the profile.
@@ -97,11 +113,9 @@ impl Node {
             Reaction::Like => Relation::Like(target, None),
             Reaction::Repost => Relation::Repost(target),
         };
-        let draft = Draft {
-            relation,
-            ..Draft::default()
-        };
-        self.post(draft, None).map(|_| ())
+        self.composer(None, relation, self.now())?
+            .publish(Draft::default())?;
+        Ok(())
     }
 
     /// Deletes the user's like or repost of a post, if there is one.

@@ -111,6 +111,10 @@ pub enum Content {
     Kept(KeptFile),
     /// Downloaded while it is read.
     Playing(Box<Playing>),
+    /// Encrypted, in the store.
+    Encrypted(KeptFile, crate::friends::Cipher),
+    /// Encrypted, and downloaded while it is read.
+    EncryptedStream(Box<crate::friends::DecryptingStream>),
 }
 
 /// The rendered top-level files of the tree with this root.
@@ -377,7 +381,10 @@ impl Find<'_> {
                 Some(bytes) => Some(bytes),
                 None => self.post_block(&cid)?,
             },
-            _ => self.live_block(root, cid)?,
+            _ => match self.live_block(root, cid)? {
+                None => self.media_block(&cid)?,
+                found => found,
+            },
         };
         Ok(match bytes {
             Some(bytes) if cid.matches(&bytes) => Found::File(Resource {
@@ -396,6 +403,11 @@ impl Find<'_> {
         if let Some(bytes) = self.reader.open_node(cid)? {
             return Ok(Some(bytes));
         }
+        self.media_block(cid)
+    }
+
+    /// Returns a block of a media file. Encrypted files have no path, so they are fetched this way.
+    fn media_block(&self, cid: &Cid) -> Result<Option<Vec<u8>>, FindError> {
         match self.reader.is_open_file(self.account, cid)? {
             true => Ok(self.reader.get(cid)?),
             false => Ok(None),

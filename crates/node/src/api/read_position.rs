@@ -62,7 +62,9 @@ impl Snapshot<'_> {
         let mut dates = HashMap::new();
         for follow in self.reader.follows_and_web_feeds()? {
             let newest = self.reader.timeline(follow.account, None, 1)?;
-            dates.extend(newest.first().map(|item| (follow.account, item.date)));
+            let private = self.private_posts(follow.account, None, 1)?;
+            let newest = newest.iter().chain(private.iter().map(|hit| &hit.item));
+            dates.extend(newest.map(|item| (follow.account, item.date)).max());
         }
         Ok(dates)
     }
@@ -80,7 +82,7 @@ impl Node {
         at: Option<(Account, ItemId)>,
     ) -> Result<(), ReadError> {
         let snapshot = self.snapshot()?;
-        let newest = snapshot.reader.item(first.0, first.1)?;
+        let newest = snapshot.item(first.0, first.1)?;
         let newest = newest.map_or(0, |item| item.date);
         let (seen, visit) = (snapshot.newest_dates()?, snapshot.visit()?);
         drop(snapshot);

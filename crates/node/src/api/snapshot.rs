@@ -32,6 +32,8 @@ pub struct Snapshot<'n> {
     pub(super) own: Account,
     pub(super) now: Millis,
     pub(super) filter: Filter,
+    /// Whether it includes friends-only posts.
+    pub(super) shows_private: bool,
 }
 
 impl fmt::Debug for Snapshot<'_> {
@@ -54,6 +56,7 @@ impl<'n> Snapshot<'n> {
             own,
             now,
             filter,
+            shows_private: true,
         })
     }
 
@@ -65,13 +68,26 @@ impl<'n> Snapshot<'n> {
         self
     }
 
-    /// An item from a stored feed, or one that arrived as a notification.
-    pub fn item(&self, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
-        notices::known(&self.reader, account, id)
+    /// Leaves out friends-only posts and notifications about friends, as if there were none.
+    #[must_use]
+    pub fn public_only(mut self) -> Self {
+        self.shows_private = false;
+        self
     }
 
-    /// All versions of a post.
+    /// An item from a stored feed, one that arrived as a notification, or a decrypted one.
+    pub fn item(&self, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
+        match self.private_item((account, id))? {
+            Some(row) => Ok(Some(row.item)),
+            None => notices::known(&self.reader, account, id),
+        }
+    }
+
+    /// All versions of a post. An encrypted one has only its newest.
     pub fn versions(&self, account: Account, id: ItemId) -> Result<Vec<Item>, ReadError> {
+        if self.reader.private()?.is_private((account, id))? {
+            return Ok(self.item(account, id)?.into_iter().collect());
+        }
         Ok(self.reader.feed(account)?.versions(id)?)
     }
 
@@ -92,12 +108,18 @@ impl<'n> Snapshot<'n> {
 
     /// The counts of replies, reposts and likes of a post, and the user's own reactions.
     pub fn reactions(&self, post: (Account, ItemId)) -> Result<Echo, ReadError> {
-        notices::echo(&self.reader, self.own, post)
+        match self.private_item(post)? {
+            Some(_) => self.private_reactions(post),
+            None => notices::echo(&self.reader, self.own, post),
+        }
     }
 
     /// The position of a post in timelines, if it is stored.
     pub fn cursor(&self, account: Account, id: ItemId) -> Result<Option<Cursor>, ReadError> {
-        Ok(self.reader.cursor(account, id)?)
+        match self.private_item((account, id))? {
+            Some(row) => Ok(Some(Cursor::new(account, row.item.key()))),
+            None => Ok(self.reader.cursor(account, id)?),
+        }
     }
 
     /// Bookmarks made before a time, newest first.
@@ -114,9 +136,19 @@ impl<'n> Snapshot<'n> {
         Ok(self.reader.is_bookmarked(account, id)?)
     }
 
-    /// Whether a media file is stored.
+    /// Whether a file is stored.
     pub fn has_file(&self, cid: Cid) -> Result<bool, ReadError> {
         Ok(self.reader.has_file(cid)?)
+    }
+
+    /// Whether the media file at a path of an account's items is stored.
+    pub fn has_media(&self, account: Account, path: &str) -> Result<bool, ReadError> {
+        let cid: Option<Cid> = match self.private_file(account, path)? {
+            Some(file) => Some(file.cid),
+            None => ourspace_protocol::feed::check::forms::media_cid(path)
+                .and_then(|cid| cid.parse().ok()),
+        };
+        Ok(cid.map_or(Ok(false), |cid| self.reader.has_file(cid))?)
     }
 
     /// The time up to which another node is known to have the user's posts.

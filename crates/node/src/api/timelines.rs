@@ -1,19 +1,14 @@
-//! Timelines, searches, threads and notifications. All of them pass through the user's filter.
+//! Timelines, searches and threads. All of them pass through the user's filter.
 
 use ourspace_protocol::{
     account::Account,
-    feed::model::{Item, ItemId, ItemKey},
-    time::Millis,
+    feed::model::{Item, ItemId, ItemKey, Target},
 };
 use ourspace_store::{Cursor, Hit, Search, SearchCursor, StoreError, Timeline};
 
-use serde::Serialize;
-
-use super::{settings::HIDDEN_NOTIFICATIONS, snapshot::Snapshot};
+use super::{Reply, Snapshot, Subject, Thread};
 use crate::{
-    moderation::block_lists::Subject,
-    notices::{self, NotificationView, Outline, ThreadError, ThreadView},
-    payments::{PaymentView, tips::Received},
+    notices::{self, Branch, Outline, ThreadError},
     read::ReadError,
     view::ItemView,
 };
@@ -23,9 +18,6 @@ const MAX_SKIPPED: usize = 2_000;
 
 /// Posts that are read from an account's feed at a time.
 const BATCH: usize = 32;
-
-/// An author and one of their items.
-type PostId = (Account, ItemId);
 
 /// A page of one account's posts.
 #[derive(Clone, Copy, Debug)]
@@ -40,22 +32,18 @@ pub struct AccountQuery {
     pub limit: usize,
 }
 
-/// A notification. That of a tip has the reason `like`, which is how older clients show it.
-#[derive(Clone, Debug, Serialize)]
-pub struct Notification {
-    /// The sender, the reason and the item.
-    #[serde(flatten)]
-    pub view: NotificationView,
-    /// The tip that the like claims, and whether it is confirmed.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub tip: Option<PaymentView>,
-}
-
-/// The JSON form of the posts of a page.
-#[must_use]
-pub fn item_views(hits: &[Hit]) -> Vec<ItemView> {
-    let view = |hit: &Hit| ItemView::new(hit.account, &hit.item);
-    hits.iter().map(view).collect()
+/// Merges decrypted posts into a page of public ones.
+fn merge(mut page: Timeline, private: Vec<Hit>, limit: usize) -> (Vec<Hit>, Option<Cursor>) {
+    if private.is_empty() {
+        return (page.hits, page.next);
+    }
+    let cursor = |hit: &Hit| Cursor::new(hit.account, hit.item.key());
+    page.hits.extend(private);
+    page.hits.sort_by_key(|hit| std::cmp::Reverse(cursor(hit)));
+    let has_more = page.next.is_some() || page.hits.len() > limit;
+    page.hits.truncate(limit);
+    let next = page.hits.last().map(cursor).filter(|_| has_more);
+    (page.hits, next)
 }
 
 impl Snapshot<'_> {
@@ -63,7 +51,9 @@ impl Snapshot<'_> {
     pub fn home_timeline(&self, from: Option<Cursor>, limit: usize) -> Result<Timeline, ReadError> {
         let (hits, next) = self.fill(from, limit, |from, limit| {
             let page = self.reader.home_timeline(self.own, from, limit)?;
-            Ok((page.hits, page.next))
+            let private =
+                self.private(|private| private.home_timeline(self.own, from, limit + 1))?;
+            Ok(merge(page, private, limit))
         })?;
         Ok(Timeline { hits, next })
     }
@@ -81,7 +71,11 @@ impl Snapshot<'_> {
         let members: Vec<Account> = members.into_iter().collect();
         let (hits, next) = self.fill(from, limit, |from, limit| {
             let page = self.reader.people_timeline(&members, from, limit)?;
-            Ok((page.hits, page.next))
+            let mut private = Vec::new();
+            for member in &members {
+                private.extend(self.private_posts(*member, from, limit + 1)?);
+            }
+            Ok(merge(page, private, limit))
         })?;
         Ok(Some(Timeline { hits, next }))
     }
@@ -94,12 +88,16 @@ impl Snapshot<'_> {
         limit: usize,
     ) -> Result<(Vec<Hit>, Option<SearchCursor>), ReadError> {
         self.fill(from, limit, |from, limit| {
-            let found = self.reader.search(&Search {
+            let search = Search {
                 query,
                 account: None,
                 from,
                 limit,
-            })?;
+            };
+            let found = match self.shows_private {
+                true => self.reader.search_with_private(&search)?,
+                false => self.reader.search(&search)?,
+            };
             Ok((found.hits, found.next))
         })
     }
@@ -137,7 +135,12 @@ impl Snapshot<'_> {
         let (account, mut last) = (query.account, query.before);
         let (mut hits, mut skipped) = (Vec::new(), 0);
         loop {
-            let batch = self.reader.timeline(account, last, BATCH)?;
+            let mut batch = self.reader.timeline(account, last, BATCH)?;
+            let private =
+                self.private_posts(account, last.map(|last| Cursor::new(account, last)), BATCH)?;
+            batch.extend(private.into_iter().map(|hit| hit.item));
+            batch.sort_by_key(|item| std::cmp::Reverse(item.key()));
+            batch.truncate(BATCH);
             let is_last = batch.len() < BATCH;
             for item in batch {
                 if query.until.is_some_and(|until| item.key() < until) {
@@ -166,17 +169,64 @@ impl Snapshot<'_> {
     ///
     /// # Errors
     /// [`ThreadError::Unknown`] if nothing of the thread is stored.
-    pub fn thread(&self, account: Account, id: ItemId) -> Result<ThreadView, ThreadError> {
-        notices::filtered_thread(&self.reader, (account, id), |author, item| {
+    pub fn thread(&self, account: Account, id: ItemId) -> Result<Thread, ThreadError> {
+        let shown = |author, item: &Item| {
             (author, item.id) == (account, id)
                 || !self.filter.mutes(author, item)
                     && self.listing(Subject::Item(author, item.id)).is_none()
-        })
+        };
+        let mut replies = Vec::new();
+        let Some(outline) = self.private_outline((account, id))? else {
+            let thread = notices::filtered_thread(&self.reader, (account, id), shown)?;
+            for reply in thread.replies {
+                let item = self.with_audience(reply.item)?;
+                replies.push(Reply {
+                    depth: reply.depth,
+                    near: reply.near,
+                    item,
+                });
+            }
+            let item = thread
+                .item
+                .map(|item| self.with_audience(item))
+                .transpose()?;
+            return Ok(Thread {
+                root: thread.root,
+                item,
+                replies,
+            });
+        };
+        for Branch {
+            depth,
+            key: (author, id),
+        } in outline.replies
+        {
+            if let Some(item) = self.item(author, id)?.filter(|item| shown(author, item)) {
+                let item = self.with_audience(ItemView::new(author, &item))?;
+                replies.push(Reply {
+                    depth,
+                    near: true,
+                    item,
+                });
+            }
+        }
+        let (account, id) = outline.root;
+        match self.view(account, id)? {
+            None if replies.is_empty() => Err(ThreadError::Unknown(account, id)),
+            item => Ok(Thread {
+                root: Target::Item(account, id),
+                item,
+                replies,
+            }),
+        }
     }
 
     /// The IDs of a thread in order, for showing it in parts with [`reply`](Self::reply).
     pub fn thread_outline(&self, account: Account, id: ItemId) -> Result<Outline, ReadError> {
-        notices::outline(&self.reader, account, id)
+        match self.private_outline((account, id))? {
+            Some(outline) => Ok(outline),
+            None => notices::outline(&self.reader, account, id),
+        }
     }
 
     /// A reply of an outline, unless it is muted. Check [`listing`](Self::listing) before showing it.
@@ -191,83 +241,9 @@ impl Snapshot<'_> {
         account: Account,
         id: ItemId,
     ) -> Result<(Account, ItemId), ReadError> {
-        notices::first_of_thread(&self.reader, account, id)
-    }
-
-    /// Notifications, newest first.
-    pub fn notifications(
-        &self,
-        before: Option<Cursor>,
-        limit: usize,
-    ) -> Result<Vec<Notification>, ReadError> {
-        self.with_tips(notices::filtered(
-            &self.reader,
-            self.own,
-            (before, limit),
-            self.notifies()?,
-        )?)
-    }
-
-    /// Unread notifications, oldest first, and the time up to which they mark the rest as read.
-    pub fn unread_notifications(
-        &self,
-        limit: usize,
-    ) -> Result<(Vec<Notification>, Millis), ReadError> {
-        let (all, until) =
-            notices::filtered_unread(&self.reader, self.own, limit, self.notifies()?)?;
-        Ok((self.with_tips(all)?, until))
-    }
-
-    fn with_tips(&self, all: Vec<NotificationView>) -> Result<Vec<Notification>, ReadError> {
-        let with_tip = |view: NotificationView| {
-            let like = view.item.as_ref().filter(|_| view.reason == "like");
-            let claim = like.map(|like| self.tip((view.account, like.id)));
-            let checked = claim
-                .transpose()?
-                .flatten()
-                .map(|claim| claim.checked(&self.reader));
-            let tip = checked
-                .transpose()?
-                .map(|tip| PaymentView::received(&self.reader, self.own, &tip));
-            Ok(Notification {
-                tip: tip.transpose()?,
-                view,
-            })
-        };
-        all.into_iter().map(with_tip).collect()
-    }
-
-    /// The tip that a like claims.
-    fn tip(&self, (account, id): PostId) -> Result<Option<Received>, ReadError> {
-        let like = self.item(account, id)?;
-        Ok(like.and_then(|like| Received::claimed(self.own, (account, &like), like.date)))
-    }
-
-    /// The number of unread notifications, counted up to `limit`.
-    pub fn unread_count(&self, limit: usize) -> Result<usize, ReadError> {
-        notices::count_unread(&self.reader, self.own, limit, self.notifies()?)
-    }
-
-    /// Whether a notification, given by its reason and its item, is shown.
-    fn notifies(&self) -> Result<impl Fn(&str, PostId) -> Result<bool, ReadError>, ReadError> {
-        let hidden = self.setting(&HIDDEN_NOTIFICATIONS)?;
-        Ok(move |reason: &str, (account, id)| {
-            let differs =
-                reason == "like" && hidden.iter().any(|one| one == "like" || one == "tip");
-            let reason = match differs && self.tip((account, id))?.is_some() {
-                true => "tip",
-                false => reason,
-            };
-            if hidden.iter().any(|hidden| hidden == reason) {
-                return Ok(false);
-            }
-            if self.filter.is_empty() {
-                return Ok(true);
-            }
-            // A follow has no item, so only its account can be muted.
-            let blank = || Item::new(ItemId([0; 10]), 0, "");
-            let item = self.item(account, id)?.unwrap_or_else(blank);
-            Ok(!self.filter.hides(&self.reader, account, &item)?)
-        })
+        match self.private_item((account, id))? {
+            Some(row) => Ok(row.root),
+            None => notices::first_of_thread(&self.reader, account, id),
+        }
     }
 }

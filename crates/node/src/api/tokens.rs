@@ -25,6 +25,9 @@ pub struct Token {
     pub name: String,
     /// What it allows.
     pub scope: Scope,
+    /// Whether it also covers friends, audiences and friends-only posts.
+    #[serde(default)]
+    pub friends: bool,
     /// When it was created; this also identifies it.
     pub made: Millis,
     hash: [u8; 32],
@@ -53,10 +56,16 @@ impl Node {
     ///
     /// # Errors
     /// [`HomeError`].
-    pub fn add_token(&self, name: &str, scope: Scope, secret: &str) -> Result<(), HomeError> {
+    pub fn add_token(
+        &self,
+        name: &str,
+        (scope, friends): (Scope, bool),
+        secret: &str,
+    ) -> Result<(), HomeError> {
         let token = Token {
             name: name.to_owned(),
             scope,
+            friends,
             made: self.now(),
             hash: sha256(secret.as_bytes()),
         };

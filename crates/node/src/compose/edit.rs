@@ -48,16 +48,8 @@ pub(crate) fn edit_mentioning(
 ) -> Result<Posted, PublishError> {
     let account = home.account().map_err(IdentityError::from)?;
     let published = publish(home, now, |feed| {
-        let old = newest(feed, id)?;
-        let mut new = apply(old.clone(), edit, named)?;
-        if new == old {
-            return Ok(Changes::default());
-        }
-        new.edits = old.edits.saturating_add(1);
-        let written = fit::after(old.written(), now);
-        new.written = (written != new.date).then_some(written);
         Ok(Changes {
-            items: vec![new],
+            items: Vec::from_iter(edited(&newest(feed, id)?, edit, named, now)?),
             ..Changes::default()
         })
     })?;
@@ -66,6 +58,23 @@ pub(crate) fn edit_mentioning(
         id,
         published,
     })
+}
+
+/// The next version of an item; `None` if the edit changes nothing.
+pub(crate) fn edited(
+    old: &Item,
+    edit: Edit,
+    named: &NamedMentions,
+    now: Millis,
+) -> Result<Option<Item>, PublishError> {
+    let mut new = apply(old.clone(), edit, named)?;
+    if new == *old {
+        return Ok(None);
+    }
+    new.edits = old.edits.saturating_add(1);
+    let written = fit::after(old.written(), now);
+    new.written = (written != new.date).then_some(written);
+    Ok(Some(new))
 }
 
 /// The newest version of an item that is there.

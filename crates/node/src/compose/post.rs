@@ -56,10 +56,9 @@ pub fn post(
     let account = identity.account;
     let key = draft.key;
     let thread = thread(home, account, &draft.relation)?;
-    let mut item = compose(now, draft, thread)?;
+    let mut item = new_item(now, draft, thread)?;
     home.store().write(|writer| {
-        let mut all: Published = writer.setting(PUBLISHED)?.unwrap_or_default();
-        let known = under(&all, key)?;
+        let known = published_in(writer, key)?;
         let mut id = item.id;
         let change = |feed: &Feed<'_>| {
             if let Some(there) = known.map_or_else(|| already(feed, &item), |id| Ok(Some(id)))? {
@@ -80,12 +79,7 @@ pub fn post(
         };
         let stage = stage.filter(|_| known.is_none());
         let published = publish_as(writer, &identity, When::at(now), stage, change)?;
-        if let (Some(key), None) = (key, known) {
-            all.push((key, id));
-            let surplus = all.len().saturating_sub(REMEMBERED);
-            all.drain(..surplus);
-            writer.put_setting(PUBLISHED, &all)?;
-        }
+        remember(writer, key.filter(|_| known.is_none()), id)?;
         Ok(Posted {
             account,
             id,
@@ -101,6 +95,27 @@ pub fn post(
 pub fn published(home: &Home, key: Option<Key>) -> Result<Option<ItemId>, PublishError> {
     let all: Option<Published> = home.store().read()?.setting(PUBLISHED)?;
     under(&all.unwrap_or_default(), key)
+}
+
+/// The same within a transaction.
+pub(crate) fn published_in(
+    writer: &ourspace_store::Writer<'_>,
+    key: Option<Key>,
+) -> Result<Option<ItemId>, PublishError> {
+    under(&writer.setting(PUBLISHED)?.unwrap_or_default(), key)
+}
+
+/// Records the item that was published under a key.
+pub(crate) fn remember(
+    writer: &ourspace_store::Writer<'_>,
+    key: Option<Key>,
+    id: ItemId,
+) -> Result<(), PublishError> {
+    let Some(key) = key else { return Ok(()) };
+    let mut all: Published = writer.setting(PUBLISHED)?.unwrap_or_default();
+    all.push((key, id));
+    all.drain(..all.len().saturating_sub(REMEMBERED));
+    Ok(writer.put_setting(PUBLISHED, &all)?)
 }
 
 fn under(all: &Published, key: Option<Key>) -> Result<Option<ItemId>, PublishError> {
@@ -147,7 +162,11 @@ fn already(feed: &impl FeedState, item: &Item) -> Result<Option<ItemId>, StateEr
 }
 
 /// Everything of the item but its id.
-fn compose(now: Millis, draft: Draft, thread: Option<Target>) -> Result<Item, PublishError> {
+pub(crate) fn new_item(
+    now: Millis,
+    draft: Draft,
+    thread: Option<Target>,
+) -> Result<Item, PublishError> {
     let date = draft.date.map_or(Ok(now), |date| fit::date(date, now))?;
     let text = fit::text(&draft.text)?;
     let mut item = Item::new(ItemId([0; 10]), date, "");
@@ -197,6 +216,9 @@ fn thread(home: &Home, own: Account, relation: &Relation) -> Result<Option<Targe
         return Ok(None);
     };
     let reader = home.store().read()?;
+    if reader.private()?.is_private((*account, *id))? {
+        return Err(options("a public item cannot refer to a friends-only post"));
+    }
     let here = Desk::new(&reader)
         .find(*account, *id)
         .map_err(|error| match error {

@@ -197,6 +197,7 @@ pub(super) fn keep(
 ) -> Result<(), ImportError> {
     let mut known = HashMap::new();
     for item in items {
+        super::detached::keep(stage, vault, item, tally)?;
         let mut kept = Vec::new();
         for attachment in std::mem::take(&mut item.attachments) {
             let mut good = true;

@@ -14,6 +14,7 @@ mod basket;
 mod chapters;
 mod convert;
 mod dates;
+mod detached;
 mod draft;
 mod error;
 mod files;
@@ -239,7 +240,10 @@ fn take_files<'h>(
     let mut items: Vec<Item> = ready.into_iter().map(|post| post.item).collect();
     items.extend(plan.own);
     let portrayed = gathered.own_profile.as_ref().is_some_and(has_picture);
-    let named = portrayed || items.iter().any(|item| !item.attachments.is_empty());
+    let has_files = |item: &Item| {
+        !item.attachments.is_empty() || !ourspace_protocol::carrier::files(item).is_empty()
+    };
+    let named = portrayed || items.iter().any(has_files);
     let mut portraits = (None, None);
     let mut stage = None;
     if let Some(vault) = &gathered.vault

@@ -67,7 +67,7 @@ impl<'r, 's> Desk<'r, 's> {
     /// An item of a feed that is here, or of a notice.
     pub(crate) fn find(&mut self, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
         if let Some(item) = self.reader.item(account, id)? {
-            return Ok(Some(item));
+            return Ok(Some(item).filter(|item| !ourspace_protocol::carrier::is_carrier(item)));
         }
         match self.reader.notice_of((account, id))? {
             Some(kept) => Ok(self.item(&kept)?.flatten()),

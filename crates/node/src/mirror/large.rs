@@ -9,7 +9,7 @@ use std::{
 use ourspace_protocol::{
     dag::{Block, Cid},
     feed::model::File,
-    seams::{Arrival, Session, Want},
+    seams::{Arrival, Session},
 };
 use ourspace_store::Stage;
 
@@ -80,8 +80,7 @@ impl<'s> Window<'s> {
         for &(cid, size) in pieces {
             if let Entry::Vacant(new) = self.blocks.entry(cid) {
                 new.insert(None);
-                let place = Some((Arc::clone(&self.path), self.start));
-                wants.push(Want { cid, place });
+                wants.push(super::pieces::piece(cid, &self.path, self.start));
             }
             self.order.push_back(cid);
             self.start += size;

@@ -14,7 +14,7 @@ use ourspace_protocol::{
         model::{File, ItemKey},
         state::FeedState as _,
     },
-    seams::{Arrival, Session, Want},
+    seams::{Arrival, Session},
     time::Millis,
 };
 use ourspace_store::{Reader, Stage, Tree, TreeState};
@@ -30,6 +30,10 @@ use super::{
     take::wanted,
 };
 use crate::home::Home;
+
+use super::pieces::piece;
+use ourspace_protocol::feed::pages::List;
+use std::collections::VecDeque;
 
 /// Posts that are looked at together.
 const POSTS: usize = 200;
@@ -114,14 +118,12 @@ pub async fn media(
         watch,
     };
     fetcher.portraits(session).await?;
-    let mut before = None;
-    loop {
-        let (files, last) = fetcher.wanted(before)?;
+    // Public and encrypted posts take turns, so that neither waits for the other's archive.
+    let mut lists = VecDeque::from([(List::Reactions, None), (List::Posts, None)]);
+    while let Some((list, before)) = lists.pop_front() {
+        let (files, last) = fetcher.wanted(list, before)?;
         fetcher.fetch(files, session).await?;
-        match last {
-            Some(last) => before = Some(last),
-            None => break,
-        }
+        lists.extend(last.map(|last| (list, Some(last))));
     }
     if fetcher.done.missing == 0 {
         note_whole(home, account)?;
@@ -197,11 +199,27 @@ impl<'h> MediaFetcher<'h, '_> {
     /// The files that are missing of some posts before a key, and the last of these.
     fn wanted(
         &mut self,
+        list: List,
         before: Option<ItemKey>,
     ) -> Result<(Vec<Wanted>, Option<ItemKey>), MirrorError> {
         let reader = self.home.store().read()?;
-        let posts = reader.timeline(self.account, before, POSTS)?;
         let mut files = Vec::new();
+        if list == List::Reactions {
+            let carriers = reader
+                .private()?
+                .detached_files(self.account, before, POSTS)?;
+            for (key, detached) in &carriers {
+                for file in detached {
+                    self.want(
+                        &reader,
+                        (pathless(file.size), file.cid, key.date),
+                        &mut files,
+                    )?;
+                }
+            }
+            return Ok((files, carriers.last().map(|(key, _)| *key)));
+        }
+        let posts = reader.timeline(self.account, before, POSTS)?;
         for post in &posts {
             for file in post.files() {
                 self.add(&reader, file, (post.date, &mut files))?;
@@ -220,6 +238,16 @@ impl<'h> MediaFetcher<'h, '_> {
         let Some(cid) = name.and_then(|cid| cid.parse::<Cid>().ok()) else {
             return Ok(());
         };
+        self.want(reader, (file.clone(), cid, date), files)
+    }
+
+    fn want(
+        &mut self,
+        reader: &Reader<'_>,
+        wanted: Wanted,
+        files: &mut Vec<Wanted>,
+    ) -> Result<(), MirrorError> {
+        let cid = wanted.1;
         if !self.seen.insert(cid) || reader.has_file(cid)? {
             return Ok(());
         }
@@ -227,7 +255,7 @@ impl<'h> MediaFetcher<'h, '_> {
             self.done.left_out += 1;
             return Ok(());
         }
-        files.push((file.clone(), cid, date));
+        files.push(wanted);
         Ok(())
     }
 
@@ -275,8 +303,7 @@ impl<'h> MediaFetcher<'h, '_> {
             let taken = file.size.min(self.left);
             self.left -= taken;
             open.insert(*cid, (file.size, taken));
-            let place = Some((Arc::from(file.path.as_str()), 0));
-            wants.push(Want { cid: *cid, place });
+            wants.push(piece(*cid, &Arc::from(file.path.as_str()), 0));
         }
         session.want(wants);
         while !open.is_empty() {
@@ -431,6 +458,16 @@ impl<'h> MediaFetcher<'h, '_> {
         }
         (self.watch)(self.done);
         Ok(())
+    }
+}
+
+/// A detached file, which has no path in the tree.
+fn pathless(size: u64) -> File {
+    File {
+        path: String::new(),
+        size,
+        mime: String::new(),
+        pixels: None,
     }
 }
 

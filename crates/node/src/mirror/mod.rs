@@ -44,7 +44,7 @@ pub use index::index_pages;
 pub use media::{MediaDone, is_missing, media, names_no_media, wants_media};
 pub use own::{Merged, merge};
 pub use pause::pause;
-pub(crate) use pieces::pieces;
+pub(crate) use pieces::{piece, pieces};
 pub use purge::{Purge, purge, unpurge};
 pub use quotas::Quotas;
 pub use rebuild::rebuild;

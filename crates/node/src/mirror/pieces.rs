@@ -45,6 +45,13 @@ pub(crate) async fn pieces(
     Ok(None)
 }
 
+/// A request for the block at an offset of a file. A detached file has an empty path, so web hosts
+/// are asked for the block instead of a byte range.
+pub(crate) fn piece(cid: Cid, path: &std::sync::Arc<str>, offset: u64) -> Want {
+    let place = (!path.is_empty()).then(|| (path.clone(), offset));
+    Want { cid, place }
+}
+
 fn adds_up(parts: &[(Cid, u64)], size: u64) -> bool {
     let sum = parts
         .iter()

@@ -53,6 +53,17 @@ pub(super) fn media_of(reader: &Reader<'_>, account: Account) -> Result<Vec<Kept
             }
         }
     }
+    for (key, files) in reader
+        .private()?
+        .detached_files(account, None, usize::MAX)?
+    {
+        for file in files {
+            if seen.insert(file.cid) && reader.has_file(file.cid)? {
+                media.push((file.cid, file.size, key.date));
+            }
+        }
+    }
+    media.sort_by_key(|(.., date)| *date);
     Ok(media)
 }
 

@@ -52,8 +52,8 @@ pub struct Runtime {
     inputs: mpsc::Receiver<Input>,
     happened: EventBus,
     own: Account,
-    /// Public follows that the network knows of.
-    joined: BTreeSet<Account>,
+    /// The accounts whose announcements are pushed here, and whether each is followed publicly.
+    joined: BTreeMap<Account, bool>,
     work: Work,
     rounds: Rounds,
     shares: Shares,
@@ -79,7 +79,7 @@ impl Runtime {
             inputs,
             happened: happened.clone(),
             own,
-            joined: BTreeSet::new(),
+            joined: BTreeMap::new(),
             work: Work::default(),
             rounds: Rounds::new(&give, happened.clone()),
             shares: Shares::new(own),
@@ -218,7 +218,7 @@ impl Runtime {
                 return;
             }
         };
-        if self.joined.contains(&account) {
+        if self.joined.contains_key(&account) {
             self.parts.push.learnt(news).await;
         }
         self.work.news(&account);
@@ -288,7 +288,7 @@ impl Runtime {
     /// Looks again whether something is missing of those who are followed.
     fn again(&mut self) {
         let now = self.now();
-        for account in self.joined.iter().chain(self.rounds.quiet()) {
+        for account in self.joined.keys().chain(self.rounds.quiet()) {
             self.work.push(*account, now);
         }
     }
@@ -302,7 +302,7 @@ impl Runtime {
             return Ok(());
         };
         let Looked {
-            public,
+            pushed,
             quiet,
             named,
             root,
@@ -311,17 +311,7 @@ impl Runtime {
         self.rounds.seen = root;
         self.rounds.set_quiet(quiet, self.now());
         self.rounds.set_named(named, self.now());
-        for account in self.joined.difference(&public).copied().collect::<Vec<_>>() {
-            self.parts.push.leave(account).await;
-            self.joined.remove(&account);
-        }
-        for account in public.difference(&self.joined).copied().collect::<Vec<_>>() {
-            let heads = self.parts.home.store().read()?.heads(account)?;
-            let own = account == self.own;
-            self.parts.push.join(account, heads, own).await;
-            self.joined.insert(account);
-            self.work.push(account, self.now());
-        }
+        self.subscribe(pushed).await?;
         if outgoing.is_empty() {
             return Ok(());
         }
@@ -343,6 +333,34 @@ impl Runtime {
         }
     }
 
+    /// Joins and leaves gossip topics.
+    async fn subscribe(&mut self, wanted: BTreeMap<Account, bool>) -> Result<(), HomeError> {
+        for (account, public) in self.joined.clone() {
+            if wanted.get(&account) != Some(&public) {
+                self.parts.push.leave(account).await;
+                self.joined.remove(&account);
+            }
+        }
+        for (account, public) in wanted {
+            if self.joined.contains_key(&account) {
+                continue;
+            }
+            let heads = self.parts.home.store().read()?.heads(account)?;
+            match public {
+                true => {
+                    self.parts
+                        .push
+                        .join(account, heads, account == self.own)
+                        .await
+                }
+                false => self.parts.push.subscribe(account, heads).await,
+            }
+            self.joined.insert(account, public);
+            self.work.push(account, self.now());
+        }
+        Ok(())
+    }
+
     fn begin_jobs(&mut self, stop: &CancellationToken) {
         let now = self.now();
         let (parts, rounds, happened) = (&self.parts, &self.rounds, &self.happened);
@@ -350,7 +368,7 @@ impl Runtime {
             home: Arc::clone(&parts.home),
             transports: parts.transports.clone(),
             // Who is followed in secret is asked about in rounds only.
-            ways: match self.joined.contains(&account) {
+            ways: match self.joined.contains_key(&account) {
                 true => parts.ways.clone(),
                 false => Vec::new(),
             },
@@ -386,9 +404,9 @@ fn note(done: Result<(), HomeError>) {
 }
 
 struct Looked {
-    /// The own account, and whom it follows in public.
-    public: BTreeSet<Account>,
-    /// Whom it follows in secret.
+    /// The user's account and public follows (true), and friends who are followed quietly (false).
+    pushed: BTreeMap<Account, bool>,
+    /// The other quiet follows, which are polled.
     quiet: BTreeSet<Account>,
     /// Where people have said that feeds are.
     named: BTreeMap<Account, Named>,
@@ -417,8 +435,11 @@ fn look(home: &Home, seen: Option<Cid>, now: Millis) -> Result<Looked, HomeError
     let (quiet, public): (Vec<&Follow>, Vec<&Follow>) =
         follows.iter().partition(|follow| follow.quiet);
     let public = public.iter().map(|follow| follow.account).chain([own]);
-    let public = public.collect();
-    let quiet = quiet.iter().map(|follow| follow.account).collect();
+    let mut pushed: BTreeMap<Account, bool> = public.map(|account| (account, true)).collect();
+    let mut quiet: BTreeSet<Account> = quiet.iter().map(|follow| follow.account).collect();
+    for friend in home.store().read()?.private()?.added_friends()? {
+        pushed.extend(quiet.remove(&friend).then_some((friend, false)));
+    }
     let (named, waiting) = {
         let reader = home.store().read()?;
         (reader.locations()?, reader.outbox(OUTGOING)?)
@@ -429,7 +450,7 @@ fn look(home: &Home, seen: Option<Cid>, now: Millis) -> Result<Looked, HomeError
         Some((outgoing.number, Arc::new(news)))
     });
     Ok(Looked {
-        public,
+        pushed,
         quiet,
         named,
         root,

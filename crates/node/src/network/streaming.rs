@@ -9,7 +9,7 @@ use std::{
 use ourspace_protocol::{
     account::Account,
     dag::{Block, Cid},
-    seams::{Arrival, Session as _, Transport, Want},
+    seams::{Arrival, Session as _, Transport},
 };
 
 use super::{adapters::Adapters, hedged_session::HedgedSession};
@@ -129,10 +129,7 @@ impl Playing {
         let mut wants = Vec::new();
         for (cid, _, start) in next {
             if self.asked.insert(*cid) {
-                wants.push(Want {
-                    cid: *cid,
-                    place: Some((Arc::clone(&self.path), *start)),
-                });
+                wants.push(mirror::piece(*cid, &self.path, *start));
             }
         }
         if !wants.is_empty() {

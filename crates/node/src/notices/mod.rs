@@ -15,12 +15,12 @@ mod view;
 pub use crate::mailbox::unheard;
 pub use echo::{Echo, echo, known};
 pub use service::{Letter, NoticeService};
-pub(crate) use thread::filtered_thread;
 pub use thread::{
     Branch, Outline, ThreadEntry, ThreadError, ThreadView, first_of_thread, outline, thread,
 };
+pub(crate) use thread::{filtered_thread, in_order};
 pub use view::{NotificationView, count_unread, item, mark_read, notifications, unread};
-pub(crate) use view::{filtered, filtered_unread};
+pub(crate) use view::{READ, filtered, filtered_unread};
 
 #[doc(hidden)]
 pub use crate::compat::notices::*;

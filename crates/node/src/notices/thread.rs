@@ -190,7 +190,7 @@ fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
 }
 
 /// Each answer below what it answers; of several those that are not `late` first, then by date.
-fn in_order(root: Named, found: Answers, late: impl Fn(Named) -> bool) -> Vec<Branch> {
+pub(crate) fn in_order(root: Named, found: Answers, late: impl Fn(Named) -> bool) -> Vec<Branch> {
     let mut below: HashMap<Named, Vec<(bool, Millis, Named)>> = HashMap::new();
     for (key, (parent, date)) in found {
         below

@@ -15,8 +15,10 @@ use crate::{
     view::ItemView,
 };
 
+use ourspace_protocol::carrier::REQUEST;
+
 /// The setting that says up to when notifications were read.
-const READ: &str = "notices.read";
+pub(crate) const READ: &str = "notices.read";
 
 /// Something that concerns the own account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -135,7 +137,7 @@ pub fn count_unread<E: From<ReadError>>(
     };
     let mut count = 0;
     for kept in unread()? {
-        if let Some((reason, _)) = kept.reason {
+        if let Some((reason, _)) = kept.reason.filter(|_| kept.key.1 != REQUEST) {
             count += usize::from(shown(reason.name(), kept.key)?);
         }
         if count == most {
@@ -155,7 +157,8 @@ fn views(
     let mut desk = Desk::new(reader);
     let mut views = Vec::new();
     for kept in all {
-        let Some((reason, about)) = kept.reason else {
+        // Friend requests are shown once they are decrypted.
+        let Some((reason, about)) = kept.reason.filter(|_| kept.key.1 != REQUEST) else {
             continue;
         };
         if !shown(reason.name(), kept.key)? {
@@ -186,7 +189,11 @@ fn views(
 /// [`ReadError`]; nothing is changed then.
 pub fn mark_read(home: &Home, until: Option<Millis>) -> Result<(), ReadError> {
     // By when they came here, whatever another program's clock says.
-    let last = home.store().read()?.last_notice(home.account()?)?;
+    let reader = home.store().read()?;
+    let last = reader
+        .last_notice(home.account()?)?
+        .max(reader.private()?.last_notice()?);
+    drop(reader);
     let until = until.or(last).unwrap_or(0);
     if home.store().read()?.setting(READ)? == Some(until) {
         return Ok(());

@@ -50,6 +50,14 @@ pub(crate) fn prepare(
         .as_deref()
         .map(|post| item_ref::item(online.home, post));
     let post = post.transpose()?;
+    if let Some(post) = post
+        && online.home.store().read()?.private()?.is_private(post)?
+    {
+        return Err(PayError::Recipient(
+            "a tip would reveal a friends-only post; send a payment to its author instead"
+                .to_owned(),
+        ));
+    }
     if let Payee::Account(account) | Payee::Request(PaymentRequest { to: account, .. }) = payee {
         check_recipient(online, *account)?;
     }

@@ -187,6 +187,7 @@ impl Export<'_, '_> {
         let counts = self.reader.counts(account)?;
         self.tell(Step::Total(counts.posts))?;
         self.directories()?;
+        self.detached()?;
         let feed = self.reader.feed(account)?;
         all::each_file(&feed, account, &mut |files| self.files(&files))?;
         let live = all::live(&feed, account)?;
@@ -239,6 +240,28 @@ impl Export<'_, '_> {
                 Ok(())
             }
         })
+    }
+
+    /// The ciphertext of encrypted media. It is not in the tree, so it is written as blocks.
+    fn detached(&mut self) -> Result<(), ExportError> {
+        let reader = self.reader;
+        let carriers = reader
+            .private()?
+            .detached_files(self.done.account, None, usize::MAX)?;
+        for file in carriers.iter().flat_map(|(_, files)| files) {
+            // A file that has not synced from another device must not block the public site.
+            let mut stack = Vec::from_iter(reader.has_file(file.cid)?.then_some(file.cid));
+            while let Some(cid) = stack.pop() {
+                let block = load(reader, cid)?;
+                if cid.codec() == Codec::DagPb {
+                    let node = PbNode::decode(block.bytes())
+                        .map_err(|error| DagError::Node { cid, error })?;
+                    stack.extend(node.links.iter().map(|link| link.cid));
+                }
+                self.block(cid, block.bytes())?;
+            }
+        }
+        Ok(())
     }
 
     /// A kept file and its inner nodes.

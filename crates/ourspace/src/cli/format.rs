@@ -6,10 +6,7 @@
 use std::{collections::BTreeMap, fmt::Write as _, path::Path};
 
 use jiff::{Timestamp, tz::TimeZone};
-use ourspace_node::{
-    Home,
-    view::{AttachmentView, ItemView},
-};
+use ourspace_node::{Home, api::PostView, view::AttachmentView};
 use ourspace_protocol::{account::Account, feed::clean::push_size};
 
 /// The widest text that is still read easily.
@@ -71,18 +68,18 @@ pub(crate) fn counted(count: u64, what: &str) -> String {
 }
 
 /// Items, one below the other.
-pub(crate) fn items(items: &[ItemView]) -> String {
+pub(crate) fn items(items: &[PostView]) -> String {
     let items: Vec<String> = items.iter().map(item).collect();
     items.join("\n\n")
 }
 
 /// Items of several accounts: of others it is said who wrote them.
 pub(crate) fn timeline(
-    items: &[ItemView],
+    items: &[PostView],
     own: Account,
     names: &BTreeMap<Account, String>,
 ) -> String {
-    let said = |shown: &ItemView| match names.get(&shown.account) {
+    let said = |shown: &PostView| match names.get(&shown.account) {
         _ if shown.account == own => brief(shown),
         Some(name) => format!("{}\n{}", harmless(name), brief(shown)),
         None => format!("{}\n{}", shown.account, brief(shown)),
@@ -92,7 +89,7 @@ pub(crate) fn timeline(
 }
 
 /// An item, of which no more than the beginning is shown where it is very long.
-fn brief(shown: &ItemView) -> String {
+fn brief(shown: &PostView) -> String {
     let whole = item(shown);
     match whole.match_indices('\n').nth(LINES) {
         Some((end, _)) => {
@@ -104,9 +101,12 @@ fn brief(shown: &ItemView) -> String {
 }
 
 /// An item.
-pub(crate) fn item(item: &ItemView) -> String {
+pub(crate) fn item(item: &PostView) -> String {
     let content = &item.content;
     let mut out = format!("{}  {}", item.id, local_date(&item.date));
+    if let Some(audience) = &item.audience {
+        push(&mut out, format_args!("  🔒 {}", harmless(audience)));
+    }
     if let Some(language) = &content.language {
         push(&mut out, format_args!("  {}", harmless(language)));
     }

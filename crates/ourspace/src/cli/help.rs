@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::{Command, builder::StyledStr};
 
 /// Each heading with its commands.
-const GROUPS: [(&str, &[&str]); 8] = [
+const GROUPS: [(&str, &[&str]); 9] = [
     (
         "Getting started",
         &["run", "init", "demo", "whoami", "invite"],
@@ -19,6 +19,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
         "Following",
         &["follow", "unfollow", "follows", "mirror", "purge"],
     ),
+    ("Friends", &["friend", "audience"]),
     (
         "Payments and names",
         &["pay", "balance", "payments", "chain", "name"],

@@ -74,6 +74,8 @@ pub(super) struct Gossip {
     older: BTreeMap<Account, Verified<SignedRecord>>,
     /// Followed accounts, and accounts whose topic members are being looked up.
     watched: BTreeMap<Topic, Account>,
+    /// Joined accounts for which this node is not a provider.
+    pub(super) unlisted: BTreeSet<Account>,
     known: KnownGrants,
     questions: BTreeMap<u64, Question>,
     next: u64,
@@ -90,6 +92,7 @@ impl Gossip {
             heads: BTreeMap::new(),
             older: BTreeMap::new(),
             watched: BTreeMap::new(),
+            unlisted: BTreeSet::new(),
             known: KnownGrants::new(),
             questions: BTreeMap::new(),
             next: rng.roll() >> 32,
@@ -149,6 +152,7 @@ impl Gossip {
     pub(super) fn leave(&mut self, account: Account, now: Millis) -> Vec<Do> {
         self.heads.remove(&account);
         self.older.remove(&account);
+        self.unlisted.remove(&account);
         self.watched.remove(&Topic::of(account));
         let mut out = self.input(Input::Leave(account), now);
         let topic = Topic::of(account);

@@ -80,6 +80,7 @@ impl Task {
                 let why = For::Upkeep(account);
                 self.queries.find_providers(rows, row_key(account), why);
             }
+            upkeep::Task::Provide(account) if self.gossip.unlisted.contains(&account) => {}
             upkeep::Task::Provide(account) => {
                 if let Err(error) = rows.start_providing(row_key(account)) {
                     tracing::debug!(%error, "could not announce as a provider");

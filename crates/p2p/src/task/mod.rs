@@ -332,11 +332,23 @@ impl Task {
         self.carry_out(out);
     }
 
-    fn join(&mut self, account: Account, Join { heads, own }: Join, now: Millis) {
+    fn join(
+        &mut self,
+        account: Account,
+        Join {
+            heads,
+            own,
+            provide,
+        }: Join,
+        now: Millis,
+    ) {
         let key = rows::key_of(account);
         self.rows().store_mut().set_followed(key, true);
         self.upkeep.join(account, own, now);
-        self.ipfs.join(account, own);
+        match provide {
+            true => self.ipfs.join(account, own),
+            false => drop(self.gossip.unlisted.insert(account)),
+        }
         let out = self.gossip.join(account, heads, now);
         self.carry_out(out);
         self.note_newest(now);

@@ -15,7 +15,13 @@ pub trait Push: Send + Sync {
     /// (`heads`) is told to whoever asks. `own` says that it is the person's own account.
     fn join(&self, account: Account, heads: Heads, own: bool) -> BoxFuture<'_, ()>;
 
-    /// Does so no longer.
+    /// Like [`join`](Self::join) for a friend who is followed quietly: connected peers learn of the
+    /// interest, but the node is not listed as a provider of the account in any DHT.
+    fn subscribe(&self, account: Account, heads: Heads) -> BoxFuture<'_, ()> {
+        self.join(account, heads, false)
+    }
+
+    /// Undoes either.
     fn leave(&self, account: Account) -> BoxFuture<'_, ()>;
 
     /// Passes on what was learnt by another way of an account that was joined. What is known

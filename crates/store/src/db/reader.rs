@@ -158,7 +158,15 @@ impl<'s> Reader<'s> {
     /// # Errors
     /// [`StoreError`] of the database; no query is refused.
     pub fn search(&self, search: &Search<'_>) -> Result<Found, StoreError> {
-        search::find(self.view()?, &self.words(), search)
+        search::find(self.view()?, &self.words(), (search, false))
+    }
+
+    /// Like [`search`](Self::search), but decrypted posts are found too.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn search_with_private(&self, search: &Search<'_>) -> Result<Found, StoreError> {
+        search::find(self.view()?, &self.words(), (search, true))
     }
 
     /// How much an account's feed holds. Takes a time that grows with it (a million

@@ -32,7 +32,13 @@ const MIGRATIONS: &[&str] = &[
     include_str!("../../migrations/0011_keepers.sql"),
     include_str!("../../migrations/0012_authored.sql"),
     include_str!("../../migrations/0013_last_whole.sql"),
+    FRIENDS,
 ];
+
+/// The last migration, which only adds tables.
+const FRIENDS: &str = include_str!("../../migrations/0014_friends.sql");
+/// The layout of release 0.1.0. It can be read without [`FRIENDS`].
+pub(crate) const RELEASED: i64 = 13;
 
 /// "OuSp" in the file's header, by which tools tell it from other databases.
 const APPLICATION: i64 = 0x4f75_5370;
@@ -91,6 +97,12 @@ fn make_private(path: &Path) -> Result<(), StoreError> {
 
 /// Opens the database for reading; works on a home that cannot be written, too.
 pub(crate) fn open_reader(path: &Path) -> Result<Connection, StoreError> {
+    open_reader_since(path, known())
+}
+
+/// Like [`open_reader`], but also for the layout [`RELEASED`] if `oldest` is that. Empty temporary
+/// tables then stand in for the missing ones.
+pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, StoreError> {
     if !path.try_exists().map_err(StoreError::file("find", path))? {
         return Err(StoreError::Absent(path.parent().unwrap_or(path).to_owned()));
     }
@@ -115,15 +127,17 @@ pub(crate) fn open_reader(path: &Path) -> Result<Connection, StoreError> {
         // Whoever made it was stopped before anything was in it.
         return Err(StoreError::Absent(path.parent().unwrap_or(path).to_owned()));
     }
-    if layout < known() {
+    if layout < oldest {
         return Err(StoreError::Older {
             found: layout,
             known: known(),
         });
     }
-    conn.execute_batch(
-        "PRAGMA query_only = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4096;",
-    )?;
+    conn.execute_batch("PRAGMA temp_store = MEMORY")?;
+    if layout == RELEASED {
+        conn.execute_batch(&FRIENDS.replace("CREATE TABLE", "CREATE TEMP TABLE"))?;
+    }
+    conn.execute_batch("PRAGMA query_only = ON; PRAGMA cache_size = -4096;")?;
     keep_statements(&conn)?;
     Ok(conn)
 }

@@ -24,6 +24,8 @@ pub(crate) struct Shared {
     pub(crate) words: Mutex<Words>,
     known: Mutex<Known>,
     readers: Mutex<Vec<Connection>>,
+    /// The oldest layout that a new read connection accepts.
+    pub(crate) oldest_layout: i64,
 }
 
 impl Shared {
@@ -34,6 +36,7 @@ impl Shared {
             words: Mutex::new(Words::new()?),
             known: Mutex::default(),
             readers: Mutex::new(Vec::new()),
+            oldest_layout: schema::known(),
         })
     }
 
@@ -51,7 +54,7 @@ impl Shared {
         let kept = self.readers().pop();
         match kept {
             Some(conn) => Ok(conn),
-            None => schema::open_reader(&database(&self.home)),
+            None => schema::open_reader_since(&database(&self.home), self.oldest_layout),
         }
     }
 

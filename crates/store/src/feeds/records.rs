@@ -21,6 +21,8 @@ use crate::{
     tables::verified_cache::Known,
 };
 
+use crate::tables::recipients;
+
 /// Announcements of one account that wait, at most: who misses older ones fetches.
 const WAITING: i64 = 64;
 
@@ -39,7 +41,11 @@ fn damaged(what: &'static str) -> impl FnOnce(Refusal) -> StoreError {
     move |refusal| StoreError::damaged(format!("{what} ({refusal})"))
 }
 
-fn heads(conn: &Connection, account: Account, known: &mut Known) -> Result<Heads, StoreError> {
+pub(crate) fn heads(
+    conn: &Connection,
+    account: Account,
+    known: &mut Known,
+) -> Result<Heads, StoreError> {
     let mut heads = Heads::new();
     let Some(number) = number(conn, account)? else {
         return Ok(heads);
@@ -59,7 +65,7 @@ fn heads(conn: &Connection, account: Account, known: &mut Known) -> Result<Heads
     Ok(heads)
 }
 
-fn grants(
+pub(crate) fn grants(
     conn: &Connection,
     account: Account,
     known: &mut Known,
@@ -160,6 +166,7 @@ impl Writer<'_> {
         let mut heads = self.heads(account)?;
         let insert = heads.insert(record.clone());
         if insert == Insert::New {
+            recipients::revoke(self.conn, account, heads.epoch())?;
             self.conn
                 .execute("DELETE FROM record WHERE account = ?", [number])?;
             let mut put = self
@@ -233,7 +240,8 @@ impl Writer<'_> {
              ON CONFLICT DO UPDATE SET bytes = ?3",
             params![number, granted.device.0, grant.get().to_bytes()],
         )?;
-        Ok(())
+        recipients::revoke(self.conn, granted.account, granted.epoch)?;
+        recipients::changed(self.conn)
     }
 
     /// Forgets the grant of a device.

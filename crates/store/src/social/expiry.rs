@@ -43,7 +43,9 @@ impl Writer<'_> {
         self.conn.execute(old, params![own.0, bytes])?;
         // Of whom nothing is left, the name is forgotten.
         let unheard = "DELETE FROM stranger
-                       WHERE NOT EXISTS (SELECT 1 FROM notice WHERE sender = address)";
+                       WHERE NOT EXISTS (SELECT 1 FROM notice WHERE sender = address)
+             AND NOT EXISTS (SELECT 1 FROM friend_status WHERE address = stranger.address)
+             AND NOT EXISTS (SELECT 1 FROM private_item WHERE address = stranger.address)";
         self.conn.execute(unheard, [])?;
         Ok(dropped)
     }

@@ -214,6 +214,7 @@ impl Writer<'_> {
         search::leave_words(self.conn, true)?;
         self.drop_posts(number)?;
         search::leave_words(self.conn, false)?;
+        self.private().clear_feed(account)?;
         put_edges(self.conn, number, std::iter::empty())?;
         for table in [
             "answer",

@@ -103,7 +103,7 @@ fn mailbox(conn: &Connection, target: Account, secret: u64) -> Result<Mailbox, S
     Ok(Mailbox::new(secret, entries))
 }
 
-fn kept(
+pub(crate) fn kept(
     conn: &Connection,
     rest: &str,
     values: &[&dyn ToSql],

@@ -264,6 +264,8 @@ pub(crate) struct Encoder {
     buffer: Vec<u8>,
     /// What the search index is still to be told of the posts that were written.
     pub(crate) fresh: Fresh,
+    /// Detached files of removed carriers, to release when the transaction ends.
+    pub(crate) unlisted: Vec<ourspace_protocol::dag::Cid>,
 }
 
 impl fmt::Debug for Encoder {
@@ -286,6 +288,7 @@ impl Encoder {
             missing: SAMPLES,
             buffer: Vec::new(),
             fresh: Fresh::default(),
+            unlisted: Vec::new(),
         };
         if let Some(number) = newest {
             let bytes = load_dictionary(conn, number)?.unwrap_or_default();

@@ -299,12 +299,16 @@ fn replace_newest(
     let kept = match &old {
         Some(old) => {
             replies::remove(view.conn, account, &old.item)?;
+            encoder
+                .unlisted
+                .extend(super::carriers::remove(view.conn, account, &old.item)?);
             take_out(view.conn, encoder, account, (old, new))?
         }
         None => None,
     };
     let Some(item) = new else { return Ok(()) };
     replies::add(view.conn, account, item)?;
+    super::carriers::add(view.conn, account, item)?;
     let source = encoder.encode(item);
     let date = instant(item.date)?;
     if !item.kind.is_post() {
@@ -377,10 +381,12 @@ pub(crate) const LABEL_MILLIS: u64 = 256;
 /// A label that no post has yet: the one of the item's date or, where many posts share an
 /// instant, a random one in a stretch after it that doubles until a free one is found.
 /// So a crowd spreads over a stretch a few times as long as itself.
-fn free_label(conn: &Connection, key: ItemKey) -> Result<i64, StoreError> {
+pub(crate) fn free_label(conn: &Connection, key: ItemKey) -> Result<i64, StoreError> {
     let base = instant(key.date / LABEL_MILLIS)?;
     let random = RandomState::new();
-    let mut taken = conn.prepare_cached("SELECT 1 FROM post WHERE label = ?")?;
+    let mut taken = conn.prepare_cached(
+        "SELECT 1 FROM post WHERE label = ?1 UNION ALL SELECT 1 FROM private_item WHERE label = ?1",
+    )?;
     let mut label = base;
     let mut stretch: u32 = 0;
     while taken.exists([label])? {

@@ -1,6 +1,7 @@
 //! Row encodings and the SQL of single tables, below transactions.
 
 pub(crate) mod buckets;
+pub(crate) mod carriers;
 pub(crate) mod codec;
 pub(crate) mod columns;
 pub(crate) mod dir_blocks;
@@ -10,6 +11,7 @@ pub(crate) mod feed;
 pub(crate) mod items;
 pub(crate) mod listing;
 pub(crate) mod pending;
+pub(crate) mod recipients;
 pub(crate) mod replies;
 pub(crate) mod search;
 pub(crate) mod search_buffer;

@@ -98,7 +98,20 @@ pub(crate) fn rebuild(view: View<'_>) -> Result<(), StoreError> {
         let item = view.codec.decode(view.conn, key, source)?;
         add(view.conn, row.get(3)?, &item)?;
     }
+    let mut posts = view
+        .conn
+        .prepare("SELECT label, source FROM private_item WHERE is_post")?;
+    let mut rows = posts.query([])?;
+    while let Some(row) = rows.next()? {
+        add(view.conn, row.get(0)?, &decrypted(row, 1)?)?;
+    }
     Ok(())
+}
+
+/// The decrypted item in a column.
+pub(crate) fn decrypted(row: &rusqlite::Row<'_>, column: usize) -> Result<Item, StoreError> {
+    let source = row.get_ref(column)?.as_str().unwrap_or_default();
+    serde_json::from_str(source).map_err(|_| StoreError::damaged("decrypted post"))
 }
 
 /// A candidate and where it lies.
@@ -107,16 +120,18 @@ struct Candidate {
     hit: Hit,
 }
 
-/// Finds posts.
+/// Finds posts, including decrypted ones if `private`.
 pub(crate) fn find(
     view: View<'_>,
     words: &Words,
-    search: &Search<'_>,
+    (search, private): (&Search<'_>, bool),
 ) -> Result<Found, StoreError> {
     // A word that some post has is taken as finished: the posts of all words that begin
     // with "the" are half of a large store, and would be merged before the first is shown.
     let mut query = words.query(search.query, false)?;
-    if !query.words.is_empty() && candidates(view, &query.words, (i64::MAX, 1))?.is_empty() {
+    if !query.words.is_empty()
+        && candidates(view, (&query.words, private), (i64::MAX, 1))?.is_empty()
+    {
         query = words.query(search.query, true)?;
     }
     let mut found = Found::default();
@@ -128,7 +143,7 @@ pub(crate) fn find(
     let mut before = search.from.map_or(i64::MAX, |from| from.0);
     let mut looked_at = 0;
     while found.hits.len() < search.limit && looked_at < LOOKED_AT.max(search.limit) {
-        let mut some = candidates(view, &query.words, (before, batch))?;
+        let mut some = candidates(view, (&query.words, private), (before, batch))?;
         let Some(last) = some.last() else {
             return Ok(ordered(found));
         };
@@ -189,24 +204,33 @@ fn keep_phrases(
 /// The newest posts with all of the words, before a label.
 fn candidates(
     view: View<'_>,
-    words: &str,
+    (words, private): (&str, bool),
     (before, limit): (i64, usize),
 ) -> Result<Vec<Candidate>, StoreError> {
     // Sorted inside of the index: to sort after the join would look up every match.
     let mut find = view.conn.prepare_cached(
-        "SELECT post.date, post.id, post.source, post.label, account.address
+        "SELECT post.date, post.id, post.source, hit.rowid,
+                coalesce(account.address, private_item.address), private_item.source
          FROM (SELECT rowid FROM search WHERE search MATCH ?1 AND rowid < ?2
+                 AND (?4 OR NOT EXISTS (SELECT 1 FROM private_item WHERE label = search.rowid))
                ORDER BY rowid DESC LIMIT ?3) AS hit
-         CROSS JOIN post ON post.label = hit.rowid
-         CROSS JOIN account ON account.number = post.account
+         LEFT JOIN post ON post.label = hit.rowid
+         LEFT JOIN account ON account.number = post.account
+         LEFT JOIN private_item ON private_item.label = hit.rowid
+         WHERE post.label IS NOT NULL OR private_item.label IS NOT NULL
          ORDER BY hit.rowid DESC",
     )?;
     let limit = i64::try_from(limit).unwrap_or(i64::MAX);
-    let mut rows = find.query(params![words, before, limit])?;
+    let mut rows = find.query(params![words, before, limit, private])?;
     let mut some = Vec::new();
     while let Some(row) = rows.next()? {
-        let (key, source) = key_and_source(row)?;
-        let item = view.codec.decode(view.conn, key, source)?;
+        let item = match row.get_ref(5)?.as_str() {
+            Ok(_) => decrypted(row, 5)?,
+            Err(_) => {
+                let (key, source) = key_and_source(row)?;
+                view.codec.decode(view.conn, key, source)?
+            }
+        };
         let account = Account(row.get(4)?);
         some.push(Candidate {
             label: row.get(3)?,

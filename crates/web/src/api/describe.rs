@@ -19,6 +19,7 @@ macro_rules! schemas {
 /// Schemas of answers, as commands give them.
 const SCHEMAS: &[(&str, &str)] = schemas![
     "attachment",
+    "audience",
     "balance",
     "chain",
     "connectivity",
@@ -26,6 +27,9 @@ const SCHEMAS: &[(&str, &str)] = schemas![
     "file",
     "follow-search",
     "follows",
+    "friend",
+    "friend-list",
+    "friend-stats",
     "invite",
     "item",
     "name",

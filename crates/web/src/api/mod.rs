@@ -7,6 +7,7 @@
 mod answer;
 mod describe;
 mod follow_options;
+mod friends;
 mod names;
 mod payments;
 mod people;
@@ -33,6 +34,8 @@ use crate::{auth::safe, files, live, state::AppState};
 use answer::{Answer, Problem};
 pub(crate) use tokens::make as make_token;
 
+use axum::Extension;
+
 /// Where it is.
 pub(crate) const ROOT: &str = "/api/v1";
 /// Bytes of a request: a post with its files in it.
@@ -45,6 +48,14 @@ struct Asked {
     query: BTreeMap<String, String>,
     headers: HeaderMap,
     body: Bytes,
+    access: Access,
+}
+
+/// The extra scopes of the caller. The app's own pages have all of them.
+#[derive(Clone, Copy, Debug)]
+struct Access {
+    /// Friends, audiences and friends-only posts.
+    friends: bool,
 }
 
 /// Something that one can ask for.
@@ -107,6 +118,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .iter()
         .chain(payments::ROUTES)
         .chain(names::ROUTES)
+        .chain(friends::ROUTES)
 }
 
 /// The API of a home.
@@ -120,6 +132,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
     for route in routes() {
         let filter = MethodFilter::try_from(method(route)).unwrap_or(MethodFilter::GET);
         let handler = move |State(app): State<Arc<AppState>>,
+                            Extension(access): Extension<Access>,
                             path: RawPathParams,
                             Query(query): Query<BTreeMap<String, String>>,
                             headers: HeaderMap,
@@ -133,6 +146,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
                 query,
                 headers,
                 body,
+                access,
             };
             answer::answer(asked, route)
         };
@@ -152,12 +166,13 @@ fn method(route: &Route) -> Method {
 
 async fn file(
     State(app): State<Arc<AppState>>,
+    Extension(access): Extension<Access>,
     Path((account, year, month, name)): Path<(String, String, String, String)>,
     request: Request,
 ) -> Response {
     let (parts, _) = request.into_parts();
     let path = format!("media/{year}/{month}/{name}");
-    let given = files::give(&app, (&account, path), &parts).await;
+    let given = files::give(&app, (&account, path), &parts, access.friends).await;
     match given.status() {
         StatusCode::NOT_FOUND => Problem::absent().response(),
         _ => given,
@@ -175,14 +190,21 @@ async fn events(State(app): State<Arc<AppState>>, headers: HeaderMap) -> Respons
 
 /// Programs show a token; pages of the app show what they always show.
 async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) -> Response {
-    let (parts, body) = request.into_parts();
+    let (mut parts, body) = request.into_parts();
     let token = parts.headers.get(AUTHORIZATION);
     let let_in = match token.and_then(|value| value.to_str().ok()) {
         Some(value) => tokens::allows(&app, &parts, value),
-        None => app.auth.check_program(&parts).map_err(Problem::from),
+        None => app
+            .auth
+            .check_program(&parts)
+            .map(|()| Access { friends: true })
+            .map_err(Problem::from),
     };
     safe(match let_in {
-        Ok(()) => answer::explained(next.run(Request::from_parts(parts, body)).await).await,
+        Ok(access) => {
+            parts.extensions.insert(access);
+            answer::explained(next.run(Request::from_parts(parts, body)).await).await
+        }
         Err(problem) => problem.response(),
     })
 }

@@ -7,7 +7,7 @@ use ourspace_node::{
     api::{Lists, Muted},
     attach::Attacher,
     compose::ProfileEdit,
-    devices, notices, read,
+    devices, read,
 };
 use ourspace_protocol::{
     account::Account,
@@ -132,15 +132,14 @@ pub(super) fn bookmarks(asked: &Asked) -> Result<Answer, Problem> {
     let mut items = Vec::new();
     for mark in marks {
         // One that was deleted since is not shown.
-        items.extend(notices::item(asked.app.node.home(), mark.account, mark.id)?);
+        items.extend(snapshot.view(mark.account, mark.id)?);
     }
     page(&items, next)
 }
 
 pub(super) fn bookmark(asked: &Asked) -> Result<Answer, Problem> {
     let (account, id) = (asked.account()?, asked.id()?);
-    let home = asked.app.node.home();
-    notices::item(home, account, id)?.ok_or_else(Problem::absent)?;
+    asked.view(account, id)?;
     asked.app.node.bookmark((account, id), true)?;
     Ok(Answer::done())
 }

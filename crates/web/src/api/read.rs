@@ -1,10 +1,8 @@
 //! What can be read.
 
 use ourspace_node::{
-    api::{AccountQuery, Cursor, SearchCursor, Snapshot, Timeline, item_views},
-    follows as following, notices, read,
-    view::ItemView,
-    webfeeds,
+    api::{AccountQuery, Cursor, PostView, SearchCursor, Snapshot, Timeline},
+    follows as following, read, webfeeds,
 };
 use ourspace_protocol::{
     account::Account,
@@ -19,7 +17,18 @@ use super::{
 
 impl Asked {
     pub(super) fn snapshot(&self) -> Result<Snapshot<'_>, Problem> {
-        Ok(self.app.node.snapshot()?)
+        let snapshot = self.app.node.snapshot()?;
+        Ok(match self.access.friends {
+            true => snapshot,
+            false => snapshot.public_only(),
+        })
+    }
+
+    /// An item that the caller may see.
+    pub(super) fn view(&self, account: Account, id: ItemId) -> Result<PostView, Problem> {
+        self.snapshot()?
+            .view(account, id)?
+            .ok_or_else(Problem::absent)
     }
 
     pub(super) fn account(&self) -> Result<Account, Problem> {
@@ -63,7 +72,7 @@ impl Asked {
 }
 
 /// A page, and where the next one begins.
-pub(super) fn page(items: &[ItemView], next: Option<String>) -> Result<Answer, Problem> {
+pub(super) fn page(items: &[PostView], next: Option<String>) -> Result<Answer, Problem> {
     let mut body = json!({ "items": items });
     if let Some(next) = next {
         body["next"] = next.into();
@@ -73,19 +82,19 @@ pub(super) fn page(items: &[ItemView], next: Option<String>) -> Result<Answer, P
 
 pub(super) fn timeline(asked: &Asked) -> Result<Answer, Problem> {
     let (before, limit) = (asked.before()?, asked.limit()?);
-    posts(&asked.snapshot()?.home_timeline(before, limit)?)
+    let snapshot = asked.snapshot()?;
+    posts(&snapshot, &snapshot.home_timeline(before, limit)?)
 }
 
-fn posts(found: &Timeline) -> Result<Answer, Problem> {
+fn posts(snapshot: &Snapshot<'_>, found: &Timeline) -> Result<Answer, Problem> {
     page(
-        &item_views(&found.hits),
+        &snapshot.views(&found.hits)?,
         found.next.map(|next| next.to_string()),
     )
 }
 
 pub(super) fn item(asked: &Asked) -> Result<Answer, Problem> {
-    let found = notices::item(asked.app.node.home(), asked.account()?, asked.id()?)?;
-    Answer::of(&found.ok_or_else(Problem::absent)?)
+    Answer::of(&asked.view(asked.account()?, asked.id()?)?)
 }
 
 pub(super) fn thread(asked: &Asked) -> Result<Answer, Problem> {
@@ -105,7 +114,8 @@ pub(super) fn items(asked: &Asked) -> Result<Answer, Problem> {
         before: asked.before()?.map(|before| before.key()),
         until: None,
     };
-    posts(&asked.snapshot()?.account_timeline(query, |_| true)?)
+    let snapshot = asked.snapshot()?;
+    posts(&snapshot, &snapshot.account_timeline(query, |_| true)?)
 }
 
 pub(super) fn search(asked: &Asked) -> Result<Answer, Problem> {
@@ -116,7 +126,10 @@ pub(super) fn search(asked: &Asked) -> Result<Answer, Problem> {
     let (hits, next) = asked
         .snapshot()?
         .search(query, from.map(SearchCursor), asked.limit()?)?;
-    let page = page(&item_views(&hits), next.map(|next| next.0.to_string()))?;
+    let page = page(
+        &asked.snapshot()?.views(&hits)?,
+        next.map(|next| next.0.to_string()),
+    )?;
     Ok(match asked.app.node.searched_account(query, false) {
         Some(account) => page.with("account", json!(account)),
         None => page,

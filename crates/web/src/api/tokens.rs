@@ -10,7 +10,7 @@ use super::answer::Problem;
 use crate::state::AppState;
 
 /// Creates a token and returns its secret, which cannot be shown again.
-pub(crate) fn make(app: &AppState, name: &str, scope: Scope) -> Result<String, HomeError> {
+pub(crate) fn make(app: &AppState, name: &str, scope: (Scope, bool)) -> Result<String, HomeError> {
     let secret = app.auth.token(app.node.now(), name);
     app.node.add_token(name, scope, &secret)?;
     Ok(secret)
@@ -28,12 +28,18 @@ pub(super) fn is_known(app: &AppState, shown: &str) -> bool {
 }
 
 /// Whether a program may do what it asks for. `shown` is the whole header.
-pub(super) fn allows(app: &AppState, request: &Parts, shown: &str) -> Result<(), Problem> {
+pub(super) fn allows(
+    app: &AppState,
+    request: &Parts,
+    shown: &str,
+) -> Result<super::Access, Problem> {
     app.auth.called_rightly(request)?;
     let token = find(app, shown)?;
     let reads = matches!(request.method, Method::GET | Method::HEAD);
     match token {
-        Some(token) if reads || token.scope == Scope::Write => Ok(()),
+        Some(token) if reads || token.scope == Scope::Write => Ok(super::Access {
+            friends: token.friends,
+        }),
         Some(_) => Err(Problem::forbidden("this API token is read-only")),
         None => Err(Problem::new(
             StatusCode::UNAUTHORIZED,

@@ -8,7 +8,6 @@ use ourspace_node::{
     api::FollowTarget,
     attach::Attacher,
     compose::{self, Edit, Key, Relation},
-    notices,
 };
 use ourspace_protocol::feed::model::{Attachment, ItemId, Labels, Target};
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};
@@ -38,6 +37,7 @@ struct Draft {
     repost: Option<Target>,
     like: Option<Target>,
     files: Vec<File>,
+    audience: Option<String>,
 }
 
 /// A picture, sound or video: here, or sent before.
@@ -137,13 +137,11 @@ impl Asked {
         if self.account()? != own {
             return Err(Problem::forbidden("this item belongs to another account"));
         }
-        let there = notices::item(self.app.node.home(), own, id)?;
-        there.map(|_| id).ok_or_else(Problem::absent)
+        self.view(own, id).map(|_| id)
     }
 
     fn shown(&self, id: ItemId) -> Result<Answer, Problem> {
-        let item = notices::item(self.app.node.home(), self.app.node.account(), id)?;
-        Answer::of(&item.ok_or_else(Problem::absent)?)
+        Answer::of(&self.view(self.app.node.account(), id)?)
     }
 
     /// The key that the caller has chosen, if there is one, for what was sent.
@@ -204,11 +202,16 @@ pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
     }
     let draft: Draft = asked.sent()?;
     let now = asked.app.node.now();
-    let relation = draft.relation()?;
-    let mut attacher = Attacher::new(home, now)?;
-    let (attachments, uploads) = draft.attach(home, &mut attacher)?;
+    let audience = draft.audience.as_deref();
+    if audience.is_some_and(|audience| audience != "public") {
+        asked.needs_friends()?;
+    }
+    let mut composer = asked.app.node.composer(audience, draft.relation()?, now)?;
+    if composer.is_private() {
+        asked.needs_friends()?;
+    }
+    let (attachments, uploads) = draft.attach(home, composer.attacher())?;
     let draft = compose::Draft {
-        relation,
         title: draft.title,
         text: draft.text,
         labels: Labels {
@@ -221,7 +224,7 @@ pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
         key,
         ..compose::Draft::default()
     };
-    let posted = asked.app.node.post(draft, Some(attacher.finish()))?;
+    let posted = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
     let item = asked.shown(posted.id)?;
     Ok(match posted.published.changed {

@@ -50,6 +50,8 @@ pub(super) struct Sent {
     back: String,
     /// Sent where the person was asked.
     sure: Option<String>,
+    /// Sent to make a quiet follow public.
+    public: Option<String>,
     /// Who has passed the post on, where it stands there for that.
     by: Option<Account>,
 }
@@ -76,7 +78,13 @@ pub(super) async fn act(
                 let account = sent.account.parse().map_err(|_| PageError::absent())?;
                 let target = FollowTarget::Account(account);
                 match what.as_str() {
-                    "follow" => drop(request.node().follow(&target, &FollowOptions::default())?),
+                    "follow" => {
+                        let options = FollowOptions {
+                            quiet: sent.public.map(|_| false),
+                            ..FollowOptions::default()
+                        };
+                        request.node().follow(&target, &options)?;
+                    }
                     _ => drop(request.node().unfollow(&target)?),
                 }
                 Ok(go(&sent.back))

@@ -28,6 +28,8 @@ use super::{
 };
 use crate::{i18n::Locale, uploads::Upload, view::Post};
 
+use ourspace_node::friends::FriendError;
+
 /// What is written about: `ACCOUNT/ID`.
 #[derive(Debug, Deserialize)]
 pub(super) struct About {
@@ -67,9 +69,12 @@ fn sheet(
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     let mut post = None;
-    if let Some((_, name)) = &relation {
+    if let Some((kind, name)) = &relation {
         let (account, id) = item(name)?;
         let known = snapshot.item(account, id)?;
+        if *kind == "quote" && snapshot.audience(account, id)?.is_some() {
+            return Err(FriendError::NotShareable.into());
+        }
         post = Some(view.post(account, &known.ok_or_else(PageError::absent)?)?);
     }
     let title = match &relation {
@@ -77,8 +82,10 @@ fn sheet(
         Some(_) => request.words.t("quote"),
         None => request.words.t("write"),
     };
+    let mut shell = request.shell(&view, "write", title)?;
+    shell.typed.thread = post.as_ref().and_then(|post| post.mine.audience.clone());
     Ok(Page {
-        shell: request.shell(&view, "write", title)?,
+        shell,
         about: post,
         relation,
         error: None,
@@ -96,6 +103,8 @@ fn again(request: &PageRequest, form: &Form, error: PageError) -> Result<Respons
     page.shell.typed = Typed {
         text: form.text("text").to_owned(),
         warning: form.text("warning").to_owned(),
+        audience: form.text("audience").to_owned(),
+        ..page.shell.typed
     };
     Ok((status, html(&page)?).into_response())
 }
@@ -195,14 +204,17 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     if text.len() > limits::TEXT_BYTES {
         return Err(PageError::known("write-long"));
     }
-    let relation = relation(form)?;
-    let now = request.node().now();
-    let mut attacher = Attacher::new(request.home(), now)?;
+    let node = request.node();
+    let mut composer = node.composer(form.given("audience"), relation(form)?, node.now())?;
     let mut attachments = Vec::new();
     for (file, alt) in &form.files {
-        attachments.push(attacher.add(file, alt, false)?);
+        attachments.push(composer.attacher().add(file, alt, false)?);
     }
-    let more = linked(request.home(), form, (&mut attacher, &mut attachments));
+    let more = linked(
+        request.home(),
+        form,
+        (composer.attacher(), &mut attachments),
+    );
     let once = form.given("once");
     let draft = Draft {
         // Another text from the same form is another post.
@@ -214,11 +226,10 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
             ..Labels::default()
         },
         attachments,
-        relation,
         more,
         ..Draft::default()
     };
-    let posted = request.node().post(draft, Some(attacher.finish()))?;
+    let posted = composer.publish(draft)?;
     form.done();
     let back = form.given("back").unwrap_or("/");
     let more = if back.contains('?') { '&' } else { '?' };

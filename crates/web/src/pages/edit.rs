@@ -25,6 +25,8 @@ use crate::{i18n::Locale, view::Body};
 struct Page {
     shell: Shell,
     item: Item,
+    /// The name of its audience, unless it is public.
+    audience: Option<String>,
     /// Why it could not be published.
     error: Option<String>,
 }
@@ -60,6 +62,7 @@ pub(super) async fn edit(request: PageRequest, Path(id): Path<String>) -> Respon
             html(&Page {
                 shell: request.shell(&view, "", request.words.t("edit"))?,
                 item,
+                audience: view.audience(request.own(), id)?,
                 error: None,
             })
         })
@@ -128,6 +131,7 @@ fn again(
     let page = html(&Page {
         shell: request.shell(&view, "", request.words.t("edit"))?,
         item,
+        audience: view.audience(request.own(), id)?,
         error: Some(why),
     })?;
     Ok((status, page).into_response())

@@ -24,6 +24,8 @@ use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::Joi
 
 use crate::{i18n::Locale, site::FindError, uploads::UploadError};
 
+use ourspace_node::friends::FriendError;
+
 /// An error from rendering a page or handling a form, with its HTTP status and message.
 #[derive(Debug)]
 pub(crate) struct PageError {
@@ -194,6 +196,24 @@ impl From<AttachError> for PageError {
     }
 }
 
+impl From<FriendError> for PageError {
+    fn from(error: FriendError) -> Self {
+        Self::known(match error {
+            FriendError::Publish(error) => return error.into(),
+            FriendError::Attach(error) => return error.into(),
+            FriendError::NotAPerson => "friend-not-a-person",
+            FriendError::Blocked(_) => "blocked-them",
+            FriendError::NotAFriend(_) => "friend-not-a-friend",
+            FriendError::UnknownAudience(_) => "audience-unknown",
+            FriendError::GroupName => "group-name-invalid",
+            FriendError::NotShareable => "audience-not-shareable",
+            FriendError::Unavailable => "audience-unavailable",
+            FriendError::TooLong(_) => "write-long",
+            error => return Self::refused(error),
+        })
+    }
+}
+
 impl From<ModerationError> for PageError {
     fn from(error: ModerationError) -> Self {
         match error {
@@ -231,6 +251,8 @@ impl From<FollowsError> for PageError {
             FollowsError::Store(error) => Self::failed(error),
             FollowsError::Web(error) => error.into(),
             FollowsError::Name(error) => error.into(),
+            FollowsError::Friend(error) => error.into(),
+            FollowsError::IsFriend(_) => Self::known("friend-unfollow"),
             error => Self::refused(error),
         }
     }

@@ -14,6 +14,7 @@ mod demo;
 mod devices;
 mod edit;
 mod error;
+mod friends;
 mod handles;
 mod identicon;
 mod import_export;
@@ -96,6 +97,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/names", get(search::names))
         .merge(connecting())
         .merge(payments_and_names())
+        .merge(friends_and_groups())
         .route(
             "/settings",
             get(settings::settings).post(settings::save).layer(files()),
@@ -159,6 +161,14 @@ fn payments_and_names() -> Router<Arc<AppState>> {
         .route("/settings/chains", get(chains::page).post(chains::save))
         .route("/settings/handles", post(handles::save))
         .route("/settings/name", get(name::page).post(name::claim))
+}
+
+fn friends_and_groups() -> Router<Arc<AppState>> {
+    Router::new()
+        .route("/friends", get(friends::page).post(friends::add))
+        .route("/friends/remove", post(friends::remove))
+        .route("/friends/confirm", post(friends::confirm))
+        .route("/friends/group", post(friends::group))
 }
 
 /// The pages on which the account was made: whoever goes back to them has it.
@@ -256,7 +266,7 @@ async fn media(
     request: Request,
 ) -> Response {
     let (parts, _) = request.into_parts();
-    crate::files::give(&app, (&account, format!("media/{path}")), &parts).await
+    crate::files::give(&app, (&account, format!("media/{path}")), &parts, true).await
 }
 
 /// What a page has heard of already.
@@ -280,6 +290,7 @@ async fn elsewhere(method: Method, uri: Uri) -> Response {
         "moving" => "/moving",
         "settings" | "tokens" | "backup" => "/settings",
         "network" => "/network",
+        "friends" => "/friends",
         "payments" => "/payments",
         "scan" | "follows" => "/people",
         _ => "/",

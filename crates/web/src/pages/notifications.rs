@@ -83,25 +83,39 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
 
 fn alert(
     view: &View<'_>,
-    Notification { view: one, tip }: &Notification,
+    Notification {
+        view: one,
+        item,
+        tip,
+    }: &Notification,
 ) -> Result<Alert, PageError> {
     let speaks = matches!(one.reason, "reply" | "quote" | "mention" | "thread");
     let mut post = None;
-    if let (true, Some(item)) = (speaks, &one.item)
+    if let (true, Some(item)) = (speaks, item)
         && let Some(known) = view.snapshot.item(one.account, item.id)?
     {
         post = Some(view.post(one.account, &known)?);
     }
     let about = match &one.about {
         Some(Target::Item(account, id)) => Some(format!("/at/{account}/{id}")),
-        _ => None,
+        _ => one
+            .reason
+            .starts_with("friend_")
+            .then(|| "/friends".to_owned()),
     };
     Ok(Alert {
         person: view.person(one.account)?,
         reason: match tip.as_ref().map(|tip| tip.status) {
             Some(Status::Confirmed) => view.words.t("reason-tip"),
             Some(_) => view.words.t("tip-claimed"),
-            None => view.words.t(&format!("reason-{}", one.reason)),
+            None if one.reason == "like"
+                && item.as_ref().is_some_and(|like| like.audience.is_some()) =>
+            {
+                view.words.t("reason-like-private")
+            }
+            None => view
+                .words
+                .t(&format!("reason-{}", one.reason.replace('_', "-"))),
         },
         tip: tip.clone().map(|tip| view.payment(tip)).transpose()?,
         ago: view

@@ -27,6 +27,8 @@ use crate::{
     view::{Person, View, warning_text},
 };
 
+use ourspace_node::friends::FriendState;
+
 /// Posts of a page.
 const POSTS: usize = 20;
 /// The most posts of a page that has grown while it was open.
@@ -80,6 +82,7 @@ struct About {
     follow: Option<Follow>,
     /// All lists, and whether they are on them.
     lists: Vec<(String, bool)>,
+    friend: Option<FriendState>,
 }
 
 /// How far somebody is kept away.
@@ -99,6 +102,14 @@ impl About {
 
     fn blocked(&self) -> bool {
         self.away == Away::Blocked
+    }
+
+    /// Whether the only follow is the quiet one that a friendship needs.
+    fn followed_as_friend(&self) -> bool {
+        let is_added = self
+            .friend
+            .is_some_and(|state| state != FriendState::Incoming);
+        is_added && self.follow.is_some_and(|follow| follow.quiet)
     }
 
     fn followed(&self) -> bool {
@@ -240,6 +251,7 @@ fn about(
         },
         subscribed: snapshot.subscriptions()?.contains(&account),
         follow: snapshot.follow(account)?,
+        friend: snapshot.friend_state(account)?,
         away: match (snapshot.is_blocked(account)?, snapshot.is_muted(account)) {
             (true, _) => Away::Blocked,
             (false, true) => Away::Muted,

@@ -113,11 +113,19 @@ pub(super) struct Shell {
     pub(super) assets: String,
 }
 
-/// What was written and not published.
+/// The state of the composer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Typed {
     pub(super) text: String,
     pub(super) warning: String,
+    /// The selected audience; empty for the default.
+    pub(super) audience: String,
+    /// The user's groups.
+    pub(super) groups: Vec<String>,
+    /// The audience of the encrypted thread that is replied to.
+    pub(super) thread: Option<String>,
+    /// The number of friends that the user has yet to confirm.
+    pub(super) unconfirmed: usize,
 }
 
 /// A line that says that a post was published just now, and takes it back.
@@ -256,7 +264,11 @@ impl PageRequest {
             look: view.snapshot.setting(&THEME)?,
             heard: self.heard.clone(),
             posted: self.posted(view)?,
-            typed: Typed::default(),
+            typed: Typed {
+                groups: view.snapshot.group_names()?,
+                unconfirmed: view.snapshot.unconfirmed_friends()?,
+                ..Typed::default()
+            },
             assets: assets::folder(),
         })
     }
@@ -266,6 +278,11 @@ impl Shell {
     /// Stands for one form: sent twice by a double click, it publishes once.
     pub(super) fn once() -> String {
         format!("{:x}", RandomState::new().hash_one(()))
+    }
+
+    /// Whether the composer writes a reply, which has the audience of its thread.
+    pub(super) fn replies(&self, relation: &Option<(&'static str, String)>) -> bool {
+        matches!(relation, Some(("reply", _)))
     }
 
     /// What a person is asked who writes about something, or about nothing else.

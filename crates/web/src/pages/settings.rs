@@ -274,6 +274,8 @@ pub(super) struct TokenForm {
     name: String,
     /// Sent where the program may write, too.
     writes: Option<String>,
+    /// Sent if it also covers friends-only posts.
+    friends: Option<String>,
     /// When the one was made that is taken back.
     revoke: Option<Millis>,
 }
@@ -296,7 +298,11 @@ pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>)
                 Some(_) => Scope::Write,
                 None => Scope::Read,
             };
-            let token = api::make_token(&request.app, sent.name.trim(), scope)?;
+            let token = api::make_token(
+                &request.app,
+                sent.name.trim(),
+                (scope, sent.friends.is_some()),
+            )?;
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             html(&Made {

@@ -127,8 +127,10 @@ pub(super) async fn thread(
                 || request.words.t("thread"),
                 |root| request.words.x("thread-of", &root.author.name),
             );
+            let mut shell = request.shell(&view, "", title)?;
+            shell.typed.thread = view.audience(asked.0, asked.1)?;
             html(&Page {
-                shell: request.shell(&view, "", title)?,
+                shell,
                 root,
                 deleted,
                 asks_first,
@@ -201,7 +203,9 @@ impl Ranked {
         let known = whose == view.own
             || whose == self.root.0
             || self.follows.contains(&whose)
-            || view.snapshot.is_in(&self.circle, whose)?;
+            || view.snapshot.is_in(&self.circle, whose)?
+            // The thread's author chose everyone who can reply to an encrypted post.
+            || view.snapshot.audience(whose, branch.key.1)?.is_some();
         match known {
             true => self.near.push(branch),
             false => self.far.push(branch),

@@ -105,6 +105,8 @@ fn file(request: &Parts, resource: Resource) -> Response {
         Content::Bytes(bytes) => bytes.len() as u64,
         Content::Kept(kept) => kept.size(),
         Content::Playing(playing) => playing.size(),
+        Content::Encrypted(_, cipher) => cipher.size,
+        Content::EncryptedStream(stream) => stream.size(),
     };
     if names_tag(&request.headers, &tag) {
         headers.remove(CONTENT_TYPE);
@@ -136,8 +138,10 @@ fn file(request: &Parts, resource: Resource) -> Response {
 
 fn content(content: Content, range: Range<u64>) -> Body {
     match content {
-        Content::Kept(kept) => stream::body(kept, range),
-        Content::Playing(playing) => stream::playing(*playing, range),
+        Content::Kept(kept) => stream::stored(kept, None, range),
+        Content::Encrypted(kept, cipher) => stream::stored(kept, Some(cipher), range),
+        Content::Playing(playing) => stream::remote(stream::Remote::Plain(playing), range),
+        Content::EncryptedStream(file) => stream::remote(stream::Remote::Encrypted(file), range),
         Content::Bytes(bytes) => {
             let at = |at: u64| usize::try_from(at).unwrap_or(usize::MAX).min(bytes.len());
             Body::from(bytes.slice(at(range.start)..at(range.end)))

@@ -14,17 +14,26 @@ use http_body::Frame;
 use ourspace_node::{api::KeptFile, network::Playing};
 use tokio::sync::mpsc;
 
+use ourspace_node::friends::{Cipher, DecryptingStream, Decryptor};
+
 /// Bytes that are sent at once.
 const PIECE: usize = 256 * 1024;
 /// Pieces that are read ahead.
 const AHEAD: usize = 2;
 
-/// The bytes of `range` of a kept file.
-pub(crate) fn body(mut file: KeptFile, range: Range<u64>) -> Body {
+/// A range of a stored file, or with a `cipher` a range of its plaintext.
+pub(crate) fn stored(mut file: KeptFile, cipher: Option<Cipher>, range: Range<u64>) -> Body {
     let (sender, receiver) = mpsc::channel(AHEAD);
     tokio::task::spawn_blocking(move || {
-        if let Err(error) = send(&mut file, range, &sender) {
-            tracing::error!(%error, cid = %file.cid(), "could not read a stored file");
+        let (cid, length) = (file.cid(), range.end - range.start);
+        let sent = match cipher {
+            Some(cipher) => send(Decryptor::new(file, cipher, range.start), length, &sender),
+            None => file
+                .seek(SeekFrom::Start(range.start))
+                .and_then(|_| send(file, length, &sender)),
+        };
+        if let Err(error) = sent {
+            tracing::error!(%error, %cid, "could not read a stored file");
             // The length was promised: the connection has to break.
             sender.blocking_send(Err(error)).ok();
         }
@@ -33,12 +42,10 @@ pub(crate) fn body(mut file: KeptFile, range: Range<u64>) -> Body {
 }
 
 fn send(
-    file: &mut KeptFile,
-    range: Range<u64>,
+    mut file: impl Read,
+    mut rest: u64,
     to: &mpsc::Sender<io::Result<Bytes>>,
 ) -> io::Result<()> {
-    file.seek(SeekFrom::Start(range.start))?;
-    let mut rest = range.end - range.start;
     while rest > 0 {
         let length = usize::try_from(rest).unwrap_or(PIECE).min(PIECE);
         let mut piece = vec![0; length];
@@ -52,13 +59,22 @@ fn send(
     Ok(())
 }
 
-/// The bytes of `range` of a file that comes while it is played.
-pub(crate) fn playing(file: Playing, range: Range<u64>) -> Body {
+/// A file that is streamed from peers.
+pub(crate) enum Remote {
+    Plain(Box<Playing>),
+    Encrypted(Box<DecryptingStream>),
+}
+
+/// A range of such a file.
+pub(crate) fn remote(file: Remote, range: Range<u64>) -> Body {
     let pieces = stream::try_unfold((file, range), |(mut file, mut range)| async {
         if range.is_empty() {
             return Ok(None);
         }
-        let piece = file.read(range.start).await.map_err(io::Error::other)?;
+        let piece = match &mut file {
+            Remote::Plain(file) => file.read(range.start).await.map_err(io::Error::other)?,
+            Remote::Encrypted(file) => Some(file.read(range.start).await?),
+        };
         let mut piece = Bytes::from(piece.ok_or(io::ErrorKind::UnexpectedEof)?);
         let rest = usize::try_from(range.end - range.start).unwrap_or(usize::MAX);
         piece.truncate(rest);

@@ -3,11 +3,7 @@
 use ourspace_node::{api::Snapshot, read::ReadError};
 use ourspace_protocol::{
     account::Account,
-    dag::Cid,
-    feed::{
-        check::forms::media_cid,
-        model::{Attachment, File},
-    },
+    feed::model::{Attachment, File},
 };
 
 /// How something is shown.
@@ -48,12 +44,16 @@ impl Media {
         let file = &attachment.file;
         let mut sizes = Vec::new();
         for variant in &attachment.variants {
-            if let (Some((width, _)), true) = (variant.pixels, is_here(snapshot, variant)?) {
+            if let (Some((width, _)), true) =
+                (variant.pixels, snapshot.has_media(account, &variant.path)?)
+            {
                 sizes.push((width, url(account, variant)));
             }
         }
         let poster = match &attachment.poster {
-            Some(poster) if is_here(snapshot, poster)? => Some(url(account, poster)),
+            Some(poster) if snapshot.has_media(account, &poster.path)? => {
+                Some(url(account, poster))
+            }
             _ => None,
         };
         Ok(Self {
@@ -66,7 +66,7 @@ impl Media {
             length: attachment.duration.map(|millis| time(millis / 1000)),
             sizes,
             poster,
-            absent: match is_here(snapshot, file)? {
+            absent: match snapshot.has_media(account, &file.path)? {
                 true => None,
                 false => Some(preview(attachment)),
             },
@@ -132,11 +132,6 @@ fn shape(mime: &str) -> Shape {
         Some("audio") => Shape::Sound,
         _ => Shape::File,
     }
-}
-
-fn is_here(snapshot: &Snapshot<'_>, file: &File) -> Result<bool, ReadError> {
-    let cid = media_cid(&file.path).and_then(|cid| cid.parse::<Cid>().ok());
-    cid.map_or(Ok(false), |cid| snapshot.has_file(cid))
 }
 
 /// `media/2026/11/CID.webp` of an account, under the app's own address.

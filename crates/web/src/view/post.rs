@@ -26,6 +26,8 @@ use super::{
 };
 use crate::{assets, i18n::Locale};
 
+use ourspace_node::friends::Audience;
+
 /// Before the path of a picture in a text that was made from Markdown.
 const PICTURE: &str = "<img src=\"media/";
 
@@ -52,7 +54,7 @@ pub(crate) struct Post {
 }
 
 /// What a post has to do with whoever looks.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Mine {
     /// They wrote it.
     pub(crate) own: bool,
@@ -60,6 +62,8 @@ pub(crate) struct Mine {
     pub(crate) bookmarked: bool,
     /// Nobody else has it yet.
     pub(crate) waits: bool,
+    /// The name of its audience, unless it is public.
+    pub(crate) audience: Option<String>,
 }
 
 /// When a post was written.
@@ -128,7 +132,7 @@ impl Post {
                 .for_each(|one| (one.here(), !one.here() && body.relayed).hash(&mut hasher));
         }
         (&self.author.name, &self.author.face).hash(&mut hasher);
-        self.mine.waits.hash(&mut hasher);
+        (self.mine.waits, &self.mine.audience).hash(&mut hasher);
         let answers = self.answers.as_ref();
         answers
             .map(|(_, to)| (&to.name, &to.excerpt))
@@ -198,8 +202,24 @@ impl View<'_> {
                 own: account == self.own,
                 bookmarked: self.snapshot.is_bookmarked(account, item.id)?,
                 waits: account == self.own && !heard && self.waits(item.date),
+                audience: self.audience(account, item.id)?,
             },
         })
+    }
+
+    /// The name of an item's audience, unless it is public.
+    pub(crate) fn audience(
+        &self,
+        account: Account,
+        id: ItemId,
+    ) -> Result<Option<String>, ReadError> {
+        Ok(self
+            .snapshot
+            .audience(account, id)?
+            .map(|audience| match audience {
+                Audience::Friends => self.words.t("friends"),
+                Audience::Group(name) => name.unwrap_or_else(|| self.words.t("audience-some")),
+            }))
     }
 
     /// Whether a post that was published then is the first of the page that nobody else has yet.
@@ -303,12 +323,13 @@ impl View<'_> {
 impl View<'_> {
     /// A post in one line, with how long ago it was.
     pub(crate) fn line(&self, account: Account, item: &Item) -> Named {
+        let text = item.labels.warning.clone().unwrap_or_else(|| excerpt(item));
         Named {
             name: self.words.ago(item.date, self.now),
             href: format!("/at/{account}/{}", item.id),
-            excerpt: match &item.labels.warning {
-                Some(warning) => warning.clone(),
-                None => excerpt(item),
+            excerpt: match self.snapshot.audience(account, item.id) {
+                Ok(None) => text,
+                _ => format!("🔒 {text}"),
             },
         }
     }

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::{item_ref, read};
+use ourspace_node::item_ref;
 use ourspace_protocol::{account::Account, dag::Cid, feed::model::ItemId, time::Millis};
 use serde::Serialize;
 
@@ -44,11 +44,11 @@ struct Deleted {
 
 /// Deletes them.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let reader = context.open_reader()?;
-    let account = reader.account()?;
+    let reader = context.read_only_node()?;
+    let account = reader.account();
     let mut ids: Vec<ItemId> = Vec::with_capacity(arguments.items.len());
     for name in &arguments.items {
-        let id = item_ref::own_item(&reader, name)?;
+        let id = item_ref::own_item(reader.home(), name)?;
         if !ids.contains(&id) {
             ids.push(id);
         }
@@ -60,7 +60,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             ));
         }
         for id in &ids {
-            if let Some(item) = read::item(&reader, account, *id)? {
+            if let Some(item) = reader.snapshot()?.view(account, *id)? {
                 context.output.say(format::item(&item));
             }
         }

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::{compose, item_ref, read};
+use ourspace_node::{compose, item_ref};
 
 use super::{Outcome, posted::Posted};
 use crate::{
@@ -20,7 +20,7 @@ use crate::{
   ourspace edit k3qx --tag \"\" --warning \"\"
 
 Only the fields you specify are changed. With no text or options, this opens $VISUAL or
-$EDITOR. Earlier versions stay visible in the post's edit history.")]
+$EDITOR. Earlier public versions stay visible in the post's edit history.")]
 pub(crate) struct Arguments {
     /// Post ID, or at least its first 4 characters
     #[arg(value_name = "POST")]
@@ -57,17 +57,15 @@ impl Arguments {
 
 /// Publishes it.
 pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
-    let reader = context.open_reader()?;
-    let id = item_ref::own_item(&reader, &arguments.item)?;
+    let reader = context.read_only_node()?;
+    let id = item_ref::own_item(reader.home(), &arguments.item)?;
     let words = match post_text::given(&arguments.text)? {
         Some(words) => Some(words),
         None if arguments.names_something() => None,
         None if post_text::is_piped() => Some(post_text::piped()?),
         None => {
-            let old = read::item(&reader, reader.account()?, id)?;
-            let old = old
-                .map(|item| item.content.content_text)
-                .unwrap_or_default();
+            let old = reader.snapshot()?.item(reader.account(), id)?;
+            let old = old.map(|item| item.text).unwrap_or_default();
             Some(post_text::written(context, &old)?)
         }
     };

@@ -10,6 +10,7 @@ use crate::{
     failure::Failure,
 };
 
+mod audience;
 mod backup;
 mod balance;
 mod chain;
@@ -22,6 +23,7 @@ mod edit;
 mod export;
 mod follow;
 mod follows;
+mod friend;
 mod import;
 mod init;
 mod invite;
@@ -116,6 +118,10 @@ pub(crate) enum Command {
     Unfollow(unfollow::Arguments),
     /// List the accounts and web feeds you follow
     Follows(follows::Arguments),
+    /// List, add or remove friends
+    Friend(friend::Arguments),
+    /// List or edit groups of friends to post to
+    Audience(audience::Arguments),
     /// Send money to an account, or tip a post
     Pay(pay::Arguments),
     /// Show your balances, and how to receive money
@@ -233,6 +239,8 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Follow(arguments) => follow::run(&arguments, context),
         Command::Unfollow(arguments) => unfollow::run(&arguments, context),
         Command::Follows(arguments) => follows::run(&arguments, context),
+        Command::Friend(arguments) => friend::run(&arguments, context),
+        Command::Audience(arguments) => audience::run(&arguments, context),
         Command::Pay(arguments) => pay::run(&arguments, context),
         Command::Balance(arguments) => balance::run(&arguments, context),
         Command::Payments(arguments) => payments::run(&arguments, context),

@@ -57,7 +57,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn text(Notification { view: one, tip }: &Notification) -> String {
+fn text(
+    Notification {
+        view: one,
+        item,
+        tip,
+    }: &Notification,
+) -> String {
     let tipped = tip.as_ref().map(super::payments::tipped);
     let did = match one.reason {
         _ if let Some(tipped) = &tipped => tipped,
@@ -68,6 +74,8 @@ fn text(Notification { view: one, tip }: &Notification) -> String {
         "vote" => "voted in your poll",
         "thread" => "replied in your thread",
         "follow" => "followed you",
+        "friend_request" => "sent you a friend request (see `ourspace friend list`)",
+        "friend_accept" => "accepted your friend request",
         _ => "mentioned you",
     };
     let new = if one.unread { "* " } else { "" };
@@ -79,7 +87,7 @@ fn text(Notification { view: one, tip }: &Notification) -> String {
     if let Some(about) = &one.about {
         push(&mut out, format_args!("\nabout {about}"));
     }
-    if let Some(item) = one.item.as_ref().filter(|_| tip.is_none()) {
+    if let Some(item) = item.as_ref().filter(|_| tip.is_none()) {
         push(&mut out, format_args!("\n{}", format::item(item)));
     }
     out

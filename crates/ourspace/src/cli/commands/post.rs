@@ -6,7 +6,6 @@ use clap::{ArgGroup, Args};
 use ourspace_node::{
     Home,
     api::Who,
-    attach::Attacher,
     compose::{Draft, Relation},
     item_ref,
 };
@@ -32,6 +31,7 @@ Examples:
   ourspace post Hello world
   ourspace post --title \"Three days in Ghent\" < ghent.md
   ourspace post \"At the sea\" --media sea.jpg --alt \"Waves under a grey sky\"
+  ourspace post --audience friends \"Only my friends can read this\"
   ourspace post --reply-to k3qxw2pl \"I think so too\"
   ourspace post --repost ourspace:0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266/k3qxw2plmna4tz7c
   ourspace post --like k3qx 🎉
@@ -49,6 +49,9 @@ pub(crate) struct Arguments {
     /// Post text (`-` for standard input), or an emoji with --like
     #[arg(value_name = "TEXT")]
     text: Vec<String>,
+    /// Who can read it: public, friends, or a group [default: public; for a reply or like, that of the post]
+    #[arg(long, value_name = "public|friends|NAME")]
+    audience: Option<String>,
     #[command(flatten)]
     media: MediaArgs,
     /// Also include the original images, with metadata removed
@@ -198,8 +201,12 @@ fn publish(
         _ => "already published:",
     };
     let (relation, text) = relate(home, relation, text)?;
-    let mut draft = Draft {
+    let mut composer = node.composer(
+        arguments.audience.as_deref(),
         relation,
+        arguments.date.unwrap_or(now),
+    )?;
+    let mut draft = Draft {
         date: arguments.date,
         title: arguments.title,
         text,
@@ -211,17 +218,14 @@ fn publish(
         },
         ..Draft::default()
     };
-    let mut stage = None;
-    if !media.is_empty() {
-        let mut attacher = Attacher::new(home, arguments.date.unwrap_or(now))?;
-        for ready in media {
-            let attachment = ready.attach(&mut attacher, arguments.original, context)?;
-            draft.attachments.push(attachment);
-        }
-        stage = Some(attacher.finish());
+    for ready in media {
+        let attachment = ready.attach(composer.attacher(), arguments.original, context)?;
+        draft.attachments.push(attachment);
     }
-    let posted = Posted::new(node.post(draft, stage)?);
+    let is_private = composer.is_private();
+    let posted = Posted::new(composer.publish(draft)?);
     let text = match posted.changed {
+        true if is_private => format!("published {} (end-to-end encrypted)", posted.id),
         true => format!("published {}", posted.id),
         false => format!("{there} {}", posted.id),
     };

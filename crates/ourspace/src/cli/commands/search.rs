@@ -3,7 +3,6 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::api::item_views;
 
 use super::Outcome;
 use crate::{
@@ -38,7 +37,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     let (node, query) = (context.read_only_node()?, arguments.words.join(" "));
     let (hits, _) = node.snapshot()?.search(&query, None, arguments.limit)?;
-    let items = item_views(&hits);
+    let items = node.snapshot()?.views(&hits)?;
     let account = node.searched_account(&query, false).map(|account| {
         format!("account {account}; see their posts with `ourspace timeline --account {account}`")
     });

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::{item_ref, notices};
+use ourspace_node::item_ref;
 
 use super::Outcome;
 use crate::cli::{context::Context, format};
@@ -21,11 +21,11 @@ pub(crate) struct Arguments {
 
 /// Shows them.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let home = context.open_reader()?;
+    let node = context.read_only_node()?;
     let mut items = Vec::with_capacity(arguments.items.len());
     for name in &arguments.items {
-        let (account, id) = item_ref::item(&home, name)?;
-        items.extend(notices::item(&home, account, id)?);
+        let (account, id) = item_ref::item(node.home(), name)?;
+        items.extend(node.snapshot()?.view(account, id)?);
     }
     context.output.answer(&items, format::items(&items))?;
     Ok(ExitCode::SUCCESS)

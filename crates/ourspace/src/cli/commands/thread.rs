@@ -3,7 +3,10 @@
 use std::{collections::BTreeMap, process::ExitCode};
 
 use clap::Args;
-use ourspace_node::{item_ref, notices::ThreadView, view::ItemView};
+use ourspace_node::{
+    api::{PostView, Thread},
+    item_ref,
+};
 use ourspace_protocol::{account::Account, feed::model::Target};
 
 use super::Outcome;
@@ -34,7 +37,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     let thread = node.snapshot()?.thread(account, id)?;
     let replies = thread.replies.iter().map(|reply| &reply.item);
-    let items: Vec<ItemView> = thread.item.iter().chain(replies).cloned().collect();
+    let items: Vec<PostView> = thread.item.iter().chain(replies).cloned().collect();
     let text = text(
         &thread,
         home.account()?,
@@ -44,7 +47,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn text(thread: &ThreadView, own: Account, names: &BTreeMap<Account, String>) -> String {
+fn text(thread: &Thread, own: Account, names: &BTreeMap<Account, String>) -> String {
     let who = |account: Account| match names.get(&account) {
         _ if account == own => "you".to_owned(),
         Some(name) => format::harmless(name),

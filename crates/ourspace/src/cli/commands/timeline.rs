@@ -4,11 +4,9 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
-    Home,
-    api::{AccountQuery, Cursor, Who, item_views},
+    api::{AccountQuery, Cursor, Node, Who},
     item_ref,
     item_ref::WhichError,
-    read,
 };
 use ourspace_protocol::feed::model::{ItemId, ItemKey};
 
@@ -40,9 +38,9 @@ pub(crate) struct Arguments {
 /// Shows it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
-    let (home, own, limit) = (node.home(), node.account(), arguments.limit);
+    let (own, limit) = (node.account(), arguments.limit);
     let before = match &arguments.before {
-        Some(before) => Some(place(home, before)?),
+        Some(before) => Some(place(&node, before)?),
         None => None,
     };
     let author = context.optional_account(arguments.account.as_ref())?;
@@ -60,7 +58,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
         None => snapshot.home_timeline(before.as_ref().map(|place| place.cursor), limit)?,
     };
-    let items = item_views(&page.hits);
+    let items = snapshot.views(&page.hits)?;
     let text = match items.as_slice() {
         [] if before.is_some() => "no older posts".to_owned(),
         [] if author.is_some_and(|account| account != own) => {
@@ -92,7 +90,7 @@ struct Before {
 }
 
 /// The place in the feed that a date or an item names.
-fn place(home: &Home, before: &str) -> Result<Before, Failure> {
+fn place(node: &Node, before: &str) -> Result<Before, Failure> {
     if let Ok(date) = parse::date(before) {
         let id = ItemId([0; 10]);
         return Ok(Before {
@@ -100,7 +98,7 @@ fn place(home: &Home, before: &str) -> Result<Before, Failure> {
             cursor: Cursor::before(date)?,
         });
     }
-    let named = item_ref::item(home, before);
+    let named = item_ref::item(node.home(), before);
     // Words are no name of an item, even where they have the letters of one.
     if matches!(named, Err(WhichError::Unknown(_))) && before.parse::<ItemId>().is_err() {
         return Err(Failure::usage(format!(
@@ -109,8 +107,9 @@ fn place(home: &Home, before: &str) -> Result<Before, Failure> {
         )));
     }
     let (account, id) = named?;
-    let key = read::key(home, account, id)?;
-    let cursor = read::before(home, account, id)?;
+    let snapshot = node.snapshot()?;
+    let key = snapshot.item(account, id)?.map(|item| item.key());
+    let cursor = snapshot.cursor(account, id)?;
     match (key, cursor) {
         (Some(key), Some(cursor)) => Ok(Before { key, cursor }),
         // A like or vote stands in no timeline; its date does.

@@ -1,0 +1,52 @@
+//! End-to-end encryption for friends-only posts: the formats of `spec/11-encryption.md`.
+//!
+//! ```text
+//! device key    an X-Wing public key, signed by the device             `device`
+//! pair key      sent to a device key once, with HPKE                   `pair`
+//! envelope      a message with a symmetric slot per pair key           `envelope`, `message`
+//! audience key  sent in an envelope; encrypts posts                    `post`
+//! file key      sent in a post; encrypts one media file                `file`
+//! ```
+//!
+//! Like `protocol`, this crate does no I/O. The caller seeds the [`Rng`] and supplies the time.
+
+pub mod device;
+mod encoding;
+pub mod envelope;
+mod error;
+pub mod file;
+mod key;
+pub mod message;
+pub mod pair;
+pub mod post;
+
+pub use error::Invalid;
+pub use key::{Key, Rng};
+
+/// The first byte of a carrier's payload.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Type {
+    /// A [`device::DeviceKey`].
+    DeviceKey = 1,
+    /// A block of [`pair`] keys.
+    PairKeys = 2,
+    /// An [`envelope`].
+    Envelope = 3,
+    /// A [`post`].
+    Post = 4,
+}
+
+impl Type {
+    /// The type of a payload; `None` for one of a later version.
+    #[must_use]
+    pub fn of(payload: &[u8]) -> Option<Self> {
+        let all = [Self::DeviceKey, Self::PairKeys, Self::Envelope, Self::Post];
+        all.into_iter()
+            .find(|kind| payload.first() == Some(&(*kind as u8)))
+    }
+
+    /// The payload without its type byte.
+    fn strip(self, payload: &[u8]) -> Result<&[u8], Invalid> {
+        payload.strip_prefix(&[self as u8]).ok_or(Invalid::Format)
+    }
+}

@@ -1,0 +1,9 @@
+//! The integration tests of `e2ee`.
+
+#![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
+
+mod encryption_vectors;
+mod formats;
+mod judge;
+mod peers_hpke;
+mod samples;

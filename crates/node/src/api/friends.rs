@@ -1,0 +1,139 @@
+//! Friends and audiences.
+
+use ourspace_protocol::{account::Account, feed::model::Followee};
+
+use super::{FollowTarget, FollowsError, Node, Snapshot, Wake};
+use crate::{
+    friends::{
+        AudienceView, FriendError, FriendState, FriendStats, FriendView, GroupEdit, manage,
+        receive, relay, roster, share, view,
+    },
+    network::NodeEvent,
+    read::ReadError,
+};
+
+/// Methods fail with a [`FriendError`], and change nothing then.
+impl Node {
+    /// The account that an address, a name or an invite link stands for. A link's peers are dialed.
+    pub fn friend_target(&self, target: &FollowTarget) -> Result<Account, FollowsError> {
+        match target {
+            FollowTarget::Invite(link) => self.daemon().dial(link.peers().to_vec()),
+            FollowTarget::Name(name, peers) => {
+                self.daemon().dial(peers.clone());
+                return Ok(self.account_of(&super::Who::Name(name.clone()))?);
+            }
+            FollowTarget::Account(_) | FollowTarget::WebFeed(_) => {}
+        }
+        match self.followee(target)? {
+            Followee::Account(account) => Ok(account),
+            Followee::Feed(_) => Err(FriendError::NotAPerson.into()),
+        }
+    }
+
+    /// Sends friend requests, or accepts them. The accounts are followed quietly unless they are
+    /// followed already. With `history` they may read the user's earlier posts for friends.
+    pub fn add_friends(&self, accounts: &[Account], history: bool) -> Result<(), FriendError> {
+        self.changed(manage::add(self.home(), self.now(), accounts, history))?;
+        for account in accounts {
+            self.daemon().find(*account, Vec::new());
+        }
+        Ok(())
+    }
+
+    /// Removes friends, cancels requests or declines them.
+    pub fn remove_friends(&self, accounts: &[Account]) -> Result<(), FriendError> {
+        self.changed(manage::remove(self.home(), self.now(), accounts))
+    }
+
+    /// Confirms some or all of the friends and group members that a revoked device added.
+    pub fn confirm_friends(&self, only: Option<&[Account]>) -> Result<(), FriendError> {
+        self.changed(manage::confirm(self.home(), self.now(), only))
+    }
+
+    /// Creates a group or changes its members.
+    pub fn edit_group(&self, name: &str, edit: &GroupEdit) -> Result<(), FriendError> {
+        self.changed(manage::edit_group(self.home(), self.now(), name, edit))
+    }
+
+    /// Closes a group to new posts.
+    pub fn delete_group(&self, name: &str) -> Result<(), FriendError> {
+        self.changed(manage::delete_group(self.home(), self.now(), name))
+    }
+
+    /// Decrypts what has arrived, and publishes the keys, answers and relays that are due. The
+    /// daemon calls this after every change; it only reads if there is nothing to do.
+    pub fn sync_friends(&self) -> Result<(), FriendError> {
+        self.decrypt()?;
+        while receive::requests(self.home(), self.now())? {
+            self.refresh_clients();
+        }
+        if share::publish_due(self.home(), self.now())? {
+            self.daemon().wake(Wake::Changed);
+        }
+        if relay::publish_due(self.home(), self.now())? {
+            self.daemon().wake(Wake::Changed);
+        }
+        Ok(())
+    }
+
+    /// Processes the carriers that were added, changed or deleted.
+    pub(super) fn decrypt(&self) -> Result<(), FriendError> {
+        loop {
+            let feeds = receive::carriers(self.home(), self.now())?;
+            if feeds.is_empty() {
+                return Ok(());
+            }
+            if let Some(events) = self.daemon().events() {
+                feeds
+                    .into_iter()
+                    .for_each(|feed| events.tell(NodeEvent::Feed(feed)));
+            }
+            self.refresh_clients();
+        }
+    }
+
+    fn changed(&self, result: Result<(), FriendError>) -> Result<(), FriendError> {
+        result.inspect(|()| {
+            self.daemon().wake(Wake::Changed);
+            self.refresh_clients();
+        })
+    }
+}
+
+impl Snapshot<'_> {
+    /// Incoming requests, sent requests and friends, each by name.
+    pub fn friends(&self) -> Result<Vec<FriendView>, ReadError> {
+        view::friends(&self.reader, self.own, None)
+    }
+
+    /// The friendship with one account.
+    pub fn friend(&self, account: Account) -> Result<Option<FriendView>, ReadError> {
+        Ok(view::friends(&self.reader, self.own, Some(account))?.pop())
+    }
+
+    /// The state of that friendship alone, which is cheaper.
+    pub fn friend_state(&self, account: Account) -> Result<Option<FriendState>, ReadError> {
+        Ok(roster::state_of(self.reader.private()?, account)?)
+    }
+
+    /// The number of friends that a revoked device added, and the user has yet to confirm.
+    pub fn unconfirmed_friends(&self) -> Result<usize, ReadError> {
+        Ok(roster::unconfirmed(self.reader.private()?, self.own)?)
+    }
+
+    /// The audience of all friends, then the user's groups.
+    pub fn audiences(&self) -> Result<Vec<AudienceView>, ReadError> {
+        Ok(view::audiences(self.reader.private()?, self.own)?)
+    }
+
+    /// The names of the user's groups.
+    pub fn group_names(&self) -> Result<Vec<String>, ReadError> {
+        let groups = roster::groups(self.reader.private()?)?;
+        Ok(groups.into_iter().map(|group| group.name).collect())
+    }
+
+    /// Counts of encrypted data that was dropped or is not for the user.
+    pub fn friend_stats(&self) -> Result<FriendStats, ReadError> {
+        Ok(view::stats(self.reader.private()?)?)
+    }
+}

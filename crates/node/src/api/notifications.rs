@@ -1,0 +1,221 @@
+//! Notifications: the notices in the user's mailbox, merged with those about friends and decrypted
+//! items. All of them pass through the user's filter.
+
+use std::cmp::Reverse;
+
+use ourspace_e2ee::post::PostId;
+use ourspace_protocol::{
+    carrier::REQUEST,
+    feed::model::{Item, ItemId, ItemKey, Target},
+    time::{Millis, rfc3339},
+};
+use ourspace_store::{Cursor, PrivateNotice};
+use serde::Serialize;
+
+use super::{PostView, Snapshot, settings::HIDDEN_NOTIFICATIONS};
+use crate::{
+    notices::{self, NotificationView},
+    payments::{PaymentView, tips::Received},
+    read::{self, ReadError},
+};
+
+/// The most private notices that are examined for one page or count.
+const MAX_EXAMINED: usize = 1_000;
+
+/// A notification. That of a tip has the reason `like`, which is how older clients show it.
+#[derive(Clone, Debug, Serialize)]
+pub struct Notification {
+    /// The sender and the reason, which can also be `friend_request` or `friend_accept`.
+    #[serde(flatten)]
+    pub view: NotificationView,
+    /// The sender's item.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub item: Option<PostView>,
+    /// The tip that the like claims, and whether it is confirmed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tip: Option<PaymentView>,
+}
+
+/// The reasons of private notices.
+const REASONS: [&str; 7] = [
+    "reply",
+    "like",
+    "quote",
+    "thread",
+    "mention",
+    "friend_request",
+    "friend_accept",
+];
+
+impl Snapshot<'_> {
+    /// Notifications, newest first.
+    pub fn notifications(
+        &self,
+        before: Option<Cursor>,
+        limit: usize,
+    ) -> Result<Vec<Notification>, ReadError> {
+        let public = notices::filtered(&self.reader, self.own, (before, limit), self.notifies()?)?;
+        let private = self.private(|private| private.notices_before(before, MAX_EXAMINED))?;
+        let mut all = self.with_tips(public)?;
+        for notice in self.shown(private, limit)? {
+            all.push(self.private_notification(&notice)?);
+        }
+        all.sort_by_cached_key(|one| {
+            let cursor = Cursor::parse(&one.view.cursor).map(|cursor| cursor.key());
+            (
+                cursor.map(|key| (Reverse(key.date), key.id)),
+                one.view.account,
+            )
+        });
+        all.truncate(limit);
+        Ok(all)
+    }
+
+    /// Unread notifications, oldest first, and the time up to which they mark the rest as read.
+    pub fn unread_notifications(
+        &self,
+        limit: usize,
+    ) -> Result<(Vec<Notification>, Millis), ReadError> {
+        let (public, until) =
+            notices::filtered_unread(&self.reader, self.own, limit, self.notifies()?)?;
+        let (is_full, mut all) = (public.len() >= limit, Vec::new());
+        for one in self.with_tips(public)? {
+            let id = Cursor::parse(&one.view.cursor).map(|cursor| cursor.key().id);
+            let notice = id.map(|id| self.reader.notice(self.own, (one.view.account, id)));
+            all.push((
+                notice
+                    .transpose()?
+                    .flatten()
+                    .map_or(until, |notice| notice.came),
+                one,
+            ));
+        }
+        for notice in self.unread_private(limit)? {
+            all.push((notice.came, self.private_notification(&notice)?));
+        }
+        all.sort_by_key(|(came, _)| *came);
+        all.truncate(limit);
+        let last = all.last().map_or(until, |(came, _)| *came);
+        let until = if is_full || all.len() >= limit {
+            last
+        } else {
+            last.max(until)
+        };
+        Ok((all.into_iter().map(|(_, one)| one).collect(), until))
+    }
+
+    /// The number of unread notifications, counted up to `limit`.
+    pub fn unread_count(&self, limit: usize) -> Result<usize, ReadError> {
+        let public = notices::count_unread(&self.reader, self.own, limit, self.notifies()?)?;
+        Ok(public + self.unread_private(limit - public)?.len())
+    }
+
+    fn unread_private(&self, limit: usize) -> Result<Vec<PrivateNotice>, ReadError> {
+        let read = self.reader.setting(notices::READ)?.unwrap_or(0);
+        self.shown(
+            self.private(|private| private.notices_since(read, MAX_EXAMINED))?,
+            limit,
+        )
+    }
+
+    /// The first `limit` notices that pass the filter and whose item still exists.
+    fn shown(
+        &self,
+        notices: Vec<PrivateNotice>,
+        limit: usize,
+    ) -> Result<Vec<PrivateNotice>, ReadError> {
+        let (notifies, mut shown) = (self.notifies()?, Vec::new());
+        for notice in notices {
+            if shown.len() >= limit {
+                break;
+            }
+            let exists = notice.key.1 == REQUEST || self.private_item(notice.key)?.is_some();
+            if exists
+                && !self.reader.denies_account(notice.key.0)?
+                && notifies(&notice.reason, notice.key)?
+            {
+                shown.push(notice);
+            }
+        }
+        Ok(shown)
+    }
+
+    fn private_notification(&self, notice: &PrivateNotice) -> Result<Notification, ReadError> {
+        let ((account, id), date) = (notice.key, notice.date);
+        let reason = REASONS.into_iter().find(|reason| *reason == notice.reason);
+        let view = NotificationView {
+            reason: reason.unwrap_or("mention"),
+            account,
+            display_name: read::name(&self.reader, account)?,
+            near: notice.reason != "friend_request" || self.follow(account)?.is_some(),
+            date: rfc3339(date),
+            unread: notice.came > self.reader.setting(notices::READ)?.unwrap_or(0),
+            cursor: Cursor::new(account, ItemKey { date, id }).to_string(),
+            about: notice.about.map(|id| Target::Item(self.own, id)),
+            item: None,
+        };
+        let item = if id == REQUEST {
+            None
+        } else {
+            self.view(account, id)?
+        };
+        Ok(Notification {
+            view,
+            item,
+            tip: None,
+        })
+    }
+
+    fn with_tips(&self, all: Vec<NotificationView>) -> Result<Vec<Notification>, ReadError> {
+        let with_tip = |mut view: NotificationView| {
+            let item = view.item.take().map(|item| PostView {
+                item,
+                audience: None,
+            });
+            let like = item.as_ref().filter(|_| view.reason == "like");
+            let claim = like.map(|like| self.tip((view.account, like.id)));
+            let checked = claim
+                .transpose()?
+                .flatten()
+                .map(|claim| claim.checked(&self.reader));
+            let tip = checked
+                .transpose()?
+                .map(|tip| PaymentView::received(&self.reader, self.own, &tip));
+            Ok(Notification {
+                tip: tip.transpose()?,
+                item,
+                view,
+            })
+        };
+        all.into_iter().map(with_tip).collect()
+    }
+
+    /// The tip that a like claims.
+    fn tip(&self, (account, id): PostId) -> Result<Option<Received>, ReadError> {
+        let like = self.item(account, id)?;
+        Ok(like.and_then(|like| Received::claimed(self.own, (account, &like), like.date)))
+    }
+
+    /// Whether a notification, given by its reason and its item, is shown.
+    fn notifies(&self) -> Result<impl Fn(&str, PostId) -> Result<bool, ReadError>, ReadError> {
+        let hidden = self.setting(&HIDDEN_NOTIFICATIONS)?;
+        Ok(move |reason: &str, (account, id)| {
+            let differs =
+                reason == "like" && hidden.iter().any(|one| one == "like" || one == "tip");
+            let reason = match differs && self.tip((account, id))?.is_some() {
+                true => "tip",
+                false => reason,
+            };
+            if hidden.iter().any(|hidden| hidden == reason) {
+                return Ok(false);
+            }
+            if self.filter.is_empty() {
+                return Ok(true);
+            }
+            // A follow has no item, so only its account can be muted.
+            let blank = || Item::new(ItemId([0; 10]), 0, "");
+            let item = self.item(account, id)?.unwrap_or_else(blank);
+            Ok(!self.filter.hides(&self.reader, account, &item)?)
+        })
+    }
+}

@@ -1,0 +1,76 @@
+//! The JSON forms of items and threads, with the audience of those that are encrypted.
+
+use std::ops::Deref;
+
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{ItemId, Target},
+};
+use ourspace_store::Hit;
+use serde::Serialize;
+
+use super::Snapshot;
+use crate::{read::ReadError, view::ItemView};
+
+/// An item.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PostView {
+    /// The item.
+    #[serde(flatten)]
+    pub item: ItemView,
+    /// The [label](crate::friends::Audience::label) of its audience, unless it is public.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audience: Option<String>,
+}
+
+impl Deref for PostView {
+    type Target = ItemView;
+
+    fn deref(&self) -> &ItemView {
+        &self.item
+    }
+}
+
+/// A thread.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Thread {
+    /// Its first post.
+    pub root: Target,
+    /// That post, if it is stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub item: Option<PostView>,
+    /// The replies, each below its parent.
+    pub replies: Vec<Reply>,
+}
+
+/// A reply in a thread.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Reply {
+    /// Its depth: 1 for a reply to the first post.
+    pub depth: usize,
+    /// Whether its author is in the network of the thread's author.
+    pub near: bool,
+    /// The reply.
+    pub item: PostView,
+}
+
+impl Snapshot<'_> {
+    /// The JSON form of an item, if it is stored.
+    pub fn view(&self, account: Account, id: ItemId) -> Result<Option<PostView>, ReadError> {
+        let item = self.item(account, id)?;
+        item.map(|item| self.with_audience(ItemView::new(account, &item)))
+            .transpose()
+    }
+
+    /// The JSON form of the posts of a page.
+    pub fn views(&self, hits: &[Hit]) -> Result<Vec<PostView>, ReadError> {
+        let view = |hit: &Hit| self.with_audience(ItemView::new(hit.account, &hit.item));
+        hits.iter().map(view).collect()
+    }
+
+    pub(super) fn with_audience(&self, item: ItemView) -> Result<PostView, ReadError> {
+        let audience = self.audience(item.account, item.id)?;
+        let audience = audience.map(|audience| audience.label().to_owned());
+        Ok(PostView { item, audience })
+    }
+}

@@ -1,0 +1,40 @@
+//! Friends, audiences and end-to-end encrypted posts (`spec/11-encryption.md`).
+//!
+//! ```text
+//! manage    adds and removes friends, and edits groups
+//! posts     publishes and edits encrypted items
+//! requests  the format of friend requests, which travel through mailboxes
+//! receive   decrypts new carriers into the private tables; `items` stores the posts among them
+//! relay     republishes friends' replies and likes to the audience of a thread
+//! share     sends keys and state to the devices that lack them
+//! outbox    reports each decision to the friend and to the user's other devices; `pending` is its queue
+//! follows   follows friends quietly
+//! roster    the state of each friendship, and the members of each audience
+//! session   one transaction that publishes carriers
+//! ```
+//!
+//! Each device creates its own audience keys when it posts, so devices never coordinate. A key is
+//! published in the same transaction as the first post that it encrypts.
+
+mod error;
+mod follows;
+mod items;
+pub(crate) mod manage;
+mod media;
+mod outbox;
+mod pending;
+pub(crate) mod posts;
+pub(crate) mod receive;
+pub(crate) mod relay;
+mod requests;
+pub(crate) mod roster;
+mod session;
+pub(crate) mod share;
+pub(crate) mod view;
+
+pub use error::FriendError;
+pub use manage::GroupEdit;
+pub use media::DecryptingStream;
+pub use ourspace_e2ee::file::{Cipher, Decryptor};
+pub use roster::FriendState;
+pub use view::{Audience, AudienceView, FriendStats, FriendView};

@@ -1,0 +1,315 @@
+//! Processes new carriers and friend requests. This publishes nothing, so it also works on a device
+//! whose grant has ended.
+
+use std::collections::BTreeSet;
+
+use ourspace_e2ee::{
+    Invalid, Type,
+    device::DeviceKey,
+    envelope,
+    message::{AudienceId, MAX_DEVICES, Membership, Message, Status},
+    pair,
+    post::PostId,
+};
+use ourspace_protocol::{
+    account::Account,
+    carrier::{Carrier, REQUEST},
+    feed::model::Item,
+    time::Millis,
+};
+use ourspace_store::{CarrierState, PrivateNotice, StoreError, Writer};
+
+use super::{
+    FriendError, FriendState, items, pending,
+    requests::{self, Request},
+    roster,
+};
+use crate::{home::Home, identity::device_key_of};
+
+/// The most carriers, or requests, of one transaction.
+const BATCH: usize = 64;
+/// The most unanswered requests from accounts that the user does not follow.
+const MAX_INCOMING: u64 = 100;
+/// The setting with the arrival time of the last request that was processed.
+const REQUESTS_READ: &str = "friends.requests_read";
+/// The setting that counts dropped requests.
+pub(super) const REQUESTS_DROPPED: &str = "friends.requests_dropped";
+
+/// Processes one batch of carriers, and returns the feeds that they were in.
+pub(crate) fn carriers(home: &Home, now: Millis) -> Result<BTreeSet<Account>, FriendError> {
+    if home
+        .store()
+        .read()?
+        .private()?
+        .carriers(CarrierState::Due, 1)?
+        .is_empty()
+    {
+        return Ok(BTreeSet::new());
+    }
+    let own = home.account()?;
+    home.write(|writer| Ok(Receiver::new(writer, own, now).batch()?))
+}
+
+/// Processes all carriers as part of a transaction.
+pub(super) fn all(writer: &Writer<'_>, own: Account, now: Millis) -> Result<(), StoreError> {
+    while !Receiver::new(writer, own, now).batch()?.is_empty() {}
+    Ok(())
+}
+
+/// Processes one batch of the requests in the user's mailbox, and returns whether there were any.
+pub(crate) fn requests(home: &Home, now: Millis) -> Result<bool, FriendError> {
+    let (own, reader) = (home.account()?, home.store().read()?);
+    let since = reader.setting(REQUESTS_READ)?.unwrap_or(0);
+    let notices = reader.private()?.requests(own, since, BATCH)?;
+    drop(reader);
+    let Some(last) = notices.last() else {
+        return Ok(false);
+    };
+    let device = device_key_of(home)?;
+    let opened: Vec<_> = notices
+        .iter()
+        .map(|notice| requests::open(notice, own, &device))
+        .collect();
+    home.write(|writer| {
+        let mut dropped: u64 = writer.setting(REQUESTS_DROPPED)?.unwrap_or(0);
+        for request in opened.into_iter().filter_map(Result::transpose) {
+            let receiver = Receiver::new(writer, own, now);
+            dropped += u64::from(!request.map_or(Ok(false), |request| receiver.request(&request))?);
+        }
+        writer.put_setting(REQUESTS_DROPPED, &dropped)?;
+        writer.put_setting(REQUESTS_READ, &last.came)?;
+        Ok(true)
+    })
+}
+
+struct Receiver<'a> {
+    writer: &'a Writer<'a>,
+    own: Account,
+    now: Millis,
+    /// The accounts that have sent new keys, whose locked carriers may open now.
+    unlocked: BTreeSet<Account>,
+}
+
+/// The new state of a carrier, or the reason to drop it.
+type Outcome = Result<Result<CarrierState, Invalid>, StoreError>;
+
+impl<'a> Receiver<'a> {
+    fn new(writer: &'a Writer<'a>, own: Account, now: Millis) -> Self {
+        let unlocked = BTreeSet::new();
+        Self {
+            writer,
+            own,
+            now,
+            unlocked,
+        }
+    }
+
+    fn batch(mut self) -> Result<BTreeSet<Account>, StoreError> {
+        let private = self.writer.private();
+        let due = private.carriers(CarrierState::Due, BATCH)?;
+        for &id in &due {
+            let Some(item) = private.carrier(id)? else {
+                items::delete(private, self.own, id)?;
+                private.set_state(id, None)?;
+                continue;
+            };
+            let state = self.carrier(id, &item)?.unwrap_or_else(|error| {
+                tracing::debug!(account = %id.0, id = %id.1, %error, "dropped a carrier");
+                CarrierState::Invalid
+            });
+            private.set_state(id, Some(state))?;
+        }
+        for account in self.unlocked {
+            private.requeue(account, CarrierState::Locked)?;
+        }
+        Ok(due.iter().map(|(account, _)| *account).collect())
+    }
+
+    fn carrier(&mut self, (account, id): PostId, item: &Item) -> Outcome {
+        let private = self.writer.private();
+        if account != self.own && private.membership(account, AudienceId::FRIENDS)?.is_none() {
+            return Ok(Ok(CarrierState::Ignored));
+        }
+        let Some(Carrier { payload, .. }) = Carrier::read(item) else {
+            return Ok(Err(Invalid::Format));
+        };
+        match Type::of(&payload) {
+            Some(Type::DeviceKey) => match DeviceKey::verify_for(account, &payload) {
+                Ok(key) => private.put_device_key(&key)?,
+                Err(error) => return Ok(Err(error)),
+            },
+            Some(Type::PairKeys) => {
+                match pair::open(&payload, account, self.own, &private.secret_keys()?) {
+                    Ok(keys) => {
+                        for key in keys {
+                            self.unlocked
+                                .extend(private.put_pair_key(account, &key)?.then_some(account));
+                        }
+                    }
+                    Err(error) => return Ok(Err(error)),
+                }
+            }
+            Some(Type::Envelope) => {
+                match envelope::open(&payload, &private.pair_keys(account)?, (account, id)) {
+                    Ok(Some((message, signer))) => self.message(account, message, signer)?,
+                    other => return Ok(other.map(|_| CarrierState::Locked)),
+                }
+            }
+            Some(Type::Post) => {
+                return items::receive(self.writer, (self.own, self.now), account, item);
+            }
+            None => return Ok(Ok(CarrierState::Locked)),
+        }
+        Ok(Ok(CarrierState::Done))
+    }
+
+    fn message(
+        &mut self,
+        from: Account,
+        message: Message,
+        signer: Account,
+    ) -> Result<(), StoreError> {
+        let (private, is_own) = (self.writer.private(), from == self.own);
+        for key in message
+            .keys
+            .iter()
+            .filter(|key| is_own || key.owner == from)
+        {
+            self.unlocked
+                .extend(private.put_audience_key(key)?.then_some(key.owner));
+        }
+        if is_own {
+            for membership in message.memberships {
+                self.membership(membership, signer)?;
+            }
+            let known = private.groups()?;
+            for group in message.groups {
+                if known
+                    .iter()
+                    .all(|old| old.id != group.id || group.supersedes(old))
+                {
+                    private.put_group(&group)?;
+                }
+            }
+        }
+        for status in message
+            .statuses
+            .iter()
+            .filter(|status| is_own || status.account == from)
+        {
+            if self.status(status)? && !is_own {
+                pending::push(self.writer, from, false)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn membership(&self, mut new: Membership, signer: Account) -> Result<(), StoreError> {
+        let private = self.writer.private();
+        if !new.devices.contains(&signer) {
+            new.devices.truncate(MAX_DEVICES - 1);
+            new.devices.push(signer);
+        }
+        let old = private.membership(new.account, new.audience)?;
+        if new.account != self.own && old.is_none_or(|old| new.supersedes(&old)) {
+            private.put_membership(&new)?;
+            if roster::state_of(private, new.account)? != Some(FriendState::Incoming) {
+                private.delete_notice((new.account, REQUEST))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies a status, and returns whether it is new.
+    fn status(&self, status: &Status) -> Result<bool, StoreError> {
+        let (private, account) = (self.writer.private(), status.account);
+        if account == self.own
+            || private
+                .status(account)?
+                .is_some_and(|old| !status.supersedes(&old))
+        {
+            return Ok(false);
+        }
+        let before = roster::state_of(private, account)?;
+        private.put_status(status)?;
+        if let Some(mine) = private.membership(account, AudienceId::FRIENDS)?
+            && mine.active
+            && !status.active
+            && (before == Some(FriendState::Friends) || status.ack == mine.since)
+        {
+            // Every device computes the same version, which a later request still replaces.
+            let (changed, ended) = (mine.changed + 1, status.since);
+            private.put_membership(&Membership {
+                active: false,
+                changed,
+                ended,
+                ..mine
+            })?;
+        }
+        let after = roster::state_of(private, account)?;
+        if after != before {
+            self.notify(account, after)?;
+        }
+        Ok(true)
+    }
+
+    fn notify(&self, account: Account, state: Option<FriendState>) -> Result<(), StoreError> {
+        let (private, key) = (self.writer.private(), (account, REQUEST));
+        private.delete_notice(key)?;
+        let reason = match state {
+            Some(FriendState::Incoming) => "friend_request",
+            Some(FriendState::Friends) => "friend_accept",
+            Some(FriendState::Requested) | None => return Ok(()),
+        };
+        let (reason, date) = (reason.to_owned(), self.now);
+        private.put_notice(
+            self.own,
+            &PrivateNotice {
+                key,
+                reason,
+                about: None,
+                date,
+                came: date,
+            },
+        )
+    }
+
+    /// Applies a request. False if it is dropped.
+    fn request(&self, Request { status, key, name }: &Request) -> Result<bool, StoreError> {
+        let (writer, private, account) = (self.writer, self.writer.private(), key.account);
+        let is_known = private.status(account)?.is_some() || writer.follow(account)?.is_some();
+        let epochs = private
+            .recipients_of(account)?
+            .into_iter()
+            .map(|one| one.epoch);
+        let epoch = private
+            .heads(account)?
+            .epoch()
+            .max(epochs.max().unwrap_or(0));
+        if writer.denies_account(account)?
+            || key.expires < self.now
+            || key.epoch < epoch
+            || !is_known && private.count_strangers()? >= MAX_INCOMING
+        {
+            return Ok(false);
+        }
+        private.put_device_key(key)?;
+        if !self.status(status)? {
+            return Ok(true);
+        }
+        if !name.is_empty() {
+            writer.tell_name(account, name, self.now)?;
+        }
+        if roster::state_of(private, account)? == Some(FriendState::Friends) {
+            // The sender has lost the friendship's state, or both asked at once.
+            for device in private.recipients_of(account)? {
+                private.update_recipient(&ourspace_store::Recipient {
+                    shared: None,
+                    ..device
+                })?;
+            }
+            pending::push(writer, account, true)?;
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,184 @@
+//! One transaction that collects carriers and publishes them as a single change.
+
+use ourspace_e2ee::{Invalid, Key, Rng, device::DeviceKey, envelope, message::Message, pair};
+use ourspace_protocol::{
+    account::Account,
+    carrier::Carrier,
+    feed::{model::ItemId, set::Changes},
+    time::Millis,
+};
+use ourspace_store::{CarrierState, Private, Recipient, Stage, Writer};
+
+use super::{FriendError, receive};
+use crate::{
+    attach::rng,
+    home::Home,
+    identity::Identity,
+    publish::{PublishError, Published, When, publish_as},
+    restore_guard,
+};
+
+/// A larger carrier ends its page, so that later posts do not render it again.
+const LARGE: usize = 8 * 1024;
+
+pub(super) struct Session<'a> {
+    pub(super) writer: &'a Writer<'a>,
+    pub(super) private: Private<'a>,
+    pub(super) identity: &'a Identity,
+    pub(super) own: Account,
+    pub(super) now: Millis,
+    pub(super) rng: Rng,
+    pub(super) changes: Changes,
+    /// The new carriers whose content this device has already stored.
+    known: Vec<ItemId>,
+}
+
+/// Runs a job and publishes its carriers, if any, with the files of `stage`.
+pub(super) fn run<T>(
+    home: &Home,
+    now: Millis,
+    stage: Option<Stage<'_>>,
+    job: impl FnOnce(&mut Session<'_>) -> Result<T, FriendError>,
+) -> Result<(T, Option<Published>), FriendError> {
+    let identity = Identity::load(home)?;
+    let (own, rng) = (identity.account, rng()?);
+    home.write(|writer| {
+        // A backup may list friends who have been removed since.
+        if restore_guard::behind_in(writer)?.is_some() {
+            return Err(PublishError::Behind.into());
+        }
+        receive::all(writer, own, now)?;
+        let mut session = Session {
+            writer,
+            private: writer.private(),
+            identity: &identity,
+            own,
+            now,
+            rng,
+            changes: Changes::default(),
+            known: Vec::new(),
+        };
+        let value = job(&mut session)?;
+        if session.changes.is_empty() {
+            return Ok((value, None));
+        }
+        let published = publish_as(writer, &identity, When::at(now), stage, |_| {
+            Ok(session.changes)
+        })?;
+        for id in session.known {
+            writer
+                .private()
+                .set_state((own, id), Some(CarrierState::Done))?;
+        }
+        receive::all(writer, own, now)?;
+        Ok((value, Some(published)))
+    })
+}
+
+impl Session<'_> {
+    pub(super) fn device(&self) -> Account {
+        self.identity.device.address()
+    }
+
+    /// The devices of an account whose grants have not expired.
+    pub(super) fn devices_of(&self, account: Account) -> Result<Vec<Recipient>, FriendError> {
+        let mut devices = self.private.recipients_of(account)?;
+        devices.retain(|device| device.expires >= self.now);
+        Ok(devices)
+    }
+
+    /// Publishes this device's key, unless that was done under its current grant.
+    pub(super) fn publish_device_key(&mut self) -> Result<(), FriendError> {
+        let (device, grant) = (self.device(), &self.identity.grant.get().grant);
+        let keys = self.private.recipients_of(self.own)?;
+        let old = keys.iter().find(|key| key.device == device);
+        let secret = match self.private.secret_key(device, grant.epoch)? {
+            Some(_) if old.is_some_and(|old| old.expires == grant.expires_at) => return Ok(()),
+            Some(secret) => secret,
+            None => {
+                let secret = self.rng.key();
+                self.private.put_secret_key(device, grant.epoch, &secret)?;
+                secret
+            }
+        };
+        let created = self.now.max(old.map_or(0, |old| old.created + 1));
+        let payload = self.sign_device_key(&secret, created)?;
+        self.private.put_device_key(&DeviceKey::verify(&payload)?)?;
+        let id = self.new_id(false);
+        self.add(id, payload)
+    }
+
+    /// The payload of this device's published key.
+    pub(super) fn device_key(&self) -> Result<Vec<u8>, FriendError> {
+        let (device, epoch) = (self.device(), self.identity.grant.get().grant.epoch);
+        let keys = self.private.recipients_of(self.own)?;
+        let key = keys.iter().find(|key| key.device == device);
+        let known = self.private.secret_key(device, epoch)?.zip(key);
+        let (secret, key) = known.ok_or(PublishError::Outdated)?;
+        self.sign_device_key(&secret, key.created)
+    }
+
+    fn sign_device_key(&self, secret: &Key, created: Millis) -> Result<Vec<u8>, FriendError> {
+        let Identity { grant, device, .. } = self.identity;
+        Ok(DeviceKey::sign(secret, grant.get(), device, created)?)
+    }
+
+    /// Sends a message to some devices, and first a pair key to those that have none.
+    pub(super) fn send(
+        &mut self,
+        message: &Message,
+        to: &mut [Recipient],
+    ) -> Result<(), FriendError> {
+        let mut new: Vec<&mut Recipient> = to.iter_mut().filter(|one| one.pair.is_none()).collect();
+        for some in new.chunks_mut(pair::MAX_ENTRIES) {
+            self.send_pair_keys(some)?;
+        }
+        for some in to.chunks(envelope::MAX_SLOTS) {
+            let pairs: Vec<Key> = some.iter().filter_map(|one| one.pair.clone()).collect();
+            let (id, device) = (self.new_id(pairs.len() > 64), &self.identity.device);
+            let payload = envelope::seal(message, &pairs, (self.own, id), device, &mut self.rng)?;
+            self.add(id, payload)?;
+        }
+        Ok(())
+    }
+
+    /// Sends a message to the user's devices. That includes this one, for a restored backup of it.
+    pub(super) fn send_to_self(&mut self, message: &Message) -> Result<(), FriendError> {
+        self.send(message, &mut self.devices_of(self.own)?)
+    }
+
+    fn send_pair_keys(&mut self, to: &mut [&mut Recipient]) -> Result<(), FriendError> {
+        let mut public = Vec::new();
+        for one in to.iter() {
+            public.push((one.account, self.private.public_key(one)?));
+        }
+        let (keys, payload) = pair::seal(self.own, &public, &mut self.rng)?;
+        for (one, key) in to.iter_mut().zip(keys) {
+            if (one.account, one.device) == (self.own, self.device()) {
+                self.private.put_pair_key(self.own, &key)?;
+            }
+            one.pair = Some(key);
+            self.private.update_recipient(one)?;
+        }
+        let id = self.new_id(payload.len() > LARGE);
+        self.add(id, payload)
+    }
+
+    pub(super) fn new_id(&mut self, ends_page: bool) -> ItemId {
+        loop {
+            let id = ItemId(self.rng.bytes());
+            if !ends_page || id.ends_page() {
+                return id;
+            }
+        }
+    }
+
+    fn add(&mut self, id: ItemId, payload: Vec<u8>) -> Result<(), FriendError> {
+        // Keys come before the post of the same change.
+        let date = self.now.saturating_sub(1);
+        let item = Carrier::new(payload).to_item(id, date, date);
+        self.changes.items.push(item.ok_or(Invalid::Format)?);
+        self.known.push(id);
+        Ok(())
+    }
+}

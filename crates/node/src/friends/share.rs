@@ -1,0 +1,222 @@
+//! Key distribution: new audience keys, and the keys and state that a device lacks.
+
+use std::collections::BTreeMap;
+
+use ourspace_e2ee::{
+    Key,
+    message::{AudienceId, AudienceKey, Message},
+};
+use ourspace_protocol::{account::Account, feed::model::Tombstone, hash::sha256, time::Millis};
+use ourspace_store::{CarrierState, Private, Recipient, SendingKey, StoreError};
+
+use super::{
+    FriendError, follows, outbox,
+    roster::Roster,
+    session::{self, Session},
+};
+use crate::home::Home;
+
+/// The setting with the generation for which everything has been sent.
+const SENT: &str = "friends.generation";
+/// The most entries of one message, so that it fits beside the largest block of slots.
+const MESSAGE_KEYS: usize = 64;
+const MESSAGE_ENTRIES: usize = 32;
+/// The most relays that one change deletes.
+const MAX_DELETIONS: usize = 100;
+
+/// The devices that a key is for.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum To {
+    Audience(AudienceId),
+    /// The author of a thread.
+    Friend(Account),
+}
+
+/// Publishes whatever is due, and returns whether anything was. An account that has never used
+/// friends publishes nothing.
+pub(crate) fn publish_due(home: &Home, now: Millis) -> Result<bool, FriendError> {
+    if !is_due(home.store().read()?.private()?, home.account()?, now)? {
+        return Ok(false);
+    }
+    session::run(home, now, None, everything)?;
+    Ok(true)
+}
+
+fn is_due(private: Private<'_>, own: Account, now: Millis) -> Result<bool, StoreError> {
+    let in_use =
+        || Ok::<_, StoreError>(!private.secret_keys()?.is_empty() || private.carriers_in(own)? > 0);
+    Ok(has_changed(private)? && in_use()?
+        || !private.carriers(CarrierState::Obsolete, 1)?.is_empty()
+        || outbox::is_due(private, now)?)
+}
+
+fn has_changed(private: Private<'_>) -> Result<bool, StoreError> {
+    Ok(private.setting(SENT)? != Some(private.generation()?))
+}
+
+/// Brings the user's and their friends' devices up to date.
+pub(super) fn everything(session: &mut Session<'_>) -> Result<(), FriendError> {
+    session.publish_device_key()?;
+    follows::end_blocked(session)?;
+    outbox::send(session)?;
+    follows::sync(session)?;
+    backfill(session)?;
+    for (_, id) in session
+        .private
+        .carriers(CarrierState::Obsolete, MAX_DELETIONS)?
+    {
+        let date = session.now;
+        session.changes.tombstones.push(Tombstone { date, id });
+    }
+    let generation = session.private.generation()?;
+    Ok(session.writer.put_setting(SENT, &generation)?)
+}
+
+/// Sends each device the earlier keys that it may have, when it is new or its access has changed.
+fn backfill(session: &mut Session<'_>) -> Result<(), FriendError> {
+    let (private, own) = (session.private, session.own);
+    let (roster, keys) = (Roster::load(private, own)?, private.audience_keys(own)?);
+    let mut by_keys: BTreeMap<Vec<usize>, Vec<Recipient>> = BTreeMap::new();
+    let mut own_devices = Vec::new();
+    for mut device in private.recipients()? {
+        let access = roster.access(device.account);
+        let bytes = access
+            .iter()
+            .map(|one| [&one.audience.0[..], &one.since.to_be_bytes()].concat());
+        let shared = Some(sha256(&bytes.collect::<Vec<_>>().concat()));
+        if device.shared == shared || device.expires < session.now {
+            continue;
+        }
+        device.shared = shared;
+        private.update_recipient(&device)?;
+        if device.account != own {
+            let numbered = keys.iter().enumerate();
+            let covered = numbered.filter(|(_, key)| access.iter().any(|one| one.covers(key)));
+            by_keys
+                .entry(covered.map(|(at, _)| at).collect())
+                .or_default()
+                .push(device);
+        } else if device.device != session.device() {
+            own_devices.push(device);
+        }
+    }
+    for (numbers, mut devices) in by_keys {
+        let keys: Vec<AudienceKey> = numbers
+            .iter()
+            .filter_map(|at| keys.get(*at))
+            .cloned()
+            .collect();
+        for message in split(&keys, MESSAGE_KEYS, |message| &mut message.keys) {
+            session.send(&message, &mut devices)?;
+        }
+    }
+    if !own_devices.is_empty() {
+        for message in state(private)? {
+            session.send(&message, &mut own_devices)?;
+        }
+    }
+    Ok(())
+}
+
+/// Everything that a new device of the user needs.
+fn state(private: Private<'_>) -> Result<Vec<Message>, StoreError> {
+    let (keys, memberships) = (private.all_audience_keys()?, private.memberships()?);
+    let mut messages = split(&keys, MESSAGE_KEYS, |message| &mut message.keys);
+    messages.extend(split(&memberships, MESSAGE_ENTRIES, |message| {
+        &mut message.memberships
+    }));
+    messages.extend(split(&private.statuses()?, MESSAGE_KEYS, |message| {
+        &mut message.statuses
+    }));
+    messages.extend(split(&private.groups()?, MESSAGE_ENTRIES, |message| {
+        &mut message.groups
+    }));
+    Ok(messages)
+}
+
+/// Splits a list into messages.
+fn split<T: Clone>(all: &[T], size: usize, field: fn(&mut Message) -> &mut Vec<T>) -> Vec<Message> {
+    let message = |some: &[T]| {
+        let mut message = Message::default();
+        *field(&mut message) = some.to_vec();
+        message
+    };
+    all.chunks(size).map(message).collect()
+}
+
+/// The key to encrypt with now: the last one if its recipients are unchanged, else a new one. This
+/// takes constant time while no friend, group or device changes.
+pub(super) fn current_key(session: &mut Session<'_>, to: To) -> Result<Key, FriendError> {
+    if has_changed(session.private)? {
+        everything(session)?;
+    }
+    let audience = match to {
+        To::Audience(audience) => audience,
+        To::Friend(friend) => AudienceId::direct(friend),
+    };
+    let (private, owner) = (session.private, session.own);
+    let (last, generation) = (private.sending_key(audience)?, private.generation()?);
+    if let Some(last) = &last
+        && last.generation == generation
+        && last.expires >= session.now
+    {
+        return Ok(last.key.clone());
+    }
+    let roster = Roster::load(private, owner)?;
+    let mut devices = private.recipients()?;
+    devices.retain(|one| {
+        one.expires >= session.now && (one.account == owner || roster.reads(one.account, audience))
+    });
+    let recipients = fingerprint(&roster, audience, &devices);
+    let created = roster
+        .members(audience)
+        .map(|one| one.since)
+        .fold(session.now, Millis::max);
+    let key = match last.filter(|last| last.recipients == recipients) {
+        Some(last) => last.key,
+        None => {
+            let key = session.rng.key();
+            let new = AudienceKey {
+                owner,
+                audience,
+                created,
+                key: key.clone(),
+            };
+            private.put_audience_key(&new)?;
+            let keys = vec![new];
+            session.send(
+                &Message {
+                    keys,
+                    ..Message::default()
+                },
+                &mut devices,
+            )?;
+            key
+        }
+    };
+    let expires = devices.iter().map(|one| one.expires).min().unwrap_or(0);
+    let sending = SendingKey {
+        key,
+        recipients,
+        generation,
+        expires,
+    };
+    private.put_sending_key(audience, &sending)?;
+    Ok(sending.key)
+}
+
+/// A hash of an audience's members and of the devices that read it. Members who have yet to accept
+/// count too, because they will get the keys from the time of the request on.
+fn fingerprint(roster: &Roster, audience: AudienceId, devices: &[Recipient]) -> [u8; 32] {
+    let mut bytes = Vec::new();
+    for member in roster.members(audience) {
+        bytes.extend(member.account.0);
+        bytes.extend(member.since.to_be_bytes());
+    }
+    for one in devices {
+        bytes.extend(one.device.0);
+        bytes.extend(one.epoch.to_be_bytes());
+        bytes.extend(one.created.to_be_bytes());
+    }
+    sha256(&bytes)
+}

@@ -1,0 +1,162 @@
+//! `ourspace friend`: lists, adds and removes friends.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use ourspace_node::{
+    api::{FollowTarget, Who},
+    friends::{FriendState, FriendView},
+};
+use ourspace_protocol::account::Account;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format::harmless, parse},
+    failure::Failure,
+};
+
+/// The arguments.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Friends can read the posts that you publish with `ourspace post --audience friends`. Your friend list
+is not published. With no subcommand, lists your friends and requests.
+
+Examples:
+  ourspace friend add 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
+  ourspace friend list --json")]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    action: Option<Action>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// List friends, and requests in both directions
+    #[command(after_help = "Examples:\n  ourspace friend list --json")]
+    List,
+    /// Send a friend request, or accept one
+    #[command(after_help = "\
+Your node delivers the request while it runs. You follow a friend quietly unless you already follow them.
+
+Examples:
+  ourspace friend add example.org
+  ourspace friend add 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266 --history")]
+    Add {
+        /// Address, name or invite link
+        #[arg(value_name = "ADDRESS|NAME|LINK")]
+        whom: String,
+        /// Let them read your earlier posts for friends too
+        #[arg(long)]
+        history: bool,
+    },
+    /// Remove a friend, cancel your request, or decline theirs
+    #[command(after_help = "\
+A removed friend cannot read anything that you post afterwards, but keeps what they already have.
+
+Examples:
+  ourspace friend remove 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266")]
+    Remove {
+        /// The accounts
+        #[arg(required = true, value_name = "ADDRESS|NAME", value_parser = parse::who)]
+        who: Vec<Who>,
+    },
+    /// Confirm friends and group members that a revoked device added
+    #[command(
+        after_help = "Examples:\n  ourspace friend confirm\n  ourspace friend confirm example.org"
+    )]
+    Confirm {
+        /// The accounts [default: all]
+        #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
+        who: Vec<Who>,
+    },
+    /// Count the encrypted data and the requests that were dropped
+    #[command(after_help = "Examples:\n  ourspace friend stats --json")]
+    Stats,
+}
+
+/// Runs the subcommand.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    match &arguments.action {
+        None | Some(Action::List) => list(context, None)?,
+        Some(Action::Add { whom, history }) => add(context, whom, *history)?,
+        Some(Action::Remove { who }) => {
+            let accounts = accounts(context, who)?;
+            context.signing_node()?.remove_friends(&accounts)?;
+            list(
+                context,
+                Some("removed; they cannot read anything that you post from now on"),
+            )?;
+        }
+        Some(Action::Confirm { who }) => {
+            let accounts = accounts(context, who)?;
+            let only = (!accounts.is_empty()).then_some(&accounts[..]);
+            context.signing_node()?.confirm_friends(only)?;
+            list(context, Some("confirmed"))?;
+        }
+        Some(Action::Stats) => {
+            let stats = context.read_only_node()?.snapshot()?.friend_stats()?;
+            let text = format!(
+                "invalid encrypted items: {}\nencrypted items for other readers: {}\ndropped friend requests: {}",
+                stats.invalid, stats.locked, stats.dropped_requests
+            );
+            context.output.answer(&stats, text)?;
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The accounts that some arguments name.
+pub(super) fn accounts(context: &Context, who: &[Who]) -> Result<Vec<Account>, Failure> {
+    who.iter().map(|who| context.account_of(who)).collect()
+}
+
+fn add(context: &Context, whom: &str, history: bool) -> Result<(), Failure> {
+    let target = whom.parse::<FollowTarget>();
+    let target = target.map_err(|error| Failure::usage(error.to_string()))?;
+    let account = context.read_only_node()?.friend_target(&target)?;
+    let node = context.signing_node()?;
+    node.add_friends(&[account], history)?;
+    let friend = node.snapshot()?.friend(account)?;
+    let text = match friend.as_ref().map(|friend| friend.state) {
+        Some(FriendState::Friends) => format!("you and {account} are friends"),
+        _ => format!(
+            "requested; keep your node running until {account} or one of their followers is online (`ourspace friend list` shows the progress)"
+        ),
+    };
+    context.output.done(&friend, &text)
+}
+
+/// Prints the list; for people, `done` takes its place.
+fn list(context: &Context, done: Option<&str>) -> Result<(), Failure> {
+    let friends = context.read_only_node()?.snapshot()?.friends()?;
+    match (done, &friends[..]) {
+        (Some(done), _) => context.output.done(&friends, done),
+        (None, []) => context.output.answer(
+            &friends,
+            "no friends yet; add one with `ourspace friend add ADDRESS`",
+        ),
+        (None, all) => context.output.answer(
+            &friends,
+            all.iter().map(line).collect::<Vec<_>>().join("\n"),
+        ),
+    }
+}
+
+fn line(friend: &FriendView) -> String {
+    let state = match friend.state {
+        _ if friend.unconfirmed => "unconfirmed: added by a revoked device",
+        FriendState::Incoming => "incoming request: accept it with `ourspace friend add`",
+        FriendState::Requested if friend.waiting => {
+            "requested: waiting for them or one of their followers to be online"
+        }
+        FriendState::Requested => "requested: delivered, not accepted yet",
+        FriendState::Friends if friend.history => "friends, can read earlier posts",
+        FriendState::Friends => "friends",
+    };
+    let line = format!(
+        "{}  {state}  {}",
+        friend.account,
+        harmless(&friend.display_name)
+    );
+    line.trim_end().to_owned()
+}

@@ -1,0 +1,164 @@
+//! The friends page: requests, friends and groups.
+
+use std::collections::BTreeMap;
+
+use askama::Template;
+use axum::{Form, response::Response};
+use ourspace_node::friends::{AudienceView, FriendState, FriendStats, FriendView, GroupEdit};
+use ourspace_protocol::account::Account;
+use serde::Deserialize;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+};
+use crate::view::Person;
+
+/// The prefix of a member's checkbox in the form of a group.
+const MEMBER: &str = "member-";
+
+#[derive(Template)]
+#[template(path = "friends.html")]
+struct Page {
+    shell: Shell,
+    all: Vec<(Person, FriendView)>,
+    groups: Vec<AudienceView>,
+    stats: FriendStats,
+}
+
+impl Page {
+    fn with_state(&self, state: FriendState) -> Vec<&(Person, FriendView)> {
+        self.all
+            .iter()
+            .filter(|(_, one)| one.state == state)
+            .collect()
+    }
+
+    /// Those who can be members of a group.
+    fn added(&self) -> Vec<&Person> {
+        let added = self
+            .all
+            .iter()
+            .filter(|(_, one)| one.state != FriendState::Incoming);
+        added.map(|(person, _)| person).collect()
+    }
+}
+
+pub(super) async fn page(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let snapshot = request.snapshot()?;
+            let (view, mut all) = (request.view(&snapshot)?, Vec::new());
+            for one in snapshot.friends()? {
+                all.push((view.person(one.account)?, one));
+            }
+            html(&Page {
+                shell: request.shell(&view, "people", request.words.t("friends"))?,
+                all,
+                groups: snapshot.audiences()?.into_iter().skip(1).collect(),
+                stats: snapshot.friend_stats()?,
+            })
+        })
+        .await
+}
+
+/// An address, a name or an invite link.
+#[derive(Debug, Deserialize)]
+pub(super) struct Add {
+    whom: String,
+    history: Option<String>,
+}
+
+/// Sends a request or accepts one.
+pub(super) async fn add(request: PageRequest, Form(sent): Form<Add>) -> Response {
+    request
+        .answer(move |request| {
+            let account = request.node().friend_target(&sent.whom.parse()?)?;
+            request
+                .node()
+                .add_friends(&[account], sent.history.is_some())?;
+            Ok(request.back("/friends"))
+        })
+        .await
+}
+
+/// One friend.
+#[derive(Debug, Deserialize)]
+pub(super) struct One {
+    account: Option<Account>,
+}
+
+pub(super) async fn remove(request: PageRequest, Form(sent): Form<One>) -> Response {
+    request
+        .answer(move |request| {
+            request.node().remove_friends(sent.account.as_slice())?;
+            Ok(request.back("/friends"))
+        })
+        .await
+}
+
+/// Confirms one friend, or all.
+pub(super) async fn confirm(request: PageRequest, Form(sent): Form<One>) -> Response {
+    request
+        .answer(move |request| {
+            request
+                .node()
+                .confirm_friends(sent.account.as_ref().map(std::slice::from_ref))?;
+            Ok(go("/friends"))
+        })
+        .await
+}
+
+/// The form of a group.
+#[derive(Debug, Deserialize)]
+pub(super) struct Group {
+    name: String,
+    history: Option<String>,
+    create: Option<String>,
+    delete: Option<String>,
+    /// The members when the page was rendered, so that only the user's changes are applied.
+    #[serde(default)]
+    before: String,
+    #[serde(flatten)]
+    checked: BTreeMap<String, String>,
+}
+
+/// Creates, changes or deletes a group.
+pub(super) async fn group(request: PageRequest, Form(sent): Form<Group>) -> Response {
+    request
+        .answer(move |request| {
+            if sent.delete.is_some() {
+                request.node().delete_group(&sent.name)?;
+                return Ok(go("/friends"));
+            }
+            let before = accounts(sent.before.split_whitespace())?;
+            let after = accounts(
+                sent.checked
+                    .keys()
+                    .filter_map(|name| name.strip_prefix(MEMBER)),
+            )?;
+            let edit = GroupEdit {
+                add: after
+                    .iter()
+                    .filter(|one| !before.contains(one))
+                    .copied()
+                    .collect(),
+                remove: before
+                    .iter()
+                    .filter(|one| !after.contains(one))
+                    .copied()
+                    .collect(),
+                history: sent.history.is_some(),
+                create: sent.create.is_some(),
+            };
+            request.node().edit_group(&sent.name, &edit)?;
+            Ok(go("/friends"))
+        })
+        .await
+}
+
+fn accounts<'a>(texts: impl Iterator<Item = &'a str>) -> Result<Vec<Account>, PageError> {
+    texts
+        .map(|text| text.parse().map_err(PageError::refused))
+        .collect()
+}
