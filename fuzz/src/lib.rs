@@ -6,6 +6,7 @@
 //! and with thousands of mutations; `cargo xtask fuzz` runs coverage-guided fuzzing.
 
 pub mod dag;
+pub mod encryption;
 pub mod feed;
 pub mod import;
 pub mod media;
@@ -157,6 +158,22 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "rpc",
         run: payments::rpc,
+    },
+    Target {
+        name: "carrier",
+        run: encryption::carrier,
+    },
+    Target {
+        name: "payload",
+        run: encryption::payload,
+    },
+    Target {
+        name: "sealed",
+        run: encryption::sealed,
+    },
+    Target {
+        name: "chunks",
+        run: encryption::file,
     },
 ];
 

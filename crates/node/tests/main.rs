@@ -8,12 +8,16 @@ mod follower;
 mod hosts;
 mod peer;
 mod place;
+mod user;
 
 // Tests. Modules named `peers_*` need third-party programs.
 mod attach;
 mod backups;
 mod compose;
 mod devices;
+mod friends;
+mod friends_devices;
+mod friends_invalid;
 mod home_checked;
 mod import;
 mod import_archives;

@@ -5,6 +5,7 @@ use std::{env, fs};
 
 use crate::{
     nodes::{self, Node, until},
+    observed,
     support::Place,
 };
 
@@ -67,4 +68,46 @@ fn the_release_verifies_a_current_export() {
     current.run(&["export", site.to_str().unwrap()]).ok();
     let verified = old.json(&["verify", site.to_str().unwrap()]);
     assert_eq!(verified["account"], current.json(&["whoami"])["account"]);
+}
+
+#[test]
+fn a_released_node_carries_requests_and_encrypted_posts_and_learns_nothing() {
+    let released = env::var_os("OURSPACE_RELEASED").unwrap();
+    let current = env!("CARGO_BIN_EXE_ourspace");
+    observed::friends_and_followers(&[released.as_ref(), current.as_ref()]);
+}
+
+#[test]
+fn an_upgraded_node_reads_the_request_and_the_posts_that_it_stored_before() {
+    let (ada, mut old, sound) = (Node::new(), Node::of(released()), crate::served::sound());
+    fs::write(ada.place.folder().join("a.wav"), &sound).unwrap();
+    let id = ada.post(&["--audience", "friends", "Encrypted", "--media", "a.wav"]);
+    ada.post(&["Public"]);
+    old.follow(&ada.account, &ada);
+    ada.place
+        .run(&["friend", "add", &old.account, "--history"])
+        .ok();
+    until("the hint to upgrade", || {
+        let is_hint = |one: &serde_json::Value| one.to_string().contains("Update OurSpace");
+        old.unread().iter().any(is_hint) && old.texts(&ada.account) == ["Public"]
+    });
+
+    // The new program reads a data directory that the released node is still using.
+    let mut place = Place::empty();
+    place
+        .env
+        .push(("OURSPACE_HOME", old.place.home().display().to_string()));
+    assert_eq!(place.json(&["timeline"])[0]["content_text"], "Public");
+    old.stop();
+    let new = Node::of(place);
+    new.dial(&ada);
+    observed::reaches(&new, &ada, "incoming");
+    new.place.run(&["friend", "add", &ada.account]).ok();
+    until("the post", || {
+        new.texts(&ada.account) == ["Public", "Encrypted"]
+    });
+    observed::seeks(&new, &format!("{}/{id}", ada.account), &sound);
+    until("its file", || {
+        new.followed(&ada.account)["media_bytes"].as_u64() > Some(0)
+    });
 }

@@ -6,6 +6,7 @@
 mod chain;
 mod homes;
 mod nodes;
+mod observed;
 mod schema;
 mod served;
 mod support;
@@ -43,6 +44,7 @@ mod notices;
 mod peers_api;
 mod peers_app;
 mod peers_disk;
+mod peers_friends;
 mod peers_hostile;
 mod peers_http;
 mod peers_init;

@@ -33,6 +33,7 @@ const fn program(name: &'static str, least: &'static str, program: &'static str)
 }
 
 const PACKAGES: &[Package] = &[
+    program("age", "1.1", "age"),
     program("chromium", "130", "chromium"),
     program("dnsmasq-base", "2.85", "dnsmasq"),
     program("firefox-esr", "128", "firefox-esr"),

@@ -51,7 +51,7 @@ Examples:
     },
     /// Remove a friend, cancel your request, or decline theirs
     #[command(after_help = "\
-A removed friend cannot read anything that you post afterwards, but keeps what they already have.
+A removed friend cannot read your later posts for friends, but keeps what they already have.
 
 Examples:
   ourspace friend remove 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266")]
@@ -84,7 +84,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             context.signing_node()?.remove_friends(&accounts)?;
             list(
                 context,
-                Some("removed; they cannot read anything that you post from now on"),
+                Some("removed; they cannot read anything that you post for friends from now on"),
             )?;
         }
         Some(Action::Confirm { who }) => {

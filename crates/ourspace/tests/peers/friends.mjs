@@ -1,0 +1,146 @@
+// Two people become friends in Chromium, and share a post with a photo, audio and video.
+// Prints {complaints} from axe.
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+
+const job = JSON.parse(process.argv.at(-1))
+const require = createRequire(join(job.modules, 'x.js'))
+const { chromium } = require('playwright-core')
+const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
+
+const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu'] })
+const complaints = []
+
+async function open(url) {
+  const page = await (await browser.newContext({ reducedMotion: 'reduce' })).newPage()
+  page.setDefaultTimeout(60_000)
+  page.on('pageerror', (error) => complaints.push(error.message))
+  await page.goto(url)
+  return Object.assign(page, { go: (path) => page.goto(new URL(path, url).href) })
+}
+const shows = (page, text) => page.getByText(text).first().waitFor()
+const press = (page, name) => page.getByRole('button', { name, exact: true }).first().click()
+const post = (page, text) => page.locator('article', { hasText: text }).first()
+
+// Timelines announce new posts rather than show them, so this loads the page until it has the text.
+async function arrives(page, path, text) {
+  const deadline = Date.now() + 60_000
+  do {
+    assert(Date.now() < deadline, `${text} did not arrive`)
+    await page.go(path)
+  } while (!(await page.getByText(text).count()))
+}
+
+async function inspect(page, name) {
+  await page.evaluate(AXE)
+  for (const [width, colorScheme] of [[360, 'dark'], [1280, 'light']]) {
+    await page.setViewportSize({ width, height: 900 })
+    await page.emulateMedia({ colorScheme })
+    const { violations } = await page.evaluate(() => window.axe.run())
+    for (const one of violations) complaints.push(`${name}: ${one.id}: ${one.nodes[0].html.slice(0, 200)}`)
+    if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) complaints.push(`${name}: wider than ${width}`)
+    if (job.shots) await page.screenshot({ path: join(job.shots, `friends-${name}-${width}.png`), fullPage: true })
+  }
+}
+
+async function publish(page, audience, text) {
+  if (audience) await page.selectOption('[name=audience]', audience)
+  await page.fill('#text', text)
+  await press(page, 'Post')
+  await post(page, text).waitFor()
+}
+
+// Two seconds of a moving picture.
+async function record(page) {
+  const bytes = await page.evaluate(async () => {
+    const canvas = Object.assign(document.createElement('canvas'), { width: 160, height: 90 })
+    const [context, recorder] = [canvas.getContext('2d'), new MediaRecorder(canvas.captureStream(), { mimeType: 'video/webm;codecs=vp8' })]
+    recorder.start()
+    for (let frame = 0; frame < 40; frame++) {
+      context.fillStyle = `hsl(${frame * 9} 80% 50%)`
+      context.fillRect(0, 0, 160, 90)
+      await new Promise((resolve) => setTimeout(resolve, 50))
+    }
+    const { data } = await new Promise((resolve) => Object.assign(recorder, { ondataavailable: resolve }).stop())
+    return [...new Uint8Array(await data.arrayBuffer())]
+  })
+  return { name: 'a.webm', mimeType: 'video/webm', buffer: Buffer.from(bytes) }
+}
+
+const seek = (player, to) => player.evaluate(async (media, to) => {
+  const next = (name) => new Promise((resolve, reject) => Object.assign(media, { [`on${name}`]: resolve, onerror: reject }))
+  media.preload = 'auto'
+  media.load()
+  await next('loadedmetadata')
+  media.currentTime = to
+  await next('seeked')
+  return media.currentTime
+}, to)
+
+const [ada, bea] = [await open(job.ada), await open(job.bea)]
+await ada.go('/friends')
+await bea.go('/people')
+await bea.locator('a[href="/friends"]').first().click()
+await bea.fill('#whom', job.invite)
+await press(bea, 'Add friend')
+await shows(bea, "They haven't accepted yet")
+await shows(ada, 'Check the address before you accept')
+await inspect(ada, 'request')
+await press(ada, 'Accept')
+await bea.locator('[data-part=friends]').getByText('Ada').waitFor()
+
+await ada.fill('#group', 'Family')
+await press(ada, 'Create group')
+await ada.locator('summary', { hasText: 'Family' }).click()
+await ada.getByRole('checkbox', { name: /Bea/ }).check()
+await press(ada, 'Save')
+await shows(ada, 'Members: 1')
+await inspect(ada, 'list')
+
+// A link in a friends-only post is not fetched for a preview.
+await ada.go('/')
+ada.on('request', (request) => request.url().endsWith('/card') && complaints.push(request.url()))
+await ada.selectOption('[name=audience]', 'Family')
+await ada.fill('#text', 'https://secret-page.invalid/ ')
+const video = await record(ada)
+await ada.setInputFiles('[data-choose]', job.files)
+await ada.setInputFiles('[data-choose]', video)
+await ada.locator('[data-files] [name=alt]').nth(2).waitFor()
+for (const alt of await ada.locator('[data-files] [name=alt]').all()) await alt.fill('Colors')
+await publish(ada, null, 'For the family')
+await post(ada, 'For the family').locator('.lock', { hasText: 'Family' }).waitFor()
+await inspect(ada, 'composer')
+
+await arrives(bea, '/', 'For the family')
+const shared = post(bea, 'For the family')
+await shared.locator('.lock', { hasText: 'Some friends' }).waitFor()
+assert.equal(await shared.locator('[action*=repost], [href*="quote="], [data-copy^="ourspace:"], [href^="/pay"]').count(), 0)
+assert.equal(await shared.locator('img[alt=Colors]').evaluate((image) => image.decode().then(() => image.naturalWidth > 0)), true)
+assert.deepEqual([await seek(shared.locator('audio'), 10), await seek(shared.locator('video'), 1)], [10, 1])
+await shared.locator('[action="/do/like"] button').click()
+await shared.locator('[action="/do/unlike"]').waitFor()
+const thread = await shared.locator('a[href^="/at/"]').first().getAttribute('href')
+await bea.go(thread)
+await shows(bea, 'Everyone who can read this post can read your reply')
+await publish(bea, null, 'Lovely')
+await inspect(bea, 'thread')
+await arrives(ada, '/notifications', 'Lovely')
+await post(ada, 'Lovely').locator('.lock').waitFor()
+await inspect(ada, 'notifications')
+await arrives(bea, '/search?q=family', 'For the family')
+
+await ada.go('/friends')
+await ada.getByText('Manage').click()
+await press(ada, 'Remove friend')
+await shows(ada, "You haven't added any friends yet")
+await ada.go('/')
+assert.equal(await ada.inputValue('[name=audience]'), 'Family')
+await publish(ada, 'friends', 'After the removal')
+await publish(ada, 'public', 'In public')
+assert.equal(await post(ada, 'In public').locator('.lock').count(), 0)
+await arrives(bea, '/', 'In public')
+
+await browser.close()
+console.log(JSON.stringify({ complaints }))
