@@ -165,7 +165,7 @@ MESSAGE = fields(
     memberships=array(MEMBERSHIP),
     groups=array(GROUP),
     device_key=encoded(),
-    name=items.line,
+    name=lambda name: name if name == "" else items.line(name),
 )
 PROOF = fields({"name": sources.string, "grant": encoded(), "signature": encoded()})
 PLAINTEXT = fields({"item": items.valid_item}, files=parse_files, proof=PROOF)
@@ -366,7 +366,7 @@ def read_request(given: Json) -> Json:
 
 
 def read_carrier(given: Json) -> Json:
-    """Reads a carrier by its payload's type. Other items and types are `ignored` (11.1)."""
+    """Reads a carrier by its payload's type. Other items are `ignored`, other types `locked`."""
     item, account = given["item"], given["account"]
     refuse("ignored", item["kind"] != "like" or item["about"]["target"] != CARRIER_TARGET)
     payload = payload_of(item)
@@ -383,7 +383,7 @@ def read_carrier(given: Json) -> Json:
         return read_envelope(body, account_bytes(account) + id_bytes(item), keys("pair_keys"))
     if kind == POST:
         return read_post(body, account, item, keys("audience_keys"))
-    raise Refused("ignored")
+    raise Refused("locked")
 
 
 def judge(given: Json) -> tuple[str, Json | None]:

@@ -35,7 +35,8 @@ impl Snapshot<'_> {
 
     /// The number of an account's stored posts.
     pub fn post_count(&self, account: Account) -> Result<u64, ReadError> {
-        Ok(self.reader.counts(account)?.posts)
+        let private = self.private(|private| private.count_posts(account))?;
+        Ok(self.reader.counts(account)?.posts + private)
     }
 
     /// The web feed behind a placeholder account.

@@ -135,6 +135,12 @@ impl Private<'_> {
         })
     }
 
+    /// The number of an account's posts and replies.
+    pub fn count_posts(&self, account: Account) -> Result<u64, StoreError> {
+        let sql = "SELECT count(*) FROM private_item WHERE address = ? AND is_post";
+        Ok(self.one(sql, [account.0], |row| uint(row, 0))?.unwrap_or(0))
+    }
+
     /// Whether an item is encrypted, or was before it was deleted.
     pub fn is_private(&self, (account, id): PostId) -> Result<bool, StoreError> {
         let sql = "SELECT 1 FROM private_id WHERE address = ?1 AND id = ?2
