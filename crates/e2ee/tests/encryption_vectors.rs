@@ -126,7 +126,7 @@ impl Vectors {
         );
     }
 
-    fn envelopes(&mut self) {
+    fn message(&self) -> Message {
         let (own, account, id) = (self.ada.account, self.bea.account, AudienceId([9; 16]));
         let mut message = Message {
             keys: vec![audience_key(own, 3)],
@@ -155,6 +155,11 @@ impl Vectors {
             ended: 0,
             devices,
         });
+        message
+    }
+
+    fn envelopes(&mut self) {
+        let (own, mut message) = (self.ada.account, self.message());
         let mut seal = |message: &Message| {
             carrier(
                 envelope::seal(
@@ -213,7 +218,7 @@ impl Vectors {
         .unwrap()
     }
 
-    fn posts(&mut self) {
+    fn post_with_a_file() -> Post {
         let mut post = plain(Item::new(ID, NOW, "Only for friends 🔒"));
         let path = format!("media/2025/11/{}.png", Cid::of(Codec::Raw, b"a name"));
         let file = File {
@@ -230,6 +235,11 @@ impl Vectors {
                 key: PAIR,
             },
         );
+        post
+    }
+
+    fn posts(&mut self) {
+        let post = Self::post_with_a_file();
         let sealed = self.seal(&post, ID, [&OLD, &OLD]);
         self.read("post with a file", "valid", &sealed);
         self.read_with("post for another audience", "locked", &sealed, |reading| {
@@ -281,6 +291,10 @@ impl Vectors {
             "content",
             &misplaced,
         );
+        self.edits(post);
+    }
+
+    fn edits(&mut self, mut post: Post) {
         (post.item.edits, post.item.written) = (1, Some(NOW + 5));
         let edit = self.seal(&post, ID, [&NEW, &OLD]);
         self.read("edit", "valid", &edit);

@@ -16,7 +16,10 @@ use ourspace_node::{
 };
 use ourspace_protocol::feed::state::FeedState as _;
 
+use ourspace_protocol::dag::BlockSource as _;
+
 use crate::{
+    peer,
     place::{Place, picture},
     user::{User, audio, befriend, requests, sync, target, three_friends},
 };
@@ -132,14 +135,21 @@ fn a_removed_friend_keeps_old_posts_and_reads_nothing_newer() {
     let old = ada.write("friends", "old", &[]);
     sync(&[&ada, &bea, &cy]);
     ada.remove(&cy);
-    cy.reply(old, "from the removed friend", &[]);
+    let lost = cy.reply(old, "from the removed friend", &[]);
     ada.write("friends", "new", &[]);
     ada.rewrite(old, "old, edited");
     ada.reply(old, "from the author", &[]);
-    bea.reply(old, "from a friend", &[]);
+    let reply = bea.reply(old, "from a friend", &[]);
     sync(&[&ada, &bea, &cy]);
     assert_eq!(cy.texts(), ["old", "from the removed friend"]);
     assert_eq!(cy.replies(old), ["from the removed friend"]);
+    assert!(cy.snapshot().unwrap().awaits_relay(lost.0, lost.1).unwrap());
+    assert!(
+        !bea.snapshot()
+            .unwrap()
+            .awaits_relay(reply.0, reply.1)
+            .unwrap()
+    );
     assert_eq!(cy.snapshot().unwrap().friend_stats().unwrap().invalid, 0);
     assert_eq!(bea.replies(old), ["from the author", "from a friend"]);
     let late = cy.try_write((None, Relation::Reply(target(old))), "late", &[]);
@@ -153,6 +163,25 @@ fn a_removed_friend_keeps_old_posts_and_reads_nothing_newer() {
         cy.texts(),
         ["old", "from the removed friend", "welcome back"]
     );
+}
+
+#[test]
+fn a_feed_is_served_while_the_friendship_lasts_and_its_posts_stay_afterwards() {
+    let [ada, bea] = ["ada", "bea"].map(User::named);
+    let serves = || {
+        let root = peer::root(ada.home(), bea.account()).unwrap();
+        peer::served(ada.home()).get(&root).unwrap().is_some()
+    };
+    ada.add(&bea, false);
+    sync(&[&ada, &bea]);
+    assert!(!serves());
+    bea.add(&ada, false);
+    bea.write("friends", "from Bea", &[]);
+    sync(&[&ada, &bea]);
+    assert!(serves());
+    ada.remove(&bea);
+    assert!(!serves());
+    assert_eq!(ada.texts(), ["from Bea"]);
 }
 
 #[test]
@@ -255,7 +284,7 @@ fn nothing_about_an_encrypted_post_is_published_in_the_clear() {
     sync(&[&ada, &bea]);
     ada.delete(&[gone.1]).unwrap();
     sync(&[&ada, &bea]);
-    let root = crate::peer::root(bea.home(), bea.account());
+    let root = peer::root(bea.home(), bea.account());
     let (reply, long) = (|to| Relation::Reply(target(to)), "\"".repeat(21_000));
     for (audience, relation, text, error) in [
         (
@@ -278,8 +307,8 @@ fn nothing_about_an_encrypted_post_is_published_in_the_clear() {
             "audience of the original",
         ),
         (None, reply(gone), "x", "was deleted"),
-        (Some("freinds"), Relation::Post, "x", "no audience"),
-        (Some(""), Relation::Post, "x", "no audience"),
+        (Some("freinds"), Relation::Post, "x", "no group"),
+        (Some(""), Relation::Post, "x", "no group"),
         (
             Some("friends"),
             Relation::Post,
@@ -298,7 +327,7 @@ fn nothing_about_an_encrypted_post_is_published_in_the_clear() {
     };
     let refused = bea.post(draft, None).unwrap_err();
     assert!(refused.to_string().contains("friends-only"), "{refused}");
-    assert_eq!(crate::peer::root(bea.home(), bea.account()), root);
+    assert_eq!(peer::root(bea.home(), bea.account()), root);
 }
 
 #[test]

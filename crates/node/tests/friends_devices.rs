@@ -104,7 +104,12 @@ fn a_new_device_gets_friends_groups_and_earlier_posts() {
     sync(&[&ada, &bea, &cy]);
 
     let laptop = second_device("ada");
+    laptop.fetch(&ada, ada.account());
+    laptop.sync_friends().unwrap();
+    assert!(laptop.snapshot().unwrap().lacks_friend_keys().unwrap());
     sync(&[&ada, &laptop]);
+    assert!(!laptop.snapshot().unwrap().lacks_friend_keys().unwrap());
+    assert!(laptop.reasons().is_empty());
     assert_eq!([laptop.state(&bea), laptop.state(&cy)], [Some(Friends); 2]);
     assert_eq!(laptop.attachment(old), Some(sound));
     sync(&[&laptop, &bea, &cy]);

@@ -120,7 +120,7 @@ fn people_are_put_on_lists_and_what_was_missed_is_told() {
     );
     // Ticked nowhere, the list is gone.
     assert_eq!(guest.send("/lists", &lists[..1]).status, 303);
-    assert!(!guest.page("/").contains("Friends"));
+    assert!(!guest.page("/").contains("list=Friends"));
 }
 
 #[test]

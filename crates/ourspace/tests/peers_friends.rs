@@ -6,10 +6,10 @@ use serde_json::json;
 
 use crate::{
     nodes::{Node, until},
-    observed::{befriend, friends_and_followers},
+    observed::{self, befriend, friends_and_followers},
     schema,
     served::{self, Guest, Program},
-    support::{browse, peers},
+    support::{Place, browse, peers},
 };
 
 #[test]
@@ -192,4 +192,33 @@ fn friends_groups_and_encrypted_media_work_in_a_browser() {
     let last = ["In public", "After the removal"];
     assert_eq!(ada.texts(&ada.account)[..2], last);
     assert!(!bea.texts(&ada.account).contains(&last[1].to_owned()));
+}
+
+#[test]
+fn a_mutual_friend_carries_requests_posts_and_a_restore_without_a_public_follow() {
+    let (ada, mut bea, mut cy) = (Node::new(), Node::new(), Node::new());
+    befriend(&ada, &bea);
+    befriend(&ada, &cy);
+    bea.place.run(&["backup", "backup"]).ok();
+    observed::befriend_through(&ada, &mut cy, &mut bea);
+    cy.post(&["--audience", "friends", "from Cy"]);
+    until("the mirror's copy", || {
+        ada.texts(&cy.account) == ["from Cy"]
+    });
+    cy.stop();
+    bea.start();
+    bea.dial(&ada);
+    until("the post", || bea.texts(&cy.account) == ["from Cy"]);
+    bea.post(&["--audience", "friends", "after the backup"]);
+    until("the mirror's copy", || !ada.texts(&bea.account).is_empty());
+    bea.stop();
+
+    let (place, backup) = (Place::empty(), bea.place.folder().join("backup"));
+    place.run(&["restore", backup.to_str().unwrap()]).ok();
+    let restored = Node::of(place);
+    restored.dial(&ada);
+    until("the newer post", || {
+        restored.texts(&bea.account) == ["after the backup"]
+    });
+    observed::reaches(&restored, &cy, "friends");
 }

@@ -33,6 +33,9 @@ CREATE TABLE friend_status (
     active INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;
 
+-- The feeds of friends, which are served to peers even if they are followed quietly.
+CREATE TABLE shared_feed (account INTEGER PRIMARY KEY) STRICT;
+
 CREATE TABLE friend_group (
     id BLOB PRIMARY KEY NOT NULL,
     name TEXT NOT NULL,

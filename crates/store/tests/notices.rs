@@ -13,7 +13,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Answer, Follow, KeptNotice, Store, StoreError};
 use ourspace_testkit::signing::NOW;
-use rusqlite::Connection;
 
 fn account(n: u8) -> Account {
     Account([n; 20])
@@ -104,7 +103,7 @@ fn near_is_within_two_hops_of_what_is_here_also_after_a_migration() {
     assert!(!near(&store, 3, 2));
     drop(store);
     // As a program of layout 3 would have left it.
-    let conn = Connection::open(home.path().join("store.db")).unwrap();
+    let conn = crate::common::layout_13(home.path());
     conn.execute_batch(
         "DROP TABLE last_whole; DROP TABLE authored; DROP INDEX foreign_file_account; DROP TABLE edge; DROP TABLE notice; DROP TABLE answer; DROP TABLE stranger; PRAGMA user_version = 3;
          DROP INDEX post_moved; DROP TABLE location; DROP TABLE bookmark; DROP TABLE muted; DROP TABLE followed;
@@ -258,7 +257,7 @@ fn what_is_about_an_item_is_found_also_in_a_home_of_older_days() {
     assert_eq!(found(&store, first), deeper);
     assert_eq!(found(&store, second), answer);
     drop(store);
-    let conn = Connection::open(home.path().join("store.db")).unwrap();
+    let conn = crate::common::layout_13(home.path());
     conn.execute_batch(
         "DROP TABLE last_whole; DROP TABLE authored; DROP INDEX foreign_file_account; DROP TABLE edge; DROP TABLE notice; DROP TABLE answer; DROP TABLE stranger; PRAGMA user_version = 3;
          DROP INDEX post_moved; DROP TABLE location; DROP TABLE bookmark; DROP TABLE muted; DROP TABLE followed;

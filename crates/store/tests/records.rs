@@ -155,7 +155,7 @@ fn the_last_whole_record_is_no_head_also_where_it_lay_among_them() {
         by_device(&wallet, "b", NOW),
     );
     put(&Store::open(home.path()).unwrap(), &new);
-    let conn = rusqlite::Connection::open(home.path().join("store.db")).unwrap();
+    let conn = crate::common::layout_13(home.path());
     conn.execute_batch("DROP TABLE last_whole; PRAGMA user_version = 12")
         .unwrap();
     let marked = "INSERT INTO record SELECT account, zeroblob(20), ? FROM record";

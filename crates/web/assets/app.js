@@ -93,6 +93,9 @@ export function takeBack(undo) {
     // What was begun since stands below it.
     const [old, now] = [saved, localStorage.getItem(draft) ?? "{}"].map((text) => JSON.parse(text));
     old.text = [old.text, now.text].filter(Boolean).join("\n\n");
+    // The merged draft gets the narrower audience: a group, then all friends, then the public.
+    const width = (to) => ["friends", "public"].indexOf(to ?? "public");
+    if (width(now.to) < width(old.to)) old.to = now.to;
     old.people?.push(...(now.people ?? []));
     Object.assign(old.alts ?? {}, now.alts);
     localStorage.setItem(draft, JSON.stringify(old));

@@ -105,6 +105,10 @@ fn wrong(edge: Edge<'_>) -> Option<String> {
         let fine = for_tests || NOT_SHIPPED.contains(&from);
         return (!fine).then(|| format!("{from} must not depend on {to} but for its tests"));
     }
+    // The test vectors of friend requests need the wallet's ECDH.
+    if for_tests && (from, to) == ("ourspace-e2ee", "ourspace-wallet") {
+        return None;
+    }
     let fine = FREE.contains(&from) || allowed(from).is_some_and(|all| all.contains(&to));
     (!fine).then(|| format!("{from} must not depend on {to}"))
 }

@@ -123,15 +123,10 @@ pub fn warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityError> 
             "this device's authorization expires in {left}, on {ends}; {way}"
         ));
     }
-    let unconfirmed =
-        crate::friends::roster::unconfirmed(home.store().read()?.private()?, account)?;
-    if unconfirmed > 0 {
-        warnings.push(format!(
-            "a revoked device added {unconfirmed} of your friends or group members, who cannot read \
-             your new posts until you confirm them; review `ourspace friend list`, then run \
-             `ourspace friend confirm`"
-        ));
-    }
+    warnings.extend(crate::friends::view::warning(
+        home.store().read()?.private()?,
+        account,
+    )?);
     let epoch = home.store().read()?.heads(account)?.epoch();
     if grant.epoch < epoch {
         warnings.push(format!(

@@ -121,6 +121,11 @@ impl Snapshot<'_> {
         Ok(roster::unconfirmed(self.reader.private()?, self.own)?)
     }
 
+    /// Whether this device has yet to get the friend list and the keys from another one.
+    pub fn lacks_friend_keys(&self) -> Result<bool, ReadError> {
+        Ok(view::lacks_keys(self.reader.private()?, self.own)?)
+    }
+
     /// The audience of all friends, then the user's groups.
     pub fn audiences(&self) -> Result<Vec<AudienceView>, ReadError> {
         Ok(view::audiences(self.reader.private()?, self.own)?)

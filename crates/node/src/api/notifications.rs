@@ -171,6 +171,7 @@ impl Snapshot<'_> {
             let item = view.item.take().map(|item| PostView {
                 item,
                 audience: None,
+                awaits_relay: false,
             });
             let like = item.as_ref().filter(|_| view.reason == "like");
             let claim = like.map(|like| self.tip((view.account, like.id)));

@@ -79,6 +79,16 @@ impl Snapshot<'_> {
         })?)
     }
 
+    /// Whether an item is the user's reply or like that the thread's author has yet to pass on to the
+    /// rest of its audience.
+    pub fn awaits_relay(&self, account: Account, id: ItemId) -> Result<bool, ReadError> {
+        if account != self.own {
+            return Ok(false);
+        }
+        let row = self.private_item((account, id))?;
+        Ok(row.is_some_and(|row| row.root.0 != account && row.relay.is_none()))
+    }
+
     /// The file at a path of an account's decrypted items.
     pub fn encrypted_file(
         &self,

@@ -21,6 +21,9 @@ pub struct PostView {
     /// The [label](crate::friends::Audience::label) of its audience, unless it is public.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audience: Option<String>,
+    /// See [`Snapshot::awaits_relay`].
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_relay: bool,
 }
 
 impl Deref for PostView {
@@ -71,6 +74,11 @@ impl Snapshot<'_> {
     pub(super) fn with_audience(&self, item: ItemView) -> Result<PostView, ReadError> {
         let audience = self.audience(item.account, item.id)?;
         let audience = audience.map(|audience| audience.label().to_owned());
-        Ok(PostView { item, audience })
+        let awaits_relay = self.awaits_relay(item.account, item.id)?;
+        Ok(PostView {
+            item,
+            audience,
+            awaits_relay,
+        })
     }
 }

@@ -41,7 +41,7 @@ pub enum FriendError {
     #[error("you can have at most {MAX_FRIENDS} friends and {MAX_GROUPS} groups")]
     TooMany,
     /// No audience has this name.
-    #[error("there is no audience {0:?}; see `ourspace audience`")]
+    #[error("there is no group {0:?}; see `ourspace audience`")]
     UnknownAudience(String),
     /// A group cannot have this name.
     #[error(

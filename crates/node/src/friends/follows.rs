@@ -1,5 +1,8 @@
 //! The follows that friendships need. A friend's posts arrive with their feed.
 
+use std::collections::BTreeSet;
+
+use super::roster::{FriendState, Roster};
 use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::account::Account;
 use ourspace_store::Follow;
@@ -9,9 +12,9 @@ use super::{FriendError, pending, session::Session};
 /// The prefix of the settings that list the follows made for a friendship.
 const AUTOMATIC: &str = "friends.follow/";
 
-/// Follows friends quietly, and ends such a follow when the user removes the friend. It stays when
-/// the friend ends the friendship, because it holds the posts that the user already has.
-pub(super) fn sync(session: &Session<'_>) -> Result<(), FriendError> {
+/// Follows friends quietly, and serves their feeds. Such a follow ends with the friendship, unless
+/// it holds encrypted posts that the user already has.
+pub(super) fn sync(session: &Session<'_>, roster: &Roster) -> Result<(), FriendError> {
     let (writer, friends) = (session.writer, session.private.added_friends()?);
     for &account in &friends {
         if writer.follow(account)?.is_none() {
@@ -22,21 +25,19 @@ pub(super) fn sync(session: &Session<'_>) -> Result<(), FriendError> {
             writer.put_setting(&format!("{AUTOMATIC}{account}"), &account)?;
         }
     }
-    let friends: std::collections::BTreeSet<Account> = friends.into_iter().collect();
+    let friends: BTreeSet<Account> = friends.into_iter().collect();
     for account in writer.settings_under::<Account>(AUTOMATIC)? {
         if friends.contains(&account) {
             continue;
         }
         writer.remove_setting(&format!("{AUTOMATIC}{account}"))?;
-        let they_ended = session
-            .private
-            .status(account)?
-            .is_some_and(|theirs| !theirs.active);
-        if !they_ended && writer.follow(account)?.is_some_and(|follow| follow.quiet) {
+        let has_posts = session.private.count_posts(account)? > 0;
+        if !has_posts && writer.follow(account)?.is_some_and(|follow| follow.quiet) {
             writer.forget(account)?;
         }
     }
-    Ok(())
+    let is_mutual = |account: &Account| roster.state(*account) == Some(FriendState::Friends);
+    Ok(writer.share_feeds(&friends.into_iter().filter(is_mutual).collect())?)
 }
 
 /// Removes friends who have been blocked.

@@ -197,8 +197,14 @@ impl<'a> Receiver<'a> {
             .iter()
             .filter(|status| is_own || status.account == from)
         {
-            if self.status(status)? && !is_own {
+            if !self.status(status)? {
+                continue;
+            }
+            if !is_own {
                 pending::push(self.writer, from, false)?;
+            } else if roster::state_of(private, status.account)? == Some(FriendState::Friends) {
+                // The device that received the acceptance has notified the user.
+                private.delete_notice((status.account, REQUEST))?;
             }
         }
         Ok(())

@@ -59,8 +59,9 @@ pub(super) fn everything(session: &mut Session<'_>) -> Result<(), FriendError> {
     session.publish_device_key()?;
     follows::end_blocked(session)?;
     outbox::send(session)?;
-    follows::sync(session)?;
-    backfill(session)?;
+    let roster = Roster::load(session.private, session.own)?;
+    follows::sync(session, &roster)?;
+    backfill(session, &roster)?;
     for (_, id) in session
         .private
         .carriers(CarrierState::Obsolete, MAX_DELETIONS)?
@@ -73,9 +74,9 @@ pub(super) fn everything(session: &mut Session<'_>) -> Result<(), FriendError> {
 }
 
 /// Sends each device the earlier keys that it may have, when it is new or its access has changed.
-fn backfill(session: &mut Session<'_>) -> Result<(), FriendError> {
+fn backfill(session: &mut Session<'_>, roster: &Roster) -> Result<(), FriendError> {
     let (private, own) = (session.private, session.own);
-    let (roster, keys) = (Roster::load(private, own)?, private.audience_keys(own)?);
+    let keys = private.audience_keys(own)?;
     let mut by_keys: BTreeMap<Vec<usize>, Vec<Recipient>> = BTreeMap::new();
     let mut own_devices = Vec::new();
     for mut device in private.recipients()? {

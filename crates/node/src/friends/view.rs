@@ -158,3 +158,29 @@ pub(crate) fn stats(private: Private<'_>) -> Result<FriendStats, StoreError> {
         dropped_requests: private.setting(REQUESTS_DROPPED)?.unwrap_or(0),
     })
 }
+
+/// Whether the user's feed has encrypted data, but this device has neither its keys nor the friend list.
+pub(crate) fn lacks_keys(private: Private<'_>, own: Account) -> Result<bool, StoreError> {
+    Ok(private.has_carrier(own, CarrierState::Locked)?
+        && private.memberships()?.is_empty()
+        && private.count_posts(own)? == 0)
+}
+
+/// What the user must do before friends can read their posts, if anything.
+pub(crate) fn warning(private: Private<'_>, own: Account) -> Result<Option<String>, StoreError> {
+    if lacks_keys(private, own)? {
+        return Ok(Some(
+            "this device does not have your friend list or the keys to your friends-only posts; \
+             start another of your devices, restore a backup, or add your friends again"
+                .to_owned(),
+        ));
+    }
+    let count = roster::unconfirmed(private, own)?;
+    Ok((count > 0).then(|| {
+        format!(
+            "a revoked device added {count} of your friends or group members, who cannot read your \
+             new friends-only posts until you confirm them; review `ourspace friend list`, then run \
+             `ourspace friend confirm`"
+        )
+    }))
+}

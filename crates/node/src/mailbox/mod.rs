@@ -1,6 +1,6 @@
 //! Mailboxes: stores incoming notices and reads the items that they carry.
 //!
-//! This node holds a mailbox for the user's account and for each publicly followed account.
+//! This node holds a mailbox for the user's account, each public follow and each friend.
 //! Incoming notices are verified and bounded. The user's own items about other accounts are
 //! recorded in the transaction that publishes them. The `notices` module handles delivery.
 
@@ -17,11 +17,14 @@ use ourspace_protocol::account::Account;
 
 use crate::{HomeError, home::Home};
 
-/// Whose mailboxes this home keeps: its own, and those of its public follows.
+/// The accounts whose mailboxes this node holds: those whose feeds it serves.
 pub(crate) fn kept(home: &Home) -> Result<BTreeSet<Account>, HomeError> {
-    let reader = home.store().read()?;
-    let public = reader.follows()?.into_iter().filter(|follow| !follow.quiet);
-    let mut kept: BTreeSet<Account> = public.map(|follow| follow.account).collect();
-    kept.insert(home.account()?);
+    let (reader, own) = (home.store().read()?, home.account()?);
+    let mut kept = BTreeSet::from([own]);
+    for follow in reader.follows()? {
+        if !follow.quiet || reader.is_open(own, follow.account)? {
+            kept.insert(follow.account);
+        }
+    }
     Ok(kept)
 }

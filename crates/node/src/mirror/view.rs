@@ -31,7 +31,7 @@ pub struct MirrorView {
     pub mirrored: bool,
     /// Posts that are here.
     pub posts: u64,
-    /// Whether others get it from here: not what is followed quietly.
+    /// Whether it is served to peers: a quiet follow is not, unless it is a friend.
     pub served: bool,
     /// Nothing of it makes room for others.
     pub pinned: bool,
@@ -92,7 +92,7 @@ pub fn mirrors(home: &Home) -> Result<MirrorsView, ReadError> {
     let reader = home.store().read()?;
     let quotas = Quotas::of(home)?;
     let mut accounts = Vec::new();
-    let mut named = reader.locations()?;
+    let (own, mut named) = (home.account()?, reader.locations()?);
     for follow in reader.follows()? {
         let account = follow.account;
         let trees = reader.trees(account)?;
@@ -104,7 +104,7 @@ pub fn mirrors(home: &Home) -> Result<MirrorsView, ReadError> {
             display_name: reader.feed(account)?.profile()?.display_name.value,
             mirrored: reader.root(account)?.is_some(),
             posts: reader.counts(account)?.posts,
-            served: !follow.quiet,
+            served: reader.is_open(own, account)?,
             state: StateView {
                 settled: !trees.is_empty() && trees.iter().all(is_whole),
                 behind: heads.newest().is_some_and(|newest| wanted.contains(newest)),

@@ -107,6 +107,9 @@ pub(crate) fn item(item: &PostView) -> String {
     if let Some(audience) = &item.audience {
         push(&mut out, format_args!("  🔒 {}", harmless(audience)));
     }
+    if item.awaits_relay {
+        out.push_str("  waiting for the thread's author");
+    }
     if let Some(language) = &content.language {
         push(&mut out, format_args!("  {}", harmless(language)));
     }

@@ -98,7 +98,7 @@ fn containing(folder: &Path, bytes: &[u8]) -> Vec<String> {
 }
 
 /// Ada and Bea become friends without ever being online together.
-fn befriend_through(holder: &Node, ada: &mut Node, bea: &mut Node) {
+pub(crate) fn befriend_through(holder: &Node, ada: &mut Node, bea: &mut Node) {
     ada.stop();
     bea.place.run(&["friend", "add", &ada.account]).ok();
     let sent = friend(bea, ada);

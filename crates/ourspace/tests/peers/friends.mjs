@@ -131,6 +131,9 @@ await post(ada, 'Lovely').locator('.lock').waitFor()
 await inspect(ada, 'notifications')
 await arrives(bea, '/search?q=family', 'For the family')
 
+// A public follow keeps the feed arriving at once after the removal.
+await bea.go(thread.slice(0, thread.lastIndexOf('/')))
+await press(bea, 'Follow publicly')
 await ada.go('/friends')
 await ada.getByText('Manage').click()
 await press(ada, 'Remove friend')
@@ -141,6 +144,14 @@ await publish(ada, 'friends', 'After the removal')
 await publish(ada, 'public', 'In public')
 assert.equal(await post(ada, 'In public').locator('.lock').count(), 0)
 await arrives(bea, '/', 'In public')
+
+// Undo merges the post with the next draft, which must not become public.
+await publish(ada, 'public', 'A typo')
+await ada.selectOption('[name=audience]', 'friends')
+await ada.fill('#text', 'A secret')
+await press(ada, 'Undo')
+await ada.waitForFunction(() => document.querySelector('#text')?.value === 'A typo\n\nA secret')
+assert.equal(await ada.inputValue('[name=audience]'), 'friends')
 
 await browser.close()
 console.log(JSON.stringify({ complaints }))

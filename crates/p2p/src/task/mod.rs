@@ -22,6 +22,7 @@ mod regions;
 mod relays;
 mod report;
 mod routes;
+mod subscriptions;
 mod swarm;
 
 use std::{
@@ -57,7 +58,7 @@ use crate::{
     behaviour,
     behaviour::Behaviour,
     config::{Clock, Config},
-    handle::{Command, Event, Join, Node, Way},
+    handle::{Command, Event, Node, Way},
     internet::Internet,
     metering::Meter,
     transport,
@@ -330,28 +331,6 @@ impl Task {
         }
         let out = self.gossip.ask(&members, account, &found);
         self.carry_out(out);
-    }
-
-    fn join(
-        &mut self,
-        account: Account,
-        Join {
-            heads,
-            own,
-            provide,
-        }: Join,
-        now: Millis,
-    ) {
-        let key = rows::key_of(account);
-        self.rows().store_mut().set_followed(key, true);
-        self.upkeep.join(account, own, now);
-        match provide {
-            true => self.ipfs.join(account, own),
-            false => drop(self.gossip.unlisted.insert(account)),
-        }
-        let out = self.gossip.join(account, heads, now);
-        self.carry_out(out);
-        self.note_newest(now);
     }
 
     fn rows(&mut self) -> &mut crate::dht::Guarded {

@@ -66,8 +66,7 @@ impl Reader<'_> {
         Ok(found)
     }
 
-    /// Whether the feed of an account may be given to others: the own one, and what is
-    /// followed publicly.
+    /// Whether a feed is served to peers: the user's, a public follow's or a friend's.
     ///
     /// # Errors
     /// [`StoreError`] of the database.
@@ -77,7 +76,7 @@ impl Reader<'_> {
         }
         let mut find = self.conn()?.prepare_cached(
             "SELECT 1 FROM follow JOIN account ON number = account
-             WHERE address = ? AND quiet = 0",
+             WHERE address = ? AND (quiet = 0 OR account IN shared_feed)",
         )?;
         Ok(find.exists([account.0])?)
     }
@@ -107,6 +106,7 @@ impl Reader<'_> {
         let mut used = conn.prepare_cached(
             "SELECT 1 FROM file_use JOIN account ON number = file_use.account
              WHERE digest = ?1 AND uses > 0 AND (address = ?2
+               OR number IN shared_feed
                OR EXISTS (SELECT 1 FROM follow WHERE follow.account = number AND quiet = 0))",
         )?;
         for file in files {

@@ -36,6 +36,12 @@ impl Private<'_> {
             .unwrap_or(0))
     }
 
+    /// Whether a feed has a carrier in a state.
+    pub fn has_carrier(&self, account: Account, state: CarrierState) -> Result<bool, StoreError> {
+        let sql = "SELECT 1 FROM carrier WHERE address = ? AND state = ?";
+        self.exists(sql, params![account.0, state as i64])
+    }
+
     /// The number of carriers in a feed.
     pub fn carriers_in(&self, account: Account) -> Result<u64, StoreError> {
         let sql = "SELECT count(*) FROM carrier WHERE address = ?";

@@ -1,5 +1,7 @@
 //! The accounts that this home follows.
 
+use std::collections::BTreeSet;
+
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::{Connection, OptionalExtension, Row, params};
 
@@ -19,7 +21,7 @@ use crate::{
 pub struct Follow {
     /// Who.
     pub account: Account,
-    /// Nobody else learns of it: it is neither listed nor served to others.
+    /// The follow is not published, and the feed is not served unless it is a friend's.
     pub quiet: bool,
     /// No media are fetched.
     pub text_only: bool,
@@ -159,6 +161,28 @@ impl Writer<'_> {
         trees.map_or(Ok(()), |trees| self.give_trees(number, trees))
     }
 
+    /// Sets the followed feeds that are served to peers even if they are followed quietly.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn share_feeds(&self, accounts: &BTreeSet<Account>) -> Result<(), StoreError> {
+        let sql = "SELECT address FROM shared_feed JOIN account ON number = account";
+        let mut find = self.conn.prepare_cached(sql)?;
+        let rows = find.query_map([], |row| row.get(0).map(Account))?;
+        let before: BTreeSet<Account> = rows.collect::<Result<_, _>>()?;
+        for account in before.symmetric_difference(accounts) {
+            let sql = match accounts.contains(account) {
+                true => "INSERT INTO shared_feed VALUES (?)",
+                false => "DELETE FROM shared_feed WHERE account = ?",
+            };
+            let number = self.number(*account)?;
+            let trees = self.take_trees(number)?;
+            self.conn.execute(sql, [number])?;
+            self.give_trees(number, trees)?;
+        }
+        Ok(())
+    }
+
     /// As [`forget`](Self::forget), and no word of a post is left in the search index. That takes some
     /// milliseconds a post.
     ///
@@ -194,6 +218,7 @@ impl Writer<'_> {
             "outbox",
             "web_feed",
             "location",
+            "shared_feed",
             "follow",
         ] {
             let sql = format!("DELETE FROM {table} WHERE account = ?");

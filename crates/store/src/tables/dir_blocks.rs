@@ -14,9 +14,9 @@ pub(crate) type Digest = [u8; 32];
 /// One of the two tables of directory blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shelf {
-    /// The own feed, and what is followed publicly.
+    /// The feeds that are served: the user's, those of public follows and those of friends.
     Open,
-    /// What is followed quietly.
+    /// The other quiet follows.
     Quiet,
 }
 
@@ -26,7 +26,9 @@ impl Shelf {
 
     /// Where the blocks of an account's feed lie.
     pub(crate) fn of(conn: &Connection, account: i64) -> Result<Self, StoreError> {
-        let mut find = conn.prepare_cached("SELECT quiet FROM follow WHERE account = ?")?;
+        let mut find = conn.prepare_cached(
+            "SELECT quiet AND account NOT IN shared_feed FROM follow WHERE account = ?",
+        )?;
         let quiet: Option<bool> = find.query_row([account], |row| row.get(0)).optional()?;
         Ok(match quiet {
             Some(true) => Self::Quiet,

@@ -5,7 +5,7 @@ use std::io::{Cursor, Read, Seek};
 use data_encoding::BASE64;
 use ourspace_node::{
     Home,
-    api::FollowTarget,
+    api::{FollowTarget, FollowsError},
     attach::Attacher,
     compose::{self, Edit, Key, Relation},
 };
@@ -23,7 +23,7 @@ use crate::uploads::Upload;
 /// The header by which a repeated call is known.
 const KEY: &str = "idempotency-key";
 
-/// An item that is to be published. Exactly one of the relations may be there.
+/// An item to publish.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 struct Draft {
@@ -32,12 +32,19 @@ struct Draft {
     language: Option<String>,
     warning: Option<String>,
     tags: Vec<String>,
+    #[serde(flatten)]
+    targets: Targets,
+    files: Vec<File>,
+    audience: Option<String>,
+}
+
+/// The item that a draft refers to. At most one may be given.
+#[derive(Debug, Default, Deserialize)]
+struct Targets {
     reply_to: Option<Target>,
     quote: Option<Target>,
     repost: Option<Target>,
     like: Option<Target>,
-    files: Vec<File>,
-    audience: Option<String>,
 }
 
 /// A picture, sound or video: here, or sent before.
@@ -151,7 +158,7 @@ impl Asked {
     }
 }
 
-impl Draft {
+impl Targets {
     fn relation(&self) -> Result<Relation, Problem> {
         let given = [&self.reply_to, &self.quote, &self.repost, &self.like];
         if given.iter().filter(|target| target.is_some()).count() > 1 {
@@ -178,7 +185,9 @@ impl Draft {
             _ => Relation::Post,
         })
     }
+}
 
+impl Draft {
     /// Takes its files. Those that were sent before are given, too, to be removed when it is published.
     fn attach(
         &self,
@@ -206,7 +215,10 @@ pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
     if audience.is_some_and(|audience| audience != "public") {
         asked.needs_friends()?;
     }
-    let mut composer = asked.app.node.composer(audience, draft.relation()?, now)?;
+    let mut composer = asked
+        .app
+        .node
+        .composer(audience, draft.targets.relation()?, now)?;
     if composer.is_private() {
         asked.needs_friends()?;
     }
@@ -270,11 +282,13 @@ pub(super) fn follow_named(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn unfollow(asked: &Asked) -> Result<Answer, Problem> {
-    asked
-        .app
-        .node
-        .unfollow(&FollowTarget::Account(asked.account()?))?;
-    Ok(Answer::done())
+    let target = FollowTarget::Account(asked.account()?);
+    match asked.app.node.unfollow(&target) {
+        Err(FollowsError::IsFriend(_)) if !asked.access.friends => Err(Problem::forbidden(
+            "this API token cannot end this follow; use the app",
+        )),
+        result => Ok(result.map(|_| Answer::done())?),
+    }
 }
 
 pub(super) fn retry_follow(asked: &Asked) -> Result<Answer, Problem> {

@@ -37,6 +37,7 @@ struct History {
     shell: Shell,
     post: String,
     versions: Vec<Version>,
+    is_private: bool,
 }
 
 /// A post as it was written once.
@@ -185,6 +186,7 @@ pub(super) async fn history(
                 shell: request.shell(&view, "", request.words.t("history"))?,
                 post: format!("/at/{account}/{id}"),
                 versions,
+                is_private: snapshot.audience(account, id)?.is_some(),
             })
         })
         .await

@@ -24,6 +24,7 @@ struct Page {
     all: Vec<(Person, FriendView)>,
     groups: Vec<AudienceView>,
     stats: FriendStats,
+    lacks_keys: bool,
 }
 
 impl Page {
@@ -57,6 +58,7 @@ pub(super) async fn page(request: PageRequest) -> Response {
                 all,
                 groups: snapshot.audiences()?.into_iter().skip(1).collect(),
                 stats: snapshot.friend_stats()?,
+                lacks_keys: snapshot.lacks_friend_keys()?,
             })
         })
         .await

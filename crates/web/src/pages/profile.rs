@@ -74,15 +74,20 @@ struct About {
     nothing: String,
     /// How many posts they have; none where nothing of theirs is here, but what they have told.
     posts: Option<u64>,
-    /// Why others advise not to show them.
-    advised: Option<String>,
-    /// Whether one has subscribed to what they hide.
-    subscribed: bool,
+    block_lists: BlockLists,
     /// How they are followed.
     follow: Option<Follow>,
     /// All lists, and whether they are on them.
     lists: Vec<(String, bool)>,
     friend: Option<FriendState>,
+}
+
+/// An account's part in the user's block lists.
+struct BlockLists {
+    /// Why a subscribed list hides the account.
+    reason: Option<String>,
+    /// Whether the user subscribes to the account's own list.
+    subscribed: bool,
 }
 
 /// How far somebody is kept away.
@@ -245,11 +250,13 @@ fn about(
         bio: markdown::note_html(&profile.bio.value).replace("href=\"ourspace:", "href=\"/at/"),
         links: links(profile),
         own: account == view.own,
-        advised: match snapshot.listing(Subject::Account(account)) {
-            Some(why) => Some(thread::advice(view, &why)?),
-            None => None,
+        block_lists: BlockLists {
+            reason: match snapshot.listing(Subject::Account(account)) {
+                Some(why) => Some(thread::advice(view, &why)?),
+                None => None,
+            },
+            subscribed: snapshot.subscriptions()?.contains(&account),
         },
-        subscribed: snapshot.subscriptions()?.contains(&account),
         follow: snapshot.follow(account)?,
         friend: snapshot.friend_state(account)?,
         away: match (snapshot.is_blocked(account)?, snapshot.is_muted(account)) {

@@ -64,6 +64,8 @@ pub(crate) struct Mine {
     pub(crate) waits: bool,
     /// The name of its audience, unless it is public.
     pub(crate) audience: Option<String>,
+    /// Whether the thread's author has yet to pass it on.
+    pub(crate) awaits_relay: bool,
 }
 
 /// When a post was written.
@@ -132,7 +134,7 @@ impl Post {
                 .for_each(|one| (one.here(), !one.here() && body.relayed).hash(&mut hasher));
         }
         (&self.author.name, &self.author.face).hash(&mut hasher);
-        (self.mine.waits, &self.mine.audience).hash(&mut hasher);
+        (self.mine.waits, self.mine.awaits_relay, &self.mine.audience).hash(&mut hasher);
         let answers = self.answers.as_ref();
         answers
             .map(|(_, to)| (&to.name, &to.excerpt))
@@ -203,6 +205,7 @@ impl View<'_> {
                 bookmarked: self.snapshot.is_bookmarked(account, item.id)?,
                 waits: account == self.own && !heard && self.waits(item.date),
                 audience: self.audience(account, item.id)?,
+                awaits_relay: self.snapshot.awaits_relay(account, item.id)?,
             },
         })
     }

@@ -15,6 +15,9 @@ use crate::{
     failure::Failure,
 };
 
+const REMOVED: &str = "removed; they cannot read your later posts for friends (if you have other \
+                       devices, let them sync before you post from them)";
+
 /// The arguments.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -81,10 +84,21 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(Action::Add { whom, history }) => add(context, whom, *history)?,
         Some(Action::Remove { who }) => {
             let accounts = accounts(context, who)?;
-            context.signing_node()?.remove_friends(&accounts)?;
+            let node = context.signing_node()?;
+            let mut were_friends = false;
+            for account in &accounts {
+                were_friends |=
+                    node.snapshot()?.friend_state(*account)? == Some(FriendState::Friends);
+            }
+            node.remove_friends(&accounts)?;
+            drop(node);
             list(
                 context,
-                Some("removed; they cannot read anything that you post for friends from now on"),
+                Some(if were_friends {
+                    REMOVED
+                } else {
+                    "request removed"
+                }),
             )?;
         }
         Some(Action::Confirm { who }) => {
@@ -115,12 +129,17 @@ fn add(context: &Context, whom: &str, history: bool) -> Result<(), Failure> {
     let target = target.map_err(|error| Failure::usage(error.to_string()))?;
     let account = context.read_only_node()?.friend_target(&target)?;
     let node = context.signing_node()?;
+    let before = node.snapshot()?.friend_state(account)?;
     node.add_friends(&[account], history)?;
     let friend = node.snapshot()?.friend(account)?;
     let text = match friend.as_ref().map(|friend| friend.state) {
         Some(FriendState::Friends) => format!("you and {account} are friends"),
+        _ if before == Some(FriendState::Requested) => {
+            "already requested; to ask again, cancel it first with `ourspace friend remove`"
+                .to_owned()
+        }
         _ => format!(
-            "requested; keep your node running until {account} or one of their followers is online (`ourspace friend list` shows the progress)"
+            "requested; keep your node running until {account} or one of their friends or followers is online (`ourspace friend list` shows the progress)"
         ),
     };
     context.output.done(&friend, &text)
@@ -147,7 +166,7 @@ fn line(friend: &FriendView) -> String {
         _ if friend.unconfirmed => "unconfirmed: added by a revoked device",
         FriendState::Incoming => "incoming request: accept it with `ourspace friend add`",
         FriendState::Requested if friend.waiting => {
-            "requested: waiting for them or one of their followers to be online"
+            "requested: waiting for them or one of their friends or followers to be online"
         }
         FriendState::Requested => "requested: delivered, not accepted yet",
         FriendState::Friends if friend.history => "friends, can read earlier posts",

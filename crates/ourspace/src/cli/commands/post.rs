@@ -5,8 +5,9 @@ use std::process::ExitCode;
 use clap::{ArgGroup, Args};
 use ourspace_node::{
     Home,
-    api::Who,
+    api::{Node, Who},
     compose::{Draft, Relation},
+    friends::AudienceView,
     item_ref,
 };
 use ourspace_protocol::{
@@ -225,12 +226,26 @@ fn publish(
     let is_private = composer.is_private();
     let posted = Posted::new(composer.publish(draft)?);
     let text = match posted.changed {
-        true if is_private => format!("published {} (end-to-end encrypted)", posted.id),
+        true if is_private => format!(
+            "published {} ({})",
+            posted.id,
+            encryption(&node, arguments.audience.as_deref())?
+        ),
         true => format!("published {}", posted.id),
         false => format!("{there} {}", posted.id),
     };
     context.output.done(&posted, &text)?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// The remark on an encrypted post.
+fn encryption(node: &Node, audience: Option<&str>) -> Result<&'static str, Failure> {
+    let name = audience.unwrap_or_default().trim().to_lowercase();
+    let is_empty = |one: &AudienceView| one.name.to_lowercase() == name && one.members.is_empty();
+    Ok(match node.snapshot()?.audiences()?.iter().any(is_empty) {
+        true => "end-to-end encrypted; its audience has no members yet",
+        false => "end-to-end encrypted",
+    })
 }
 
 /// What it is about, and the text that is left: that of a like is its emoji.
