@@ -4,8 +4,8 @@
 use std::io::{Cursor, Read as _};
 
 use ourspace_e2ee::{
-    Key, Rng, Type,
-    device::DeviceKey,
+    Key, Rng, Type, chat,
+    device::{DeviceKey, ToxDevice},
     envelope,
     file::{Cipher, Decryptor, Encryptor, encrypted_size},
     message::{AudienceId, AudienceKey, Message},
@@ -19,6 +19,7 @@ use ourspace_protocol::{
         check,
         model::{Item, ItemId},
     },
+    tox::{Peer, ToxId},
 };
 use ourspace_wallet::SecretKey;
 
@@ -55,6 +56,13 @@ pub fn payload(bytes: &[u8]) {
         Some(Type::Envelope) => {
             let opened = envelope::open(bytes, &[Key([2; 32])], (ACCOUNT, ID));
             assert!(!matches!(opened, Ok(Some(_))));
+        }
+        Some(Type::ToxDevice) => {
+            assert!(!ToxDevice::verify(bytes).is_ok_and(|one| one.account == ACCOUNT))
+        }
+        Some(Type::Outbox) => {
+            let envelopes = chat::unpack(bytes).unwrap_or_default();
+            assert!(envelopes.iter().map(|one| one.len() + 2).sum::<usize>() < bytes.len());
         }
         Some(Type::Post) | None => {
             let (item, keys) = (
@@ -112,4 +120,19 @@ pub fn file(bytes: &[u8]) {
     let padded = bytes.iter().chain(std::iter::repeat(&0));
     assert!(read.is_empty() || read.iter().eq(padded.skip(at as usize).take(read.len())));
     assert!(!is_whole || read.len() as u64 == size.saturating_sub(at));
+}
+
+/// A Tox ID or key as text, and a packet from another device: both survive a round trip.
+pub fn tox(bytes: &[u8]) {
+    let text = String::from_utf8_lossy(bytes);
+    if let Ok(id) = text.parse::<ToxId>() {
+        assert_eq!(id.to_string().parse(), Ok(id));
+    }
+    if let Ok(peer) = text.parse::<Peer>() {
+        assert_eq!(Peer::from_bytes(peer.as_bytes()), Some(peer));
+    }
+    if let Ok(packet) = serde_json::from_slice::<chat::Packet>(bytes) {
+        let again = serde_json::to_vec(&packet).unwrap_or_default();
+        assert_eq!(serde_json::from_slice(&again).ok(), Some(packet));
+    }
 }

@@ -175,6 +175,10 @@ pub const TARGETS: &[Target] = &[
         name: "chunks",
         run: encryption::file,
     },
+    Target {
+        name: "tox",
+        run: encryption::tox,
+    },
 ];
 
 /// The target with this name.

@@ -1,4 +1,4 @@
-//! Device keys: a device's X-Wing public key, signed by the device and sent with its grant.
+//! A device's X-Wing public key and its Tox ID, each signed by the device and sent with its grant.
 
 use hpke::{Deserializable, Kem, Serializable, kem::XWing};
 use ourspace_protocol::{
@@ -7,12 +7,14 @@ use ourspace_protocol::{
     grant::SignedGrant,
     seams::Signer,
     time::{MAX_MILLIS, Millis},
+    tox::ToxId,
     verify::{KnownGrants, verify_grant},
 };
 
 use crate::{Invalid, Key, Type, encoding};
 
 const LABEL: &[u8] = b"ourspace/device-key/1";
+const TOX_LABEL: &[u8] = b"ourspace/tox-id/1";
 
 /// A verified device key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,16 +48,12 @@ impl DeviceKey {
         device: &dyn Signer,
         created: Millis,
     ) -> Result<Vec<u8>, Invalid> {
-        let (grant, public) = (grant.to_bytes(), public_key(secret)?);
-        let signed: [&[u8]; 4] = [LABEL, &created.to_be_bytes(), &public, &grant];
-        let mut writer = Writer::new();
-        writer.raw(&[Type::DeviceKey as u8]);
-        writer.array(4);
-        writer.bytes(&grant);
-        writer.bytes(&public);
-        writer.uint(created);
-        writer.bytes(&encoding::sign(device, &signed)?);
-        Ok(writer.finish())
+        sign(
+            (Type::DeviceKey, LABEL),
+            &public_key(secret)?,
+            (grant, device),
+            created,
+        )
     }
 
     /// Verifies a payload in an account's feed.
@@ -66,28 +64,103 @@ impl DeviceKey {
 
     /// Verifies a payload. The caller checks the account, the epoch and the expiry.
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
-        let mut reader = Reader::new(Type::DeviceKey.strip(payload)?);
-        reader.array_of(4)?;
-        let (grant, public, created) = (reader.bytes()?, reader.bytes()?, reader.uint()?);
-        let signature = reader.array_bytes()?;
-        reader.end()?;
-        if created > MAX_MILLIS || <XWing as Kem>::PublicKey::from_bytes(public).is_err() {
-            return Err(Invalid::Format);
-        }
-        let signer = encoding::signer(signature, &[LABEL, &created.to_be_bytes(), public, grant])?;
-        let verified = verify_grant(grant, &mut KnownGrants::new());
-        let verified = verified.map_err(|_| Invalid::Signature)?;
-        let grant = &verified.get().grant;
-        if grant.device != signer {
-            return Err(Invalid::Signature);
-        }
-        Ok(Self {
-            account: grant.account,
-            device: signer,
-            epoch: grant.epoch,
-            expires: grant.expires_at,
+        let is_key = |public: &[u8]| <XWing as Kem>::PublicKey::from_bytes(public).is_ok();
+        verify((Type::DeviceKey, LABEL), payload, is_key)
+    }
+}
+
+/// A device's verified Tox ID.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ToxDevice {
+    /// The account of the grant.
+    pub account: Account,
+    /// The device of the grant.
+    pub device: Account,
+    /// The epoch of the grant.
+    pub epoch: u64,
+    /// The end of the grant.
+    pub expires: Millis,
+    /// When it was signed.
+    pub created: Millis,
+    /// The Tox ID.
+    pub id: ToxId,
+}
+
+impl ToxDevice {
+    /// The payload that publishes a Tox ID.
+    pub fn sign(
+        id: ToxId,
+        grant: &SignedGrant,
+        device: &dyn Signer,
+        created: Millis,
+    ) -> Result<Vec<u8>, Invalid> {
+        sign(
+            (Type::ToxDevice, TOX_LABEL),
+            id.as_bytes(),
+            (grant, device),
             created,
-            public: public.to_vec(),
+        )
+    }
+
+    /// Verifies a payload. The caller checks the account, the epoch and the expiry.
+    pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
+        let is_id = |id: &[u8]| ToxId::from_bytes(id).is_ok();
+        let signed = verify((Type::ToxDevice, TOX_LABEL), payload, is_id)?;
+        Ok(Self {
+            account: signed.account,
+            device: signed.device,
+            epoch: signed.epoch,
+            expires: signed.expires,
+            created: signed.created,
+            id: ToxId::from_bytes(&signed.public).map_err(|_| Invalid::Format)?,
         })
     }
+}
+
+fn sign(
+    (kind, label): (Type, &[u8]),
+    public: &[u8],
+    (grant, device): (&SignedGrant, &dyn Signer),
+    created: Millis,
+) -> Result<Vec<u8>, Invalid> {
+    let grant = grant.to_bytes();
+    let signed: [&[u8]; 4] = [label, &created.to_be_bytes(), public, &grant];
+    let mut writer = Writer::new();
+    writer.raw(&[kind as u8]);
+    writer.array(4);
+    writer.bytes(&grant);
+    writer.bytes(public);
+    writer.uint(created);
+    writer.bytes(&encoding::sign(device, &signed)?);
+    Ok(writer.finish())
+}
+
+fn verify(
+    (kind, label): (Type, &[u8]),
+    payload: &[u8],
+    is_valid: impl Fn(&[u8]) -> bool,
+) -> Result<DeviceKey, Invalid> {
+    let mut reader = Reader::new(kind.strip(payload)?);
+    reader.array_of(4)?;
+    let (grant, public, created) = (reader.bytes()?, reader.bytes()?, reader.uint()?);
+    let signature = reader.array_bytes()?;
+    reader.end()?;
+    if created > MAX_MILLIS || !is_valid(public) {
+        return Err(Invalid::Format);
+    }
+    let signer = encoding::signer(signature, &[label, &created.to_be_bytes(), public, grant])?;
+    let verified = verify_grant(grant, &mut KnownGrants::new());
+    let verified = verified.map_err(|_| Invalid::Signature)?;
+    let grant = &verified.get().grant;
+    if grant.device != signer {
+        return Err(Invalid::Signature);
+    }
+    Ok(DeviceKey {
+        account: grant.account,
+        device: signer,
+        epoch: grant.epoch,
+        expires: grant.expires_at,
+        created,
+        public: public.to_vec(),
+    })
 }

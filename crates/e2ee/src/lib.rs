@@ -6,10 +6,12 @@
 //! envelope      a message with a symmetric slot per pair key           `envelope`, `message`
 //! audience key  sent in an envelope; encrypts posts                    `post`
 //! file key      sent in a post; encrypts one media file                `file`
+//! outbox        envelopes with direct messages (`spec/12-messages.md`)  `chat`
 //! ```
 //!
 //! Like `protocol`, this crate does no I/O. The caller seeds the [`Rng`] and supplies the time.
 
+pub mod chat;
 pub mod device;
 mod encoding;
 pub mod envelope;
@@ -34,13 +36,24 @@ pub enum Type {
     Envelope = 3,
     /// A [`post`].
     Post = 4,
+    /// A [`device::ToxDevice`].
+    ToxDevice = 5,
+    /// An outbox of [`chat`] messages.
+    Outbox = 6,
 }
 
 impl Type {
     /// The type of a payload; `None` for one of a later version.
     #[must_use]
     pub fn of(payload: &[u8]) -> Option<Self> {
-        let all = [Self::DeviceKey, Self::PairKeys, Self::Envelope, Self::Post];
+        let all = [
+            Self::DeviceKey,
+            Self::PairKeys,
+            Self::Envelope,
+            Self::Post,
+            Self::ToxDevice,
+            Self::Outbox,
+        ];
         all.into_iter()
             .find(|kind| payload.first() == Some(&(*kind as u8)))
     }

@@ -10,7 +10,7 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Invalid, Key, encoding};
+use crate::{Invalid, Key, chat::Batch, encoding};
 
 /// The most devices that a membership lists.
 pub const MAX_DEVICES: usize = 16;
@@ -141,6 +141,9 @@ pub struct Message {
     /// The sender's display name, in a friend request.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
+    /// Direct messages and acknowledgements, in an outbox.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub chat: Option<Batch>,
 }
 
 impl Message {
@@ -155,6 +158,7 @@ impl Message {
         let is_valid = times.all(|time| time <= MAX_MILLIS)
             && (self.memberships.iter()).all(|one| one.devices.len() <= MAX_DEVICES)
             && (self.groups.iter()).all(|group| is_line(&group.name, MAX_GROUP_NAME))
+            && self.chat.as_ref().is_none_or(Batch::is_valid)
             && (self.name.is_empty() || is_line(&self.name, limits::LINE_BYTES));
         is_valid.then_some(()).ok_or(Invalid::Content)
     }

@@ -138,6 +138,7 @@ impl Reading {
                 envelope::open(&payload, &keys(&self.pair_keys), (account, self.item.id))?
                     .map(|(message, signer)| json!({ "message": message, "signer": signer }))
             }
+            Type::ToxDevice | Type::Outbox => None,
             Type::Post => {
                 let known = keys(&self.audience_keys).into_iter();
                 let known: Vec<_> = known.map(|key| audience_key(account, key.0[0])).collect();

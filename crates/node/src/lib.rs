@@ -36,6 +36,7 @@ pub mod identity;
 pub mod import;
 pub mod item_ref;
 mod mailbox;
+pub mod messages;
 pub mod mirror;
 mod moderation;
 pub mod names;

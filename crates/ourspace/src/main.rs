@@ -36,6 +36,14 @@ use crate::{
 static MEMORY: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() -> ExitCode {
+    if env::args_os().skip(1).eq([ourspace_tox::helper::ARGUMENT]) {
+        return match ourspace_tox::helper::run() {
+            Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
+                Failure::from(error).report(false)
+            }
+            _ => ExitCode::SUCCESS,
+        };
+    }
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
         // Without readable arguments nothing else tells whether JSON was asked for.

@@ -10,6 +10,7 @@ mod observed;
 mod schema;
 mod served;
 mod support;
+mod tox;
 
 // Tests. Modules named `peers_*` need third-party programs.
 mod app;
@@ -37,6 +38,7 @@ mod flooded;
 mod follows;
 mod kept;
 mod meeting;
+mod messages;
 mod moderation;
 mod network;
 mod nodes_killed;
@@ -58,5 +60,6 @@ mod peers_payments_retries;
 mod peers_schemas;
 mod peers_site;
 mod peers_tips;
+mod peers_tox;
 mod returning;
 mod serve;

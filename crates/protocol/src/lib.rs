@@ -32,4 +32,5 @@ pub mod seams;
 pub mod signature;
 pub mod succession;
 pub mod time;
+pub mod tox;
 pub mod verify;

@@ -40,9 +40,11 @@ pub use feeds::{
 pub use net::{locations::Named, network::NetworkStore};
 pub use private::{
     Private,
+    contacts::{Contact, ContactState},
     files::PrivateFile,
     items::{PrivateItem, Relay},
     keys::{Recipient, SendingKey},
+    messages::{Delivery, Pending, StoredMessage},
     notices::PrivateNotice,
 };
 pub use snapshot::SnapshotFile;

@@ -86,6 +86,13 @@ impl SecretKey {
         point.first_chunk().copied().map(zeroize::Zeroizing::new)
     }
 
+    /// A secret for another purpose, which does not reveal this key: SHA-256 of a label and the key.
+    #[must_use]
+    pub fn derive(&self, label: &str) -> zeroize::Zeroizing<[u8; 32]> {
+        let input = zeroize::Zeroizing::new([label.as_bytes(), self.expose()].concat());
+        zeroize::Zeroizing::new(ourspace_protocol::hash::sha256(&input))
+    }
+
     /// The secret itself: for this room's files only.
     pub(crate) fn expose(&self) -> &[u8; 32] {
         self.scalar.as_secret_bytes()

@@ -146,8 +146,10 @@ export async function published(path) {
 // How many notifications are not read.
 async function counted() {
   const answer = await fetch("/alerts/count");
-  const count = answer.ok ? Number(await answer.text()) : 0;
-  const link = $("#alerts");
+  setBadge($("#alerts"), answer.ok ? Number(await answer.text()) : 0);
+  setBadge($("#messages"), Number(answer.headers.get("X-Messages")));
+}
+function setBadge(link, count) {
   $(".badge", link)?.remove();
   if (count === 0) return;
   const badge = document.createElement("b");
@@ -218,6 +220,7 @@ document.addEventListener("click", (event) => {
 
 // Only a page that is looked at listens: browsers open six connections to a host, for all tabs together.
 const away = $("#away");
+const chat = $("[data-messages]");
 let events, heard;
 function hear() {
   if (document.hidden) {
@@ -225,8 +228,9 @@ function hear() {
     events = undefined;
   } else if (!events) {
     // What has come since the page was made is told when it begins to listen, and again after it could not.
-    events = new EventSource("/live?after=" + document.body.dataset.heard);
-    for (const kind of ["feed", "alerts"]) events.addEventListener(kind, happened);
+    events = new EventSource("/live?after=" + document.body.dataset.heard + (chat ? "&messages=1" : ""));
+    for (const kind of chat ? [] : ["feed", "alerts"]) events.addEventListener(kind, happened);
+    events.addEventListener("messages", () => happened().then(counted));
     events.addEventListener("alerts", counted);
     events.addEventListener("open", () => {
       away.hidden = true;

@@ -11,7 +11,11 @@ use axum::{
 };
 use futures::{Stream, StreamExt as _, stream};
 use ourspace_node::network::{EventBus, NodeEvent};
-use tokio::sync::broadcast::{self, error::RecvError};
+use std::sync::Arc;
+use tokio::sync::{
+    broadcast::{self, error::RecvError},
+    watch,
+};
 
 /// Whether somebody may still listen is looked at with each event, and so often where there is none.
 const MAY_STILL: Duration = Duration::from_secs(10);
@@ -26,11 +30,19 @@ const ANYBODY: &str = "*";
 pub(crate) fn events(
     happened: Option<&EventBus>,
     after: Option<&str>,
-    may: impl Fn() -> bool + Send + 'static,
+    messages: Option<watch::Receiver<()>>,
+    may: impl Fn() -> bool + Send + Sync + 'static,
 ) -> Response {
     match happened {
         Some(happened) => {
-            let told = told(happened.hear(), may);
+            let may = Arc::new(may);
+            let messages = message_events(messages, Arc::clone(&may));
+            let told = told(happened.hear(), move || may())
+                .map(Some)
+                .chain(stream::iter([None]));
+            // The stream ends with the node's events.
+            let told = stream::select(told, messages.map(Some))
+                .scan((), |(), event| std::future::ready(event));
             let missed = after.is_some_and(|after| after != happened.mark());
             let missed = missed.then(|| Ok(Event::default().event("alerts").data(ANYBODY)));
             Sse::new(stream::iter(missed).chain(told))
@@ -40,6 +52,22 @@ pub(crate) fn events(
         // A page that hears this asks no more.
         None => StatusCode::NO_CONTENT.into_response(),
     }
+}
+
+/// A `messages` event at the start, and after each change to conversations or presence.
+fn message_events(
+    mut changes: Option<watch::Receiver<()>>,
+    may: Arc<impl Fn() -> bool + Send + Sync + 'static>,
+) -> impl Stream<Item = Result<Event, Infallible>> {
+    changes.iter_mut().for_each(watch::Receiver::mark_changed);
+    stream::unfold((changes, may), |(changes, may)| async {
+        let mut changes = changes?;
+        changes.changed().await.ok().filter(|()| may())?;
+        Some((
+            Ok(Event::default().event("messages").data(ANYBODY)),
+            (Some(changes), may),
+        ))
+    })
 }
 
 fn told(

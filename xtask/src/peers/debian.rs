@@ -46,8 +46,13 @@ const PACKAGES: &[Package] = &[
     program("nftables", "1.0", "nft"),
     program("nodejs", "18", "node"),
     program("npm", "9", "npm"),
+    program("procps", "3.3", "pkill"),
     program("python3", "3.11", "python3"),
     program("strace", "6", "strace"),
+    program("tmux", "3", "tmux"),
+    // These depend on libtoxcore2.
+    program("toxcore-utils", "0.2.18", "tox-bootstrapd"),
+    program("toxic", "0.11", "toxic"),
     program("xsltproc", "1.1", "xsltproc"),
     Package {
         name: "python3-venv",

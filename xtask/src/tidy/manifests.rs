@@ -10,6 +10,9 @@ use super::Complaints;
 /// Only the program has features: what it is built with is decided in one place.
 const WITH_FEATURES: &str = "ourspace";
 
+/// The one crate that calls a C library, and therefore has its own copy of the lints.
+const WITH_UNSAFE_CODE: &str = "ourspace-tox";
+
 /// Settings that all crates share.
 const SHARED: [&str; 4] = [
     "edition.workspace = true",
@@ -43,7 +46,7 @@ fn check_text(name: &str, manifest: &str) -> Complaints {
         }
     }
     let lints = lines().skip_while(|line| *line != "[lints]").nth(1);
-    if lints != Some("workspace = true") {
+    if lints != Some("workspace = true") && name != WITH_UNSAFE_CODE {
         complaints.push(format!("{name}: its [lints] are not the workspace's"));
     }
     let mut in_dependencies = false;

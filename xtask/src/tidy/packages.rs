@@ -72,6 +72,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
             "ourspace-testkit",
         ],
     ),
+    (&["libloading"], &["ourspace-tox"]),
     (&["tokio-tun"], &["ourspace-testkit"]),
     (&["libp2p", "prost"], &["ourspace-p2p"]),
     (&["hickory-resolver"], &["ourspace-p2p", "ourspace-dns"]),

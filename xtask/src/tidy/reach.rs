@@ -10,6 +10,9 @@ use super::{
 /// The one file that may open sockets: everything else goes through the `Net` seam.
 const NET: &str = "crates/ourspace/src/net.rs";
 
+/// A process of its own, whose C library opens sockets regardless of the seam.
+const TOX_HELPER: &str = "crates/tox/src/helper.rs";
+
 /// Types whose functions open sockets. To be handed one that `Net` opened is fine, so the
 /// names alone are; a function of theirs, or another name for them, is not.
 const SOCKETS: [&str; 7] = [
@@ -60,13 +63,14 @@ pub(super) fn check(source: &Source) -> Complaints {
     let mentions = paths::of_file(&source.file);
     let complain = |mention: &Mention| {
         let what = mention.path.join("::");
-        let why = if source.path != NET && opens_sockets(&mention.path) {
-            format!("opens sockets, which only {NET} does")
-        } else if pure && reaches_outside(&mention.path) {
-            "reaches outside, which the protocol does not".to_owned()
-        } else {
-            return None;
-        };
+        let why =
+            if ![NET, TOX_HELPER].contains(&source.path.as_str()) && opens_sockets(&mention.path) {
+                format!("opens sockets, which only {NET} does")
+            } else if pure && reaches_outside(&mention.path) {
+                "reaches outside, which the protocol does not".to_owned()
+            } else {
+                return None;
+            };
         Some(format!("{}:{}: {what} {why}", source.path, mention.line))
     };
     mentions.iter().filter_map(complain).collect()

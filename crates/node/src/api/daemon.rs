@@ -9,6 +9,7 @@ use ourspace_protocol::{
 use crate::{
     connectivity::Connectivity,
     discovery::Discovery,
+    messages::{ChatStatus, Messenger},
     network::{EventBus, Playing, Transfer},
     services::Services,
     webfeeds::Linked,
@@ -92,6 +93,16 @@ pub trait Daemon: Send + Sync + 'static {
     /// The adapters for payments and names.
     fn services(&self) -> Option<&Services> {
         None
+    }
+
+    /// The message service, if it runs in this process.
+    fn messenger(&self) -> Option<&Messenger> {
+        None
+    }
+
+    /// The Tox client and the presence of contacts.
+    fn chat_status(&self) -> ChatStatus {
+        self.messenger().map(Messenger::status).unwrap_or_default()
     }
 
     /// The daemon's events.

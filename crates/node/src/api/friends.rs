@@ -89,6 +89,9 @@ impl Node {
                     .for_each(|feed| events.tell(NodeEvent::Feed(feed)));
             }
             self.refresh_clients();
+            if let Some(messenger) = self.daemon().messenger() {
+                messenger.wake();
+            }
         }
     }
 

@@ -12,6 +12,7 @@ mod daemon;
 mod demo;
 mod follows;
 mod friends;
+mod messages;
 mod moderation;
 mod names;
 mod node;
@@ -32,6 +33,7 @@ mod views;
 pub use composer::Composer;
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
 pub use follows::{FollowOptions, Followed, FollowsError};
+pub use messages::Addressee;
 pub use moderation::ModerationError;
 pub use names::{ClaimError, NamedInvite, NamedProfile};
 pub use node::Node;
@@ -47,7 +49,7 @@ pub use read_position::{ReadPosition, Visit};
 pub use snapshot::Snapshot;
 pub use target::{FollowTarget, TargetError, Who};
 pub use timelines::AccountQuery;
-pub use tokens::{Scope, Token};
+pub use tokens::{Scope, Scopes, Token};
 pub use views::{PostView, Reply, Thread};
 
 pub use crate::moderation::{

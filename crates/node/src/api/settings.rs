@@ -26,6 +26,8 @@ pub const HIDDEN_NOTIFICATIONS: Setting<Vec<String>> = Setting("web.alerts", Pha
 pub const PUBLIC_SERVER: Setting<bool> = Setting("web.public", PhantomData);
 /// Whether the account was created elsewhere, so that its posts may still arrive.
 pub const RESTORED: Setting<bool> = Setting("web.returned", PhantomData);
+/// Whether the user has read that Tox contacts learn each other's IP address.
+pub const TOX_EXPLAINED: Setting<bool> = Setting("messages.explained", PhantomData);
 /// The demo accounts that are followed.
 pub const DEMO_ACCOUNTS: Setting<Vec<Account>> = Setting("web.neighbours", PhantomData);
 

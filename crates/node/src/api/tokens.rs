@@ -18,6 +18,15 @@ pub enum Scope {
     Write,
 }
 
+/// The private data that a token covers.
+#[derive(Clone, Copy, Debug)]
+pub struct Scopes {
+    /// Friends, audiences and friends-only posts.
+    pub friends: bool,
+    /// Direct messages and contacts.
+    pub messages: bool,
+}
+
 /// A stored API token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Token {
@@ -28,6 +37,9 @@ pub struct Token {
     /// Whether it also covers friends, audiences and friends-only posts.
     #[serde(default)]
     pub friends: bool,
+    /// Whether it also covers direct messages and contacts.
+    #[serde(default)]
+    pub messages: bool,
     /// When it was created; this also identifies it.
     pub made: Millis,
     hash: [u8; 32],
@@ -59,13 +71,14 @@ impl Node {
     pub fn add_token(
         &self,
         name: &str,
-        (scope, friends): (Scope, bool),
+        (scope, Scopes { friends, messages }): (Scope, Scopes),
         secret: &str,
     ) -> Result<(), HomeError> {
         let token = Token {
             name: name.to_owned(),
             scope,
             friends,
+            messages,
             made: self.now(),
             hash: sha256(secret.as_bytes()),
         };

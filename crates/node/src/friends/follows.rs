@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::roster::{FriendState, Roster};
 use ourspace_e2ee::message::AudienceId;
-use ourspace_protocol::account::Account;
-use ourspace_store::Follow;
+use ourspace_protocol::{account::Account, tox::Peer};
+use ourspace_store::{ContactState, Follow};
 
 use super::{FriendError, pending, session::Session};
 
@@ -32,12 +32,21 @@ pub(super) fn sync(session: &Session<'_>, roster: &Roster) -> Result<(), FriendE
         }
         writer.remove_setting(&format!("{AUTOMATIC}{account}"))?;
         let has_posts = session.private.count_posts(account)? > 0;
-        if !has_posts && writer.follow(account)?.is_some_and(|follow| follow.quiet) {
+        if !has_posts
+            && !is_added(session, account)?
+            && writer.follow(account)?.is_some_and(|follow| follow.quiet)
+        {
             writer.forget(account)?;
         }
     }
     let is_mutual = |account: &Account| roster.state(*account) == Some(FriendState::Friends);
     Ok(writer.share_feeds(&friends.into_iter().filter(is_mutual).collect())?)
+}
+
+/// Whether the user has added an account as a contact, whose messages need the follow too.
+fn is_added(session: &Session<'_>, account: Account) -> Result<bool, FriendError> {
+    let contact = session.private.contact(Peer::Account(account))?;
+    Ok(contact.is_some_and(|one| one.state == ContactState::Added))
 }
 
 /// Removes friends who have been blocked.

@@ -28,7 +28,7 @@ pub(crate) mod receive;
 pub(crate) mod relay;
 mod requests;
 pub(crate) mod roster;
-mod session;
+pub(crate) mod session;
 pub(crate) mod share;
 pub(crate) mod view;
 

@@ -16,6 +16,7 @@ use ourspace_protocol::{
     carrier::{Carrier, REQUEST},
     feed::model::Item,
     time::Millis,
+    tox::Peer,
 };
 use ourspace_store::{CarrierState, PrivateNotice, StoreError, Writer};
 
@@ -121,19 +122,26 @@ impl<'a> Receiver<'a> {
         }
         for account in self.unlocked {
             private.requeue(account, CarrierState::Locked)?;
+            private.requeue(account, CarrierState::OtherReaders)?;
         }
         Ok(due.iter().map(|(account, _)| *account).collect())
     }
 
     fn carrier(&mut self, (account, id): PostId, item: &Item) -> Outcome {
         let private = self.writer.private();
-        if account != self.own && private.membership(account, AudienceId::FRIENDS)?.is_none() {
+        let is_friend =
+            account == self.own || private.membership(account, AudienceId::FRIENDS)?.is_some();
+        if !is_friend && !private.is_contact(Peer::Account(account))? {
             return Ok(Ok(CarrierState::Ignored));
         }
         let Some(Carrier { payload, .. }) = Carrier::read(item) else {
             return Ok(Err(Invalid::Format));
         };
         match Type::of(&payload) {
+            Some(Type::Envelope | Type::Post) if !is_friend => {
+                return Ok(Ok(CarrierState::Ignored));
+            }
+            Some(Type::ToxDevice | Type::Outbox) => return Ok(Ok(CarrierState::Chat)),
             Some(Type::DeviceKey) => match DeviceKey::verify_for(account, &payload) {
                 Ok(key) => private.put_device_key(&key)?,
                 Err(error) => return Ok(Err(error)),

@@ -21,20 +21,20 @@ use crate::{
 /// A larger carrier ends its page, so that later posts do not render it again.
 const LARGE: usize = 8 * 1024;
 
-pub(super) struct Session<'a> {
-    pub(super) writer: &'a Writer<'a>,
-    pub(super) private: Private<'a>,
-    pub(super) identity: &'a Identity,
-    pub(super) own: Account,
-    pub(super) now: Millis,
-    pub(super) rng: Rng,
-    pub(super) changes: Changes,
+pub(crate) struct Session<'a> {
+    pub(crate) writer: &'a Writer<'a>,
+    pub(crate) private: Private<'a>,
+    pub(crate) identity: &'a Identity,
+    pub(crate) own: Account,
+    pub(crate) now: Millis,
+    pub(crate) rng: Rng,
+    pub(crate) changes: Changes,
     /// The new carriers whose content this device has already stored.
     known: Vec<ItemId>,
 }
 
 /// Runs a job and publishes its carriers, if any, with the files of `stage`.
-pub(super) fn run<T>(
+pub(crate) fn run<T>(
     home: &Home,
     now: Millis,
     stage: Option<Stage<'_>>,
@@ -76,19 +76,19 @@ pub(super) fn run<T>(
 }
 
 impl Session<'_> {
-    pub(super) fn device(&self) -> Account {
+    pub(crate) fn device(&self) -> Account {
         self.identity.device.address()
     }
 
     /// The devices of an account whose grants have not expired.
-    pub(super) fn devices_of(&self, account: Account) -> Result<Vec<Recipient>, FriendError> {
+    pub(crate) fn devices_of(&self, account: Account) -> Result<Vec<Recipient>, FriendError> {
         let mut devices = self.private.recipients_of(account)?;
         devices.retain(|device| device.expires >= self.now);
         Ok(devices)
     }
 
     /// Publishes this device's key, unless that was done under its current grant.
-    pub(super) fn publish_device_key(&mut self) -> Result<(), FriendError> {
+    pub(crate) fn publish_device_key(&mut self) -> Result<(), FriendError> {
         let (device, grant) = (self.device(), &self.identity.grant.get().grant);
         let keys = self.private.recipients_of(self.own)?;
         let old = keys.iter().find(|key| key.device == device);
@@ -109,7 +109,7 @@ impl Session<'_> {
     }
 
     /// The payload of this device's published key.
-    pub(super) fn device_key(&self) -> Result<Vec<u8>, FriendError> {
+    pub(crate) fn device_key(&self) -> Result<Vec<u8>, FriendError> {
         let (device, epoch) = (self.device(), self.identity.grant.get().grant.epoch);
         let keys = self.private.recipients_of(self.own)?;
         let key = keys.iter().find(|key| key.device == device);
@@ -124,15 +124,12 @@ impl Session<'_> {
     }
 
     /// Sends a message to some devices, and first a pair key to those that have none.
-    pub(super) fn send(
+    pub(crate) fn send(
         &mut self,
         message: &Message,
         to: &mut [Recipient],
     ) -> Result<(), FriendError> {
-        let mut new: Vec<&mut Recipient> = to.iter_mut().filter(|one| one.pair.is_none()).collect();
-        for some in new.chunks_mut(pair::MAX_ENTRIES) {
-            self.send_pair_keys(some)?;
-        }
+        self.pair(to)?;
         for some in to.chunks(envelope::MAX_SLOTS) {
             let pairs: Vec<Key> = some.iter().filter_map(|one| one.pair.clone()).collect();
             let (id, device) = (self.new_id(pairs.len() > 64), &self.identity.device);
@@ -142,8 +139,32 @@ impl Session<'_> {
         Ok(())
     }
 
+    /// Sends a pair key to the devices that have none.
+    pub(crate) fn pair(&mut self, to: &mut [Recipient]) -> Result<(), FriendError> {
+        let mut new: Vec<&mut Recipient> = to.iter_mut().filter(|one| one.pair.is_none()).collect();
+        new.chunks_mut(pair::MAX_ENTRIES)
+            .try_for_each(|some| self.send_pair_keys(some))
+    }
+
+    /// The ID of a carrier that this device overwrites, so that it leaves no tombstones.
+    pub(crate) fn fixed_id(&self, name: &str) -> ItemId {
+        ItemId::of_import(&format!("{name}/{}", self.device()))
+    }
+
+    /// Publishes a new version of such a carrier.
+    pub(crate) fn overwrite(&mut self, id: ItemId, payload: Vec<u8>) -> Result<(), FriendError> {
+        let (date, written) = match self.private.carrier((self.own, id))? {
+            Some(old) => (old.date, self.now.max(old.written() + 1)),
+            None => (self.now, self.now),
+        };
+        let item = Carrier::new(payload).to_item(id, date, written);
+        self.changes.items.push(item.ok_or(Invalid::Format)?);
+        self.known.push(id);
+        Ok(())
+    }
+
     /// Sends a message to the user's devices. That includes this one, for a restored backup of it.
-    pub(super) fn send_to_self(&mut self, message: &Message) -> Result<(), FriendError> {
+    pub(crate) fn send_to_self(&mut self, message: &Message) -> Result<(), FriendError> {
         self.send(message, &mut self.devices_of(self.own)?)
     }
 
@@ -164,7 +185,7 @@ impl Session<'_> {
         self.add(id, payload)
     }
 
-    pub(super) fn new_id(&mut self, ends_page: bool) -> ItemId {
+    pub(crate) fn new_id(&mut self, ends_page: bool) -> ItemId {
         loop {
             let id = ItemId(self.rng.bytes());
             if !ends_page || id.ends_page() {

@@ -32,8 +32,8 @@ pub(super) enum To {
     Friend(Account),
 }
 
-/// Publishes whatever is due, and returns whether anything was. An account that has never used
-/// friends publishes nothing.
+/// Publishes whatever is due, and returns whether anything was. An account that has never had
+/// friends or contacts publishes nothing.
 pub(crate) fn publish_due(home: &Home, now: Millis) -> Result<bool, FriendError> {
     if !is_due(home.store().read()?.private()?, home.account()?, now)? {
         return Ok(false);
@@ -43,8 +43,13 @@ pub(crate) fn publish_due(home: &Home, now: Millis) -> Result<bool, FriendError>
 }
 
 fn is_due(private: Private<'_>, own: Account, now: Millis) -> Result<bool, StoreError> {
-    let in_use =
-        || Ok::<_, StoreError>(!private.secret_keys()?.is_empty() || private.carriers_in(own)? > 0);
+    let in_use = || {
+        Ok::<_, StoreError>(
+            !private.secret_keys()?.is_empty()
+                || private.carriers_in(own)? > 0
+                || !private.contacts()?.is_empty(),
+        )
+    };
     Ok(has_changed(private)? && in_use()?
         || !private.carriers(CarrierState::Obsolete, 1)?.is_empty()
         || outbox::is_due(private, now)?)

@@ -404,7 +404,7 @@ fn note(done: Result<(), HomeError>) {
 }
 
 struct Looked {
-    /// The user's account and public follows (true), and friends who are followed quietly (false).
+    /// The user's account and public follows (true), and friends and contacts who are followed quietly (false).
     pushed: BTreeMap<Account, bool>,
     /// The other quiet follows, which are polled.
     quiet: BTreeSet<Account>,
@@ -437,7 +437,7 @@ fn look(home: &Home, seen: Option<Cid>, now: Millis) -> Result<Looked, HomeError
     let public = public.iter().map(|follow| follow.account).chain([own]);
     let mut pushed: BTreeMap<Account, bool> = public.map(|account| (account, true)).collect();
     let mut quiet: BTreeSet<Account> = quiet.iter().map(|follow| follow.account).collect();
-    for friend in home.store().read()?.private()?.added_friends()? {
+    for friend in friends_and_contacts(home)? {
         pushed.extend(quiet.remove(&friend).then_some((friend, false)));
     }
     let (named, waiting) = {
@@ -466,4 +466,17 @@ fn reconcile(home: &Home, now: Millis) {
     if let Err(error) = webfeeds::reconcile(home, now) {
         tracing::warn!(%error, "could not apply your public web feed follows");
     }
+}
+
+fn friends_and_contacts(home: &Home) -> Result<Vec<Account>, HomeError> {
+    let reader = home.store().read()?;
+    let private = reader.private()?;
+    let active = private
+        .contacts()?
+        .into_iter()
+        .filter(|one| one.state.is_active());
+    Ok(active
+        .filter_map(|one| one.peer.account())
+        .chain(private.added_friends()?)
+        .collect())
 }

@@ -19,7 +19,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
         "Following",
         &["follow", "unfollow", "follows", "mirror", "purge"],
     ),
-    ("Friends", &["friend", "audience"]),
+    ("Friends and messages", &["friend", "audience", "message"]),
     (
         "Payments and names",
         &["pay", "balance", "payments", "chain", "name"],

@@ -9,6 +9,7 @@ use ourspace_node::{
     api::{Daemon, NetworkView, PeerView, Wake},
     connectivity::Connectivity,
     discovery::Discovery,
+    messages::Messenger,
     network::{EventBus, Input, Player, Playing},
     services::Services,
     webfeeds::{Linked, card},
@@ -197,6 +198,10 @@ impl Daemon for InProcess {
 
     fn services(&self) -> Option<&Services> {
         Some(&self.services)
+    }
+
+    fn messenger(&self) -> Option<&Messenger> {
+        Some(&self.control.messenger)
     }
 
     fn events(&self) -> Option<&EventBus> {

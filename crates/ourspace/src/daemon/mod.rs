@@ -7,6 +7,7 @@ pub(crate) mod demo_process;
 pub(crate) mod in_process;
 pub(crate) mod internet;
 pub(crate) mod invite_link;
+pub(crate) mod messages;
 pub(crate) mod port;
 pub(crate) mod public_server;
 pub(crate) mod resolve;

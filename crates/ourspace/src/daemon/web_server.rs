@@ -6,9 +6,11 @@ use std::{
     sync::{Arc, Mutex},
 };
 
+use crate::daemon::messages::{self, ToxOptions};
 use ourspace_node::{
     Home,
     api::{Daemon, Node},
+    messages::Messenger,
     mirror::Served,
     network::Player,
 };
@@ -82,6 +84,7 @@ impl WebServer {
         home: Arc<Home>,
         node: Option<&wiring::Running>,
         (port, local): (Port, bool),
+        tox: Option<ToxOptions>,
     ) -> Result<String, Failure> {
         // Where the account was just made, browsers that are in stay in.
         self.key.clone().of(&home)?;
@@ -90,6 +93,8 @@ impl WebServer {
             None => Arc::new(Served::new(Arc::clone(&home))?),
         };
         let site = Arc::new(Site::new(Arc::clone(&home), served)?);
+        let (messenger, inputs) = Messenger::new();
+        let messenger = Arc::new(messenger);
         let daemon: Arc<dyn Daemon> = match node {
             Some(node) => {
                 let control = Control {
@@ -100,6 +105,7 @@ impl WebServer {
                     uplink: node.uplink.clone(),
                     served: Arc::clone(&node.served),
                     transfers: Arc::clone(&node.transfers),
+                    messenger: Arc::clone(&messenger),
                 };
                 control::serve(control.clone())?;
                 let share = PublicServer::new(Arc::clone(&site), local, self.stop.clone());
@@ -124,6 +130,11 @@ impl WebServer {
         let background = Node::new(Arc::clone(&home), Arc::clone(&daemon))?;
         let checks = background.run_background_checks(self.stop.clone());
         self.tasks.push(tokio::spawn(checks));
+        if node.is_some() {
+            let node = Node::new(Arc::clone(&home), Arc::clone(&daemon))?;
+            let service = messages::run(node, (messenger, inputs), tox, self.stop.clone());
+            self.tasks.push(tokio::spawn(service));
+        }
         self.router.serve_app(site, Node::new(home, daemon)?);
         Ok(format!("http://{address}/"))
     }

@@ -55,6 +55,7 @@ impl Node {
             "--json",
         ];
         let mut command = self.place.command(&arguments);
+        command.args(&self.place.run_options);
         let log = self.place.folder().join("node.log");
         let log = std::fs::File::options().create(true).append(true).open(log);
         command.stderr(log.unwrap());
@@ -86,6 +87,13 @@ impl Node {
             let sent = Command::new("kill").args(["-INT", &pid]).status().unwrap();
             assert!(sent.success() && child.wait().unwrap().success());
         }
+    }
+
+    /// Sends a signal to its Tox helper.
+    pub(crate) fn signal_helper(&self, signal: &str) {
+        let parent = self.child.as_ref().unwrap().id().to_string();
+        let sent = Command::new("pkill").args([signal, "-P", &parent]).status();
+        assert!(sent.unwrap().success());
     }
 
     /// CPU seconds of the process so far.
@@ -164,13 +172,15 @@ impl Drop for Node {
 }
 
 /// Waits until `holds`; fails when it never does.
-pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
+pub(crate) fn until(what: &str, holds: impl FnMut() -> bool) {
+    within(Duration::from_secs(60), what, holds);
+}
+
+/// The same with another timeout.
+pub(crate) fn within(timeout: Duration, what: &str, mut holds: impl FnMut() -> bool) {
     let begin = Instant::now();
     while !holds() {
-        assert!(
-            begin.elapsed() < Duration::from_secs(60),
-            "{what} did not come about"
-        );
+        assert!(begin.elapsed() < timeout, "{what} did not come about");
         thread::sleep(Duration::from_millis(50));
     }
 }

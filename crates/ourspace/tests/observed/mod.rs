@@ -77,7 +77,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// The files that contain some bytes: raw, in Base64 at any offset, or as strace escapes either.
-fn containing(folder: &Path, bytes: &[u8]) -> Vec<String> {
+pub(crate) fn containing(folder: &Path, bytes: &[u8]) -> Vec<String> {
     let base64 = (0..3).map(|skip| BASE64_NOPAD.encode(&bytes[skip..skip + 15]).into_bytes());
     let mut forms: Vec<Vec<u8>> = base64.chain([bytes.to_vec()]).collect();
     let escape = |byte: &u8| format!("\\x{}", HEXLOWER.encode(&[*byte])).into_bytes();

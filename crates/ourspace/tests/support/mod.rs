@@ -58,6 +58,8 @@ pub(crate) struct Place {
     program: PathBuf,
     /// Further environment variables of every command.
     pub(crate) env: Vec<(&'static str, String)>,
+    /// Further options of its node.
+    pub(crate) run_options: Vec<String>,
 }
 
 impl Place {
@@ -73,6 +75,7 @@ impl Place {
             folder,
             program,
             env: Vec::new(),
+            run_options: Vec::new(),
         }
     }
 

@@ -14,6 +14,7 @@ mod push;
 mod reach;
 mod resolver;
 mod signer;
+mod tox;
 mod transport;
 mod web;
 
@@ -32,6 +33,7 @@ pub use push::Push;
 pub use reach::is_public;
 pub use resolver::{Candidate, Lookup, Resolver};
 pub use signer::{Signer, SignerError};
+pub use tox::{Tox, ToxCommand, ToxContact, ToxEvent};
 pub use transport::{Arrival, Session, Transport, Want};
 pub use web::{Web, WebAnswer, WebAsk, WebError};
 

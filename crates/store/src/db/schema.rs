@@ -32,12 +32,16 @@ const MIGRATIONS: &[&str] = &[
     include_str!("../../migrations/0011_keepers.sql"),
     include_str!("../../migrations/0012_authored.sql"),
     include_str!("../../migrations/0013_last_whole.sql"),
-    FRIENDS,
+    ADDED[0],
+    ADDED[1],
 ];
 
-/// The last migration, which only adds tables.
-const FRIENDS: &str = include_str!("../../migrations/0014_friends.sql");
-/// The layout of release 0.1.0. It can be read without [`FRIENDS`].
+/// The migrations since the release, which only add tables.
+const ADDED: [&str; 2] = [
+    include_str!("../../migrations/0014_friends.sql"),
+    include_str!("../../migrations/0015_messages.sql"),
+];
+/// The layout of release 0.1.0. It can be read without [`ADDED`].
 pub(crate) const RELEASED: i64 = 13;
 
 /// "OuSp" in the file's header, by which tools tell it from other databases.
@@ -135,7 +139,7 @@ pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, 
     }
     conn.execute_batch("PRAGMA temp_store = MEMORY")?;
     if layout == RELEASED {
-        conn.execute_batch(&FRIENDS.replace("CREATE TABLE", "CREATE TEMP TABLE"))?;
+        conn.execute_batch(&ADDED.concat().replace("CREATE TABLE", "CREATE TEMP TABLE"))?;
     }
     conn.execute_batch("PRAGMA query_only = ON; PRAGMA cache_size = -4096;")?;
     keep_statements(&conn)?;

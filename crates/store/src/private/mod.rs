@@ -1,10 +1,12 @@
-//! The tables behind friends-only posts: friends, keys and plaintext. No public read touches them.
+//! The tables behind friends-only posts and messages: friends, keys and plaintext. No public read touches them.
 
 mod carriers;
+pub(crate) mod contacts;
 pub(crate) mod files;
 mod friends;
 pub(crate) mod items;
 pub(crate) mod keys;
+pub(crate) mod messages;
 pub(crate) mod notices;
 
 use ourspace_protocol::{account::Account, grant::SignedGrant, heads::Heads, verify::Verified};

@@ -25,10 +25,14 @@ pub enum CarrierState {
     Locked = 2,
     /// Dropped as invalid.
     Invalid = 3,
-    /// In the feed of an account that the user has never added as a friend.
+    /// In the feed of an account that the user has never added as a friend or contact.
     Ignored = 4,
     /// The user's relay of an item that its author has deleted.
     Obsolete = 5,
+    /// A Tox ID or an outbox, which has yet to be processed.
+    Chat = 6,
+    /// An outbox without an envelope for this device. It is tried again like a locked carrier.
+    OtherReaders = 7,
 }
 
 /// Indexes an item if it is a carrier, and counts its detached files as used by the feed.
@@ -39,7 +43,8 @@ pub(crate) fn add(conn: &Connection, account: i64, item: &Item) -> Result<(), St
         let mut put = conn.prepare_cached(
             "INSERT OR REPLACE INTO carrier (address, id, date, has_files, state)
              SELECT address, ?2, ?3, ?4, iif(EXISTS (SELECT 1 FROM follow WHERE account = ?1)
-               AND NOT EXISTS (SELECT 1 FROM membership WHERE address = account.address), ?5, ?6)
+               AND NOT EXISTS (SELECT 1 FROM membership WHERE address = account.address)
+               AND NOT EXISTS (SELECT 1 FROM contact WHERE peer = account.address), ?5, ?6)
              FROM account WHERE number = ?1",
         )?;
         let (ignored, due) = (CarrierState::Ignored as i64, CarrierState::Due as i64);

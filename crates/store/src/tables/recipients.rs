@@ -18,11 +18,14 @@ pub(crate) fn changed(conn: &Connection) -> Result<(), StoreError> {
     values::put(conn, GENERATION, &(generation(conn)? + 1))
 }
 
-/// Drops an account's device keys from before an epoch. This is part of the transaction that stores
+/// Drops an account's device keys and Tox IDs from before an epoch. This is part of the transaction that stores
 /// a revocation, so nothing is encrypted for a revoked device afterwards.
 pub(crate) fn revoke(conn: &Connection, account: Account, epoch: u64) -> Result<(), StoreError> {
     let mut drop = conn.prepare_cached("DELETE FROM device_key WHERE address = ? AND epoch < ?")?;
-    match drop.execute(params![account.0, instant(epoch)?])? {
+    let mut drop_id =
+        conn.prepare_cached("DELETE FROM tox_device WHERE address = ? AND epoch < ?")?;
+    let values = params![account.0, instant(epoch)?];
+    match drop.execute(values)? + drop_id.execute(values)? {
         0 => Ok(()),
         _ => changed(conn),
     }

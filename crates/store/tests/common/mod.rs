@@ -82,11 +82,14 @@ pub(crate) fn volumes(home: &Path) -> BTreeMap<String, u64> {
     listing.map(name_and_size).collect()
 }
 
-/// Opens a store's database and undoes migration 14, for tests that build an older layout.
+/// Opens a store's database and undoes the migrations after 13, for tests that build an older layout.
 pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
     let conn = rusqlite::Connection::open(home.join("store.db")).unwrap();
-    let migration = include_str!("../../migrations/0014_friends.sql");
-    for rest in migration.split("CREATE TABLE ").skip(1) {
+    let migrations = concat!(
+        include_str!("../../migrations/0014_friends.sql"),
+        include_str!("../../migrations/0015_messages.sql")
+    );
+    for rest in migrations.split("CREATE TABLE ").skip(1) {
         let table = rest.split(' ').next().unwrap();
         conn.execute_batch(&format!("DROP TABLE {table}")).unwrap();
     }

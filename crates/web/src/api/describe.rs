@@ -32,6 +32,11 @@ const SCHEMAS: &[(&str, &str)] = schemas![
     "friend-stats",
     "invite",
     "item",
+    "message",
+    "message-contact",
+    "message-contacts",
+    "message-list",
+    "message-status",
     "name",
     "notifications",
     "payment",
@@ -160,7 +165,7 @@ fn events() -> Value {
     json!({ "get": {
         "summary": "Stream live events: `feed` when an account's posts change, `alerts` when an \
             account's notifications change. The data is the account address, or `*` after many \
-            changes.",
+            changes. With access to messages, `messages` when a conversation, a contact or presence changes.",
         "responses": { "200": {
             "description": "Server-sent events.",
             "content": { "text/event-stream": { "schema": { "type": "string" } } },

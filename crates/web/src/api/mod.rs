@@ -8,6 +8,7 @@ mod answer;
 mod describe;
 mod follow_options;
 mod friends;
+mod messages;
 mod names;
 mod payments;
 mod people;
@@ -29,6 +30,7 @@ use axum::{
     response::Response,
     routing::{MethodFilter, get, on},
 };
+use ourspace_node::{api::Scopes as Access, messages::Messenger};
 
 use crate::{auth::safe, files, live, state::AppState};
 use answer::{Answer, Problem};
@@ -49,13 +51,6 @@ struct Asked {
     headers: HeaderMap,
     body: Bytes,
     access: Access,
-}
-
-/// The extra scopes of the caller. The app's own pages have all of them.
-#[derive(Clone, Copy, Debug)]
-struct Access {
-    /// Friends, audiences and friends-only posts.
-    friends: bool,
 }
 
 /// Something that one can ask for.
@@ -119,6 +114,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(payments::ROUTES)
         .chain(names::ROUTES)
         .chain(friends::ROUTES)
+        .chain(messages::ROUTES)
 }
 
 /// The API of a home.
@@ -179,10 +175,16 @@ async fn file(
     }
 }
 
-async fn events(State(app): State<Arc<AppState>>, headers: HeaderMap) -> Response {
+async fn events(
+    State(app): State<Arc<AppState>>,
+    Extension(access): Extension<Access>,
+    headers: HeaderMap,
+) -> Response {
     let shown = headers.get(AUTHORIZATION).cloned();
     let happened = app.node.daemon().events().cloned();
-    live::events(happened.as_ref(), None, move || {
+    let messenger = app.node.daemon().messenger().filter(|_| access.messages);
+    let messages = messenger.map(Messenger::subscribe);
+    live::events(happened.as_ref(), None, messages, move || {
         let shown = shown.as_ref().and_then(|value| value.to_str().ok());
         shown.is_none_or(|shown| tokens::is_known(&app, shown))
     })
@@ -197,7 +199,10 @@ async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) ->
         None => app
             .auth
             .check_program(&parts)
-            .map(|()| Access { friends: true })
+            .map(|()| Access {
+                friends: true,
+                messages: true,
+            })
             .map_err(Problem::from),
     };
     safe(match let_in {

@@ -10,7 +10,11 @@ use super::answer::Problem;
 use crate::state::AppState;
 
 /// Creates a token and returns its secret, which cannot be shown again.
-pub(crate) fn make(app: &AppState, name: &str, scope: (Scope, bool)) -> Result<String, HomeError> {
+pub(crate) fn make(
+    app: &AppState,
+    name: &str,
+    scope: (Scope, super::Access),
+) -> Result<String, HomeError> {
     let secret = app.auth.token(app.node.now(), name);
     app.node.add_token(name, scope, &secret)?;
     Ok(secret)
@@ -39,6 +43,7 @@ pub(super) fn allows(
     match token {
         Some(token) if reads || token.scope == Scope::Write => Ok(super::Access {
             friends: token.friends,
+            messages: token.messages,
         }),
         Some(_) => Err(Problem::forbidden("this API token is read-only")),
         None => Err(Problem::new(

@@ -20,6 +20,7 @@ mod identicon;
 mod import_export;
 mod invite;
 mod lists;
+mod messages;
 mod name;
 pub(crate) mod network;
 mod notifications;
@@ -98,6 +99,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .merge(connecting())
         .merge(payments_and_names())
         .merge(friends_and_groups())
+        .merge(messages::router())
         .route(
             "/settings",
             get(settings::settings).post(settings::save).layer(files()),
@@ -273,10 +275,19 @@ async fn media(
 #[derive(Debug, serde::Deserialize)]
 struct Heard {
     after: Option<String>,
+    /// Sent by the pages that show messages.
+    messages: Option<String>,
 }
 
 async fn hear(State(app): State<Arc<AppState>>, Query(heard): Query<Heard>) -> Response {
-    live::events(app.node.daemon().events(), heard.after.as_deref(), || true)
+    let messenger = heard.messages.and(app.node.daemon().messenger());
+    let messages = messenger.map(ourspace_node::messages::Messenger::subscribe);
+    live::events(
+        app.node.daemon().events(),
+        heard.after.as_deref(),
+        messages,
+        || true,
+    )
 }
 
 /// What a form was sent to has no page of its own: whoever comes back to it, or has its address from somewhere, finds the
@@ -291,6 +302,7 @@ async fn elsewhere(method: Method, uri: Uri) -> Response {
         "settings" | "tokens" | "backup" => "/settings",
         "network" => "/network",
         "friends" => "/friends",
+        "messages" => "/messages",
         "payments" => "/payments",
         "scan" | "follows" => "/people",
         _ => "/",

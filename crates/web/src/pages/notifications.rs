@@ -62,7 +62,7 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
             // Also those that are not shown: else they would be counted for ever.
             if request.visits {
                 request.node().mark_notifications_read(None)?;
-                if shell.unread > 0 {
+                if shell.unread.0 > 0 {
                     let nothing_else = request.node().event_position() == shell.heard;
                     request.node().refresh_clients();
                     // This page shows what was new until it is left.
@@ -70,7 +70,7 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
                         shell.heard = request.node().event_position();
                     }
                 }
-                shell.unread = 0;
+                shell.unread.0 = 0;
             }
             html(&Page {
                 shell,
@@ -131,8 +131,9 @@ fn alert(
 pub(super) async fn count(request: PageRequest) -> Response {
     request
         .answer(|request| {
-            let unread = request.snapshot()?.unread_count(UNREAD)?;
-            Ok(unread.to_string().into_response())
+            let snapshot = request.snapshot()?;
+            let messages = [("x-messages", snapshot.unread_conversations()?.to_string())];
+            Ok((messages, snapshot.unread_count(UNREAD)?.to_string()).into_response())
         })
         .await
 }

@@ -101,7 +101,8 @@ pub(super) struct Shell {
     /// Which part of the app it is.
     pub(super) part: &'static str,
     pub(super) own: Person,
-    pub(super) unread: usize,
+    /// The numbers of unread notifications and conversations.
+    pub(super) unread: (usize, usize),
     /// `light` or `dark`; empty where the browser says.
     pub(super) look: String,
     /// All that had changed in the node when the page was made.
@@ -260,7 +261,10 @@ impl PageRequest {
             title,
             part,
             own: view.person(self.own())?,
-            unread: view.snapshot.unread_count(UNREAD)?,
+            unread: (
+                view.snapshot.unread_count(UNREAD)?,
+                view.snapshot.unread_conversations()?,
+            ),
             look: view.snapshot.setting(&THEME)?,
             heard: self.heard.clone(),
             posted: self.posted(view)?,

@@ -6,7 +6,7 @@ use askama::Template;
 use axum::{Form as Fields, extract::Multipart, response::Response};
 use ourspace_node::{
     api::{
-        Muted, Scope, Token,
+        Muted, Scope, Scopes, Token,
         settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
     },
     attach::Attacher,
@@ -276,6 +276,8 @@ pub(super) struct TokenForm {
     writes: Option<String>,
     /// Sent if it also covers friends-only posts.
     friends: Option<String>,
+    /// Sent if it also covers direct messages.
+    messages: Option<String>,
     /// When the one was made that is taken back.
     revoke: Option<Millis>,
 }
@@ -301,7 +303,13 @@ pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>)
             let token = api::make_token(
                 &request.app,
                 sent.name.trim(),
-                (scope, sent.friends.is_some()),
+                (
+                    scope,
+                    Scopes {
+                        friends: sent.friends.is_some(),
+                        messages: sent.messages.is_some(),
+                    },
+                ),
             )?;
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;

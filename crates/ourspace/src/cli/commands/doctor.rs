@@ -55,6 +55,14 @@ pub(crate) fn run(context: &Context) -> Outcome {
     findings.extend(files(context));
     findings.extend(device(context));
     findings.push(disk(&context.home));
+    // Tox is optional, so its absence does not fail the check.
+    if let Ok((_, text)) = super::message::tox_status(context) {
+        findings.push(Finding {
+            what: "tox",
+            ok: true,
+            text,
+        });
+    }
     let lines: Vec<String> = findings
         .iter()
         .map(|one| {

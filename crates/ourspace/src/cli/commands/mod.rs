@@ -27,6 +27,7 @@ mod friend;
 mod import;
 mod init;
 mod invite;
+mod message;
 mod mirror;
 mod name;
 mod notifications;
@@ -122,6 +123,8 @@ pub(crate) enum Command {
     Friend(friend::Arguments),
     /// List or edit groups of friends to post to
     Audience(audience::Arguments),
+    /// Send and read direct messages
+    Message(message::Arguments),
     /// Send money to an account, or tip a post
     Pay(pay::Arguments),
     /// Show your balances, and how to receive money
@@ -241,6 +244,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Follows(arguments) => follows::run(&arguments, context),
         Command::Friend(arguments) => friend::run(&arguments, context),
         Command::Audience(arguments) => audience::run(&arguments, context),
+        Command::Message(arguments) => message::run(&arguments, context),
         Command::Pay(arguments) => pay::run(&arguments, context),
         Command::Balance(arguments) => balance::run(&arguments, context),
         Command::Payments(arguments) => payments::run(&arguments, context),

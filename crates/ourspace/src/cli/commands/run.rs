@@ -4,6 +4,7 @@
 
 use std::{path::Path, process::ExitCode, sync::Arc};
 
+use crate::daemon::messages::ToxOptions;
 use clap::Args;
 use ourspace_node::{
     Home, HomeError,
@@ -13,6 +14,7 @@ use ourspace_node::{
 use ourspace_p2p::{IPFS_BOOTSTRAP, Internet, Ipfs, NodeError, Switches, external_addresses};
 use ourspace_protocol::account::Account;
 use ourspace_store::StoreError;
+use ourspace_tox::BootstrapNode;
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
@@ -49,9 +51,42 @@ pub(crate) struct Arguments {
     new_link: bool,
     #[command(flatten)]
     network: Network,
+
+    /// Don't start Tox. Messages then travel in feeds only
+    #[arg(long, help_heading = "Tox options")]
+    no_tox: bool,
+
+    /// Join Tox through this node instead of the public ones (repeatable)
+    #[arg(
+        long = "tox-node",
+        value_name = "HOST:PORT:KEY",
+        conflicts_with = "no_tox"
+    )]
+    #[arg(help_heading = "Tox options")]
+    tox_nodes: Vec<BootstrapNode>,
 }
 
 impl Arguments {
+    fn tox(&self) -> Result<Option<ToxOptions>, Failure> {
+        let local = self.network.local;
+        if local && !self.tox_nodes.iter().all(BootstrapNode::is_loopback) {
+            return Err(Failure::usage(
+                "with --local, --tox-node must be on this computer, such as 127.0.0.1",
+            ));
+        }
+        let is_public =
+            !local && !self.network.meeting.no_well_known_hosts && self.tox_nodes.is_empty();
+        Ok((!self.no_tox).then(|| ToxOptions {
+            nodes: if is_public {
+                ourspace_tox::public_nodes()
+            } else {
+                self.tox_nodes.clone()
+            },
+            remembers: is_public,
+            local,
+        }))
+    }
+
     fn app_port(&self) -> Port {
         Port {
             requested: self.port,
@@ -134,7 +169,7 @@ struct Meet {
     #[arg(long = "dht-node", value_name = "HOST:PORT", value_parser = parse::host_and_port)]
     #[arg(help_heading = "Peer discovery options")]
     dht_nodes: Vec<String>,
-    /// Never contact the built-in bootstrap hosts of IPFS and Mainline
+    /// Never contact the built-in bootstrap hosts of IPFS, Mainline and Tox
     #[arg(long, help_heading = "Peer discovery options")]
     no_well_known_hosts: bool,
 }
@@ -220,6 +255,7 @@ struct Answer<'a> {
 /// Runs until it is told to stop.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let options = arguments.network.options()?;
+    arguments.tox()?;
     let opened = open(context)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
@@ -293,6 +329,7 @@ async fn serve(
             Arc::clone(&home),
             node.as_ref(),
             (arguments.feed_port(), arguments.network.local),
+            arguments.tox()?,
         )
         .await?;
     let link = pages.link();

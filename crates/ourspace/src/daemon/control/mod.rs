@@ -36,6 +36,8 @@ pub(crate) enum Request {
     Again,
     /// Something was purged: nothing is given from before that.
     Purged,
+    /// The Tox client and the presence of contacts.
+    Chat,
     /// How is it doing?
     Network,
     /// How many bytes have come of each account since it runs?

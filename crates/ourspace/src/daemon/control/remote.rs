@@ -9,6 +9,7 @@ use std::{
 use ourspace_node::{
     api::{Daemon, Wake},
     connectivity::Reach,
+    messages::ChatStatus,
     services::Services,
 };
 use ourspace_protocol::{account::Account, link::Address, time::Millis};
@@ -115,6 +116,14 @@ impl Daemon for Remote {
 
     fn dial(&self, peers: Vec<Address>) {
         self.queue().peers.extend(peers);
+    }
+
+    fn chat_status(&self) -> ChatStatus {
+        let daemon = Client::connect(&self.home).ok().flatten();
+        let answer = daemon.and_then(|mut daemon| daemon.one(&Request::Chat).ok());
+        answer
+            .and_then(|json| serde_json::from_value(json).ok())
+            .unwrap_or_default()
     }
 
     fn services(&self) -> Option<&Services> {

@@ -9,6 +9,7 @@ use std::{
 
 use ourspace_node::{
     Home,
+    messages::Messenger,
     mirror::Served,
     network::{Input, Transfer, Transfers},
 };
@@ -45,6 +46,8 @@ pub(crate) struct Control {
     pub(crate) served: Arc<Served>,
     /// What came of whom.
     pub(crate) transfers: Arc<Transfers>,
+    /// The message service.
+    pub(crate) messenger: Arc<Messenger>,
 }
 
 /// Answers commands until the program ends.
@@ -115,7 +118,15 @@ impl Control {
 
     async fn answer(self, request: Request, tell: mpsc::Sender<Line>) {
         let done = match request {
-            Request::Changed => self.input(Input::Changed).await,
+            Request::Changed => {
+                self.messenger.wake();
+                self.messenger.notify();
+                self.input(Input::Changed).await
+            }
+            Request::Chat => {
+                drop(tell.send(Line::Part(json!(self.messenger.status()))).await);
+                Ok(())
+            }
             Request::Again => self.input(Input::Again).await,
             Request::Purged => {
                 self.served.forget_past();

@@ -42,7 +42,7 @@ impl DemoAccount {
         let node = wiring::start(&home, &options(peers))?;
         let stop = CancellationToken::new();
         let mut pages = WebServer::listen(ANY, Some(&home), stop.clone()).await?;
-        let url = pages.open(home, Some(&node), (ANY, true)).await?;
+        let url = pages.open(home, Some(&node), (ANY, true), None).await?;
         let app = pages.link();
         claim.announce(&app)?;
         Ok(Self {

@@ -1,0 +1,185 @@
+//! The peers that messages are exchanged with: mutual follows, friends, and those that the user adds.
+
+use std::collections::BTreeSet;
+
+use data_encoding::BASE64_NOPAD;
+use ourspace_e2ee::device::ToxDevice;
+use ourspace_protocol::{
+    account::Account,
+    feed::clean,
+    limits,
+    time::Millis,
+    tox::{Peer, ToxId, ToxKey},
+};
+use ourspace_store::{Contact, ContactState, Follow, Private, StoreError, Writer};
+
+use super::MessageError;
+use crate::{
+    friends::{FriendState, roster::Roster},
+    home::Home,
+};
+
+/// Starts the text of a request from an OurSpace device. Its signed Tox ID and a name follow.
+pub(super) const REQUEST_PREFIX: &str = "ourspace:1:";
+/// The most unanswered requests. Further ones are dropped.
+const MAX_REQUESTS: u64 = 100;
+const MAX_NAME: usize = 128;
+
+/// The accounts that connect without a request.
+fn mutual(private: Private<'_>, own: Account) -> Result<BTreeSet<Account>, StoreError> {
+    let friends = Roster::load(private, own)?.accounts().into_iter();
+    let friends = friends.filter(|(_, state)| *state == FriendState::Friends);
+    Ok(friends
+        .map(|(account, _)| account)
+        .chain(private.mutual_follows(own)?)
+        .collect())
+}
+
+/// Brings the contacts in line with follows, friends and blocks. True if any has changed.
+pub(crate) fn refresh(home: &Home, own: Account, now: Millis) -> Result<bool, StoreError> {
+    let reader = home.store().read()?;
+    let (private, mut changes) = (reader.private()?, Vec::new());
+    let mut mutual = mutual(private, own)?;
+    for one in private.contacts()? {
+        let Peer::Account(account) = one.peer else {
+            continue;
+        };
+        let state = match (one.state, mutual.remove(&account)) {
+            (ContactState::Added | ContactState::Incoming, _)
+                if reader.denies_account(account)? =>
+            {
+                ContactState::Inactive
+            }
+            (ContactState::Inactive | ContactState::Incoming, true) => ContactState::Mutual,
+            (ContactState::Mutual, false) => ContactState::Inactive,
+            _ => continue,
+        };
+        changes.push((one.peer, one.state, state));
+    }
+    drop(reader);
+    changes.extend(mutual.into_iter().map(|account| {
+        (
+            Peer::Account(account),
+            ContactState::Inactive,
+            ContactState::Mutual,
+        )
+    }));
+    if changes.is_empty() {
+        return Ok(false);
+    }
+    home.store().write(|writer| {
+        for (peer, old, state) in changes {
+            let contact = get(writer.private(), peer, now)?;
+            if contact.state == old {
+                writer
+                    .private()
+                    .put_contact(&Contact { state, ..contact })?;
+            }
+        }
+        Ok(true)
+    })
+}
+
+fn get(private: Private<'_>, peer: Peer, now: Millis) -> Result<Contact, StoreError> {
+    Ok(private.contact(peer)?.unwrap_or(Contact::new(peer, now)))
+}
+
+/// Adds a contact or accepts its request, unless it is active already. An account is followed
+/// quietly, because its feed has its Tox IDs and its offline messages.
+pub(crate) fn add(
+    writer: &Writer<'_>,
+    (peer, id): (Peer, Option<ToxId>),
+    now: Millis,
+) -> Result<(), MessageError> {
+    let private = writer.private();
+    match peer {
+        Peer::Account(account) if writer.denies_account(account)? => {
+            return Err(MessageError::Blocked(account));
+        }
+        Peer::Account(account) if writer.follow(account)?.is_none() => {
+            writer.put_follow(&Follow {
+                quiet: true,
+                ..Follow::new(account, now)
+            })?;
+        }
+        Peer::Tox(_) if id.is_none() && private.contact(peer)?.is_none() => {
+            return Err(MessageError::NotFound);
+        }
+        _ => {}
+    }
+    let old = get(private, peer, now)?;
+    if old.state.is_active() && id.is_none_or(|id| old.tox_id == Some(id)) {
+        return Ok(());
+    }
+    let (state, confirmed) = (ContactState::Added, old.state == ContactState::Incoming);
+    Ok(private.put_contact(&Contact {
+        state,
+        confirmed,
+        tox_id: id.or(old.tox_id),
+        ..old
+    })?)
+}
+
+/// Disconnects a contact or declines its request. The conversation stays.
+pub(crate) fn remove(private: Private<'_>, peer: Peer) -> Result<(), MessageError> {
+    let old = private.contact(peer)?.ok_or(MessageError::NotFound)?;
+    for pending in private.pending_messages(peer, None)? {
+        private.unqueue_message(peer, pending.message.number)?;
+    }
+    Ok(private.put_contact(&Contact {
+        state: ContactState::Removed,
+        ..old
+    })?)
+}
+
+/// A name from a Tox client, as one line.
+pub(super) fn name(text: &str) -> String {
+    clean::line(text, MAX_NAME).unwrap_or_default()
+}
+
+/// The device that signed a request, and the name that it gives.
+fn signer(key: ToxKey, text: &str, now: Millis) -> Option<(ToxDevice, &str)> {
+    let (payload, name) = text.strip_prefix(REQUEST_PREFIX)?.split_once(' ')?;
+    let device = ToxDevice::verify(&BASE64_NOPAD.decode(payload.as_bytes()).ok()?).ok()?;
+    (device.id.key() == key && device.expires >= now).then_some((device, name))
+}
+
+/// Stores a Tox friend request. Returns its sender, unless it is dropped.
+pub(super) fn request(
+    writer: &Writer<'_>,
+    own: Account,
+    (key, text): (ToxKey, &str),
+    now: Millis,
+) -> Result<Option<Peer>, StoreError> {
+    let (private, signed) = (writer.private(), signer(key, text, now));
+    let peer = signed.map_or(Peer::Tox(key), |(device, _)| Peer::Account(device.account));
+    let claims = private
+        .tox_devices()?
+        .into_iter()
+        .filter(|one| one.id.key() == key);
+    for account in claims.map(|one| one.account).chain(peer.account()) {
+        if account == own || writer.denies_account(account)? {
+            return Ok(None);
+        }
+    }
+    let mut contact = get(private, peer, now)?;
+    let is_new = contact.state == ContactState::Inactive;
+    if contact.state == ContactState::Removed
+        || is_new && private.count_contacts(ContactState::Incoming)? >= MAX_REQUESTS
+        || signed.is_none() && text.starts_with(REQUEST_PREFIX)
+    {
+        return Ok(None);
+    }
+    match signed {
+        Some((device, _)) if !private.put_tox_device(&device)? => return Ok(None),
+        Some((_, given)) => contact.name = name(given),
+        None => contact.note = clean::line(text, limits::LINE_BYTES).unwrap_or_default(),
+    }
+    if is_new {
+        private.put_contact(&Contact {
+            state: ContactState::Incoming,
+            ..contact
+        })?;
+    }
+    Ok(Some(peer))
+}

@@ -1,0 +1,234 @@
+//! The Tox side of the message service: the friend list, presence and the sending window.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use data_encoding::BASE64_NOPAD;
+use ourspace_e2ee::{
+    chat::{Batch, Packet},
+    device::ToxDevice,
+};
+use ourspace_protocol::{
+    account::Account,
+    seams::{Tox, ToxCommand, ToxContact},
+    time::Millis,
+    tox::{Peer, ToxId, ToxKey},
+};
+use ourspace_store::{Contact, ContactState, Private, Reader, StoreError};
+
+use super::{
+    MessageError,
+    contacts::{self, REQUEST_PREFIX},
+    history,
+    messenger::{ChatStatus, ToxStatus},
+    outbox::Here,
+};
+use crate::{friends::FriendError, identity::Identity, read};
+
+/// The most unacknowledged messages on one connection. Relays drop larger bursts.
+const WINDOW: usize = 16;
+/// An OurSpace device drops duplicates, so it gets an unacknowledged message again after this.
+const RESEND: Millis = 10_000;
+/// How long a keystroke counts as typing.
+const TYPING: Millis = 4_000;
+
+/// The peer that a Tox key stands for, and its device if that is an account.
+pub(super) type Route = (Peer, Option<Account>);
+
+#[derive(Default)]
+pub(super) struct Connection {
+    /// When each unacknowledged message was sent.
+    in_flight: BTreeMap<i64, Millis>,
+    pub(super) is_typing: bool,
+    /// When the user stops counting as typing to this device.
+    typing_until: Option<Millis>,
+}
+
+#[derive(Default)]
+pub(super) struct Link {
+    pub(super) tox: Option<Box<dyn Tox>>,
+    pub(super) status: ToxStatus,
+    /// A key can have several routes, because anyone can publish any Tox ID.
+    routes: BTreeMap<ToxKey, Vec<Route>>,
+    pub(super) connections: BTreeMap<ToxKey, Connection>,
+}
+
+impl Link {
+    pub(super) fn send(&self, command: ToxCommand) {
+        if let Some(tox) = &self.tox {
+            tox.send(command);
+        }
+    }
+
+    pub(super) fn send_batch(&self, key: ToxKey, account: Account, chat: Batch) {
+        if let Ok(json) = serde_json::to_string(&Packet { account, chat }) {
+            self.send(ToxCommand::Packet(key, json));
+        }
+    }
+
+    pub(super) fn routes(&self, key: ToxKey) -> &[Route] {
+        self.routes.get(&key).map_or(&[], Vec::as_slice)
+    }
+
+    /// Gives the client its name and its friend list: active contacts and the user's other devices.
+    pub(super) fn configure(
+        &mut self,
+        reader: &Reader<'_>,
+        identity: &Identity,
+        id: ToxId,
+        here: Here,
+    ) -> Result<(), MessageError> {
+        let (private, name) = (
+            reader.private()?,
+            contacts::name(&read::name(reader, here.own)?),
+        );
+        let signed = ToxDevice::sign(id, identity.grant.get(), &identity.device, here.now)
+            .map_err(FriendError::from)?;
+        let introduction = format!("{REQUEST_PREFIX}{} {name}", BASE64_NOPAD.encode(&signed));
+        let mut wanted: BTreeMap<ToxKey, Option<(ToxId, String)>> = BTreeMap::new();
+        let own = Contact {
+            state: ContactState::Mutual,
+            ..Contact::new(Peer::Account(here.own), 0)
+        };
+        self.routes.clear();
+        for contact in private
+            .contacts()?
+            .into_iter()
+            .chain([own])
+            .filter(|one| one.state.is_active())
+        {
+            let asks = contact.state == ContactState::Added && !contact.confirmed;
+            let mut add = |key, device, request: Option<(ToxId, &str)>| {
+                self.routes
+                    .entry(key)
+                    .or_default()
+                    .push((contact.peer, device));
+                let request = request
+                    .filter(|_| asks)
+                    .map(|(id, text)| (id, text.to_owned()));
+                let entry = wanted.entry(key).or_default();
+                *entry = entry.take().or(request);
+            };
+            match contact.peer {
+                Peer::Tox(key) => add(
+                    key,
+                    None,
+                    contact.tox_id.map(|id| (id, "Hello from OurSpace")),
+                ),
+                Peer::Account(account) if reader.denies_account(account)? => {}
+                Peer::Account(account) => {
+                    for one in private.tox_devices_of(account)? {
+                        if one.expires >= here.now && one.id.key() != id.key() {
+                            add(
+                                one.id.key(),
+                                Some(one.device),
+                                Some((one.id, &introduction)),
+                            );
+                        }
+                    }
+                }
+            }
+        }
+        self.connections.retain(|key, _| wanted.contains_key(key));
+        self.send(ToxCommand::Name(name));
+        let wanted = wanted
+            .into_iter()
+            .map(|(key, request)| ToxContact { key, request });
+        self.send(ToxCommand::Contacts(wanted.collect()));
+        Ok(())
+    }
+
+    /// Sends each connected device the queued messages that it lacks.
+    pub(super) fn deliver(&mut self, private: Private<'_>, here: Here) -> Result<(), StoreError> {
+        let (waiting, mut batches) = (private.outbox_recipients()?, Vec::new());
+        for (key, connection) in &mut self.connections {
+            let mut before = std::mem::take(&mut connection.in_flight);
+            let routes = self.routes.get(key).into_iter().flatten();
+            for (peer, device) in routes.filter(|(peer, _)| waiting.contains(peer)) {
+                let mut pending = private.pending_messages(*peer, None)?;
+                pending.retain(|one| device.is_none_or(|device| !one.receipts.contains(&device)));
+                for message in pending.into_iter().take(WINDOW).map(|one| one.message) {
+                    let sent = before
+                        .remove(&message.number)
+                        .filter(|at| device.is_none() || at + RESEND > here.now);
+                    connection
+                        .in_flight
+                        .insert(message.number, sent.unwrap_or(here.now));
+                    batches.extend(sent.is_none().then_some((*key, message)));
+                }
+            }
+        }
+        for (key, message) in batches {
+            match history::direct(here.own, &message) {
+                Some(direct) => self.send_batch(
+                    key,
+                    here.own,
+                    Batch {
+                        messages: vec![direct],
+                        acks: Vec::new(),
+                    },
+                ),
+                None => self.send(ToxCommand::Text(key, message.number, message.text)),
+            }
+            self.set_typing(|other, _| other == key, None);
+        }
+        Ok(())
+    }
+
+    /// Tells a peer's devices that the user is typing.
+    pub(super) fn start_typing(&mut self, peer: Peer, now: Millis) {
+        let is_theirs = |(key, routes): (&ToxKey, &Vec<Route>)| {
+            routes.iter().any(|route| route.0 == peer).then_some(*key)
+        };
+        let keys: Vec<ToxKey> = self.routes.iter().filter_map(is_theirs).collect();
+        self.set_typing(|key, _| keys.contains(&key), Some(now + TYPING));
+    }
+
+    pub(super) fn expire_typing(&mut self, now: Millis) {
+        self.set_typing(|_, until| until.is_some_and(|until| until <= now), None);
+    }
+
+    fn set_typing(
+        &mut self,
+        matches: impl Fn(ToxKey, Option<Millis>) -> bool,
+        until: Option<Millis>,
+    ) {
+        let Some(tox) = &self.tox else { return };
+        for (key, connection) in &mut self.connections {
+            if matches(*key, connection.typing_until)
+                && std::mem::replace(&mut connection.typing_until, until).is_some()
+                    != until.is_some()
+            {
+                tox.send(ToxCommand::Typing(*key, until.is_some()));
+            }
+        }
+    }
+
+    /// Whether a timer is running that the next tick should not be late for.
+    pub(super) fn is_busy(&self) -> bool {
+        let mut connections = self.connections.values();
+        connections.any(|one| !one.in_flight.is_empty() || one.typing_until.is_some())
+    }
+
+    pub(super) fn connected_devices(&self) -> BTreeSet<Account> {
+        let routes = self.connections.keys().flat_map(|key| self.routes(*key));
+        routes.filter_map(|(_, device)| *device).collect()
+    }
+
+    pub(super) fn chat_status(&self) -> ChatStatus {
+        let peers = |only_typing: bool| {
+            let connections = self
+                .connections
+                .iter()
+                .filter(|(_, one)| one.is_typing || !only_typing);
+            connections
+                .flat_map(|(key, _)| self.routes(*key))
+                .map(|(peer, _)| *peer)
+                .collect()
+        };
+        ChatStatus {
+            tox: self.status.clone(),
+            online: peers(false),
+            typing: peers(true),
+        }
+    }
+}

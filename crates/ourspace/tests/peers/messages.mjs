@@ -1,0 +1,87 @@
+// A stranger writes in Chromium, is accepted, and the two chat. Prints {complaints} from axe.
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+
+const job = JSON.parse(process.argv.at(-1))
+const require = createRequire(join(job.modules, 'x.js'))
+const { chromium } = require('playwright-core')
+const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
+
+const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu'] })
+const complaints = []
+
+async function open(url) {
+  const page = await (await browser.newContext({ reducedMotion: 'reduce' })).newPage()
+  page.setDefaultTimeout(200_000)
+  page.on('pageerror', (error) => complaints.push(error.message))
+  await page.goto(url)
+  return Object.assign(page, { go: (path) => page.goto(new URL(path, url).href) })
+}
+const shows = (page, text) => page.getByText(text).first().waitFor()
+const press = (page, name) => page.getByRole('button', { name, exact: true }).first().click()
+
+async function inspect(page, name) {
+  await page.evaluate(AXE)
+  for (const [width, colorScheme] of [[360, 'dark'], [1280, 'light']]) {
+    await page.setViewportSize({ width, height: 900 })
+    await page.emulateMedia({ colorScheme })
+    const { violations } = await page.evaluate(() => window.axe.run())
+    for (const one of violations) complaints.push(`${name}: ${one.id}: ${one.nodes[0].html.slice(0, 200)}`)
+    if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) complaints.push(`${name}: wider than ${width}`)
+    if (job.shots) await page.screenshot({ path: join(job.shots, `messages-${name}-${width}.png`), fullPage: true })
+  }
+}
+
+async function write(page, text) {
+  await page.fill('#message', text)
+  await page.press('#message', 'Enter')
+}
+const bubble = (page, text) => page.locator('.bubble', { hasText: text })
+
+const [ada, bea] = [await open(job.ada), await open(job.bea)]
+for (const page of [ada, bea]) {
+  await page.getByRole('link', { name: 'Messages' }).click()
+  await shows(page, "you learn each other's IP address")
+  await press(page, 'Got it')
+}
+await bea.fill('#whom', job.invite)
+await press(bea, 'Add contact')
+const markup = '<img src=x onerror=alert(1)> **hi**'
+await write(bea, markup)
+await bubble(bea, markup).waitFor()
+
+await shows(ada, 'Message requests')
+await ada.locator('#messages .badge').waitFor()
+await inspect(ada, 'requests')
+await ada.locator('.contact', { hasText: 'Bea' }).click()
+assert.equal(await ada.locator('.bubble').count(), 0)
+await press(ada, 'Accept')
+await bubble(ada, markup).waitFor()
+await bubble(bea, 'Delivered').waitFor()
+for (const page of [ada, bea]) await page.locator('.online').waitFor()
+
+await ada.fill('#message', 'W')
+await shows(bea, 'Typing…')
+await write(ada, 'Welcome')
+await bubble(bea, 'Welcome').waitFor()
+await bea.getByText('Typing…').waitFor({ state: 'hidden' })
+await write(ada, 'ü'.repeat(4001))
+await shows(ada, 'This message is too long')
+assert.equal((await ada.inputValue('#message')).length, 4001)
+await inspect(bea, 'conversation')
+
+await bea.go('/messages')
+await write(ada, 'Lemon pie?')
+await bea.locator('.contact .badge', { hasText: '1' }).waitFor()
+await bea.fill('#q', 'WELCOME')
+await press(bea, 'Search')
+await bea.locator('.contact', { hasText: 'Welcome' }).click()
+await bubble(bea, 'Lemon pie?').waitFor()
+assert.equal(await bea.locator('#messages .badge').count(), 0)
+await bubble(ada, 'Welcome').getByRole('button').click()
+await bubble(ada, 'Welcome').waitFor({ state: 'detached' })
+
+await browser.close()
+console.log(JSON.stringify({ complaints }))

@@ -1,0 +1,273 @@
+//! Direct messages, and the record of which devices still lack them.
+
+use std::fmt;
+
+use ourspace_e2ee::{chat::MessageId, post::PostId};
+use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
+use rusqlite::{Row, params};
+use serde::Serialize;
+
+use super::{Private, contacts::peer_at, uint};
+use crate::{error::StoreError, social::notices::most, tables::columns::instant};
+
+/// How far a message has travelled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Delivery {
+    /// It is on this device only.
+    Waiting = 0,
+    /// It is in the sender's feed, or another of the user's devices sent it.
+    Sent = 1,
+    /// One of the recipient's devices has it.
+    Delivered = 2,
+}
+
+/// A message of a conversation.
+#[derive(Clone, PartialEq, Eq)]
+pub struct StoredMessage {
+    /// Its position in the order of arrival. It is assigned when the message is stored.
+    pub number: i64,
+    /// The other side of its conversation.
+    pub peer: Peer,
+    /// Its ID.
+    pub id: MessageId,
+    /// Whether the user wrote it.
+    pub outgoing: bool,
+    /// When it was written.
+    pub date: Millis,
+    /// Whether it travelled over Tox rather than in a feed.
+    pub via_tox: bool,
+    /// How far it has travelled.
+    pub status: Delivery,
+    /// Its text.
+    pub text: String,
+}
+
+impl fmt::Debug for StoredMessage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("StoredMessage").field(&self.id).finish()
+    }
+}
+
+/// An entry of the outbox.
+#[derive(Clone, Debug)]
+pub struct Pending {
+    /// The message.
+    pub message: StoredMessage,
+    /// When it was queued.
+    pub queued: Millis,
+    /// The recipient's devices that have it.
+    pub receipts: Vec<Account>,
+}
+
+fn message_of(row: &Row<'_>) -> Result<StoredMessage, StoreError> {
+    Ok(StoredMessage {
+        number: row.get(0)?,
+        peer: peer_at(row, 1)?,
+        id: MessageId(row.get(2)?),
+        outgoing: row.get(3)?,
+        date: uint(row, 4)?,
+        via_tox: row.get(5)?,
+        status: match row.get(6)? {
+            0 => Delivery::Waiting,
+            1 => Delivery::Sent,
+            _ => Delivery::Delivered,
+        },
+        text: row.get(7)?,
+    })
+}
+
+impl Private<'_> {
+    /// The messages of a conversation before one of them, newest first.
+    pub fn messages(
+        &self,
+        peer: Peer,
+        before: Option<&StoredMessage>,
+        limit: usize,
+    ) -> Result<Vec<StoredMessage>, StoreError> {
+        let sql = "SELECT * FROM message WHERE peer = ? AND text <> '' AND (date, id) < (?, ?)
+                   ORDER BY date DESC, id DESC LIMIT ?";
+        let (date, id) = match before {
+            Some(one) => (instant(one.date)?, one.id.0),
+            None => (i64::MAX, [0; 16]),
+        };
+        self.all(
+            sql,
+            params![peer.as_bytes(), date, id, most(limit)],
+            message_of,
+        )
+    }
+
+    /// A message of a conversation, even if it was deleted.
+    pub fn message(&self, peer: Peer, id: MessageId) -> Result<Option<StoredMessage>, StoreError> {
+        self.one(
+            "SELECT * FROM message WHERE id = ? AND peer = ?",
+            params![id.0, peer.as_bytes()],
+            message_of,
+        )
+    }
+
+    /// The latest messages of all conversations that pass a test.
+    pub fn find_messages(
+        &self,
+        limit: usize,
+        matches: impl Fn(&StoredMessage) -> bool,
+    ) -> Result<Vec<StoredMessage>, StoreError> {
+        let sql = "SELECT * FROM message WHERE text <> '' ORDER BY number DESC";
+        let mut find = self.view.conn.prepare_cached(sql)?;
+        let all = find.query_and_then([], message_of)?;
+        all.filter(|row| row.as_ref().map_or(true, &matches))
+            .take(limit)
+            .collect()
+    }
+
+    /// The number of incoming messages after the one with the number `read`, and the last one's number.
+    pub fn unread_messages(&self, peer: Peer, read: i64) -> Result<(u64, i64), StoreError> {
+        let sql = "SELECT count(*), coalesce(max(number), ?2) FROM message
+                   WHERE peer = ?1 AND number > ?2 AND text <> '' AND NOT outgoing";
+        let found = self.one(sql, params![peer.as_bytes(), read], |row| {
+            Ok((uint(row, 0)?, row.get(1)?))
+        })?;
+        Ok(found.unwrap_or((0, read)))
+    }
+
+    /// The contacts with an unread message, or with a request.
+    pub fn unread_conversations(&self) -> Result<Vec<Peer>, StoreError> {
+        let sql = "SELECT peer FROM contact WHERE state = 1 OR EXISTS (SELECT 1 FROM message
+                     WHERE peer = contact.peer AND number > read AND text <> '' AND NOT outgoing)";
+        self.all(sql, [], |row| peer_at(row, 0))
+    }
+
+    /// Stores a message and returns its number; `None` if it is or was stored already.
+    pub fn put_message(&self, one: &StoredMessage) -> Result<Option<i64>, StoreError> {
+        let sql = "INSERT OR IGNORE INTO message VALUES (NULL, ?, ?, ?, ?, ?, ?, ?)";
+        let (peer, date) = (one.peer.as_bytes(), instant(one.date)?);
+        let values = params![
+            peer,
+            one.id.0,
+            one.outgoing,
+            date,
+            one.via_tox,
+            one.status as i64,
+            one.text
+        ];
+        Ok((self.execute(sql, values)? > 0).then(|| self.view.conn.last_insert_rowid()))
+    }
+
+    /// Records that a message has travelled further.
+    pub fn advance_message(
+        &self,
+        number: i64,
+        status: Delivery,
+        via_tox: bool,
+    ) -> Result<(), StoreError> {
+        let sql = "UPDATE message SET status = ?2, via_tox = ?3 WHERE number = ?1 AND status < ?2";
+        self.execute(sql, params![number, status as i64, via_tox])
+            .map(drop)
+    }
+
+    /// Deletes one message or a whole conversation, and stops sending it. Returns how many there were.
+    pub fn delete_messages(
+        &self,
+        peer: Peer,
+        only: Option<MessageId>,
+    ) -> Result<usize, StoreError> {
+        let (peer, id) = (peer.as_bytes(), only.map(|id| id.0));
+        self.execute(
+            "DELETE FROM message_outbox WHERE message IN
+               (SELECT number FROM message WHERE peer = ?1 AND text <> '' AND id = coalesce(?2, id))",
+            params![peer, id],
+        )?;
+        let sql =
+            "UPDATE message SET text = '' WHERE peer = ?1 AND text <> '' AND id = coalesce(?2, id)";
+        self.execute(sql, params![peer, id])
+    }
+
+    /// Adds a message to the outbox.
+    pub fn queue_message(
+        &self,
+        recipient: Peer,
+        number: i64,
+        now: Millis,
+    ) -> Result<(), StoreError> {
+        let sql = "INSERT OR IGNORE INTO message_outbox VALUES (?, ?, ?)";
+        self.execute(sql, params![recipient.as_bytes(), number, instant(now)?])
+            .map(drop)
+    }
+
+    /// Removes a message from the outbox.
+    pub fn unqueue_message(&self, recipient: Peer, number: i64) -> Result<(), StoreError> {
+        let sql = "DELETE FROM message_outbox WHERE recipient = ? AND message = ?";
+        self.execute(sql, params![recipient.as_bytes(), number])
+            .map(drop)
+    }
+
+    /// The recipients that have messages in the outbox.
+    pub fn outbox_recipients(&self) -> Result<Vec<Peer>, StoreError> {
+        self.all("SELECT DISTINCT recipient FROM message_outbox", [], |row| {
+            peer_at(row, 0)
+        })
+    }
+
+    /// The outbox for a recipient, oldest first; with an ID, only that message.
+    pub fn pending_messages(
+        &self,
+        recipient: Peer,
+        only: Option<MessageId>,
+    ) -> Result<Vec<Pending>, StoreError> {
+        let sql = "SELECT message.*, queued, (SELECT unhex(group_concat(hex(device), '')) FROM message_receipt
+                     WHERE recipient = ?1 AND message_receipt.message = number)
+                   FROM message_outbox JOIN message ON number = message_outbox.message
+                   WHERE recipient = ?1 AND id = coalesce(?2, id) ORDER BY date, id";
+        self.all(
+            sql,
+            params![recipient.as_bytes(), only.map(|id| id.0)],
+            |row| {
+                let (devices, _) = row.get_ref(9)?.as_blob().unwrap_or_default().as_chunks();
+                Ok(Pending {
+                    message: message_of(row)?,
+                    queued: uint(row, 8)?,
+                    receipts: devices.iter().copied().map(Account).collect(),
+                })
+            },
+        )
+    }
+
+    /// Records that a device has a message of the outbox.
+    pub fn put_receipt(
+        &self,
+        (account, device): (Account, Account),
+        number: i64,
+    ) -> Result<(), StoreError> {
+        let sql = "INSERT OR IGNORE INTO message_receipt VALUES (?, ?, ?)";
+        self.execute(sql, params![account.0, number, device.0])
+            .map(drop)
+    }
+
+    /// Replaces the messages to acknowledge for an outbox carrier.
+    pub fn put_acks(
+        &self,
+        (account, carrier): PostId,
+        ids: &[MessageId],
+    ) -> Result<(), StoreError> {
+        self.execute(
+            "DELETE FROM message_ack WHERE address = ? AND carrier = ?",
+            params![account.0, carrier.0],
+        )?;
+        for id in ids {
+            self.execute(
+                "INSERT OR IGNORE INTO message_ack VALUES (?, ?, ?)",
+                params![account.0, carrier.0, id.0],
+            )?;
+        }
+        Ok(())
+    }
+
+    /// All messages to acknowledge, each with the account whose feed has it.
+    pub fn acks(&self) -> Result<Vec<(Account, MessageId)>, StoreError> {
+        let sql = "SELECT DISTINCT address, id FROM message_ack ORDER BY address, id";
+        self.all(sql, [], |row| {
+            Ok((Account(row.get(0)?), MessageId(row.get(1)?)))
+        })
+    }
+}

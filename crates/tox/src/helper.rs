@@ -1,0 +1,285 @@
+//! The helper process. Its first input line is a [`Config`], and the others are commands. It prints
+//! events, and an empty line as a heartbeat. It exits when its input ends.
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::{self, BufRead as _, Write as _},
+    net::{SocketAddr, ToSocketAddrs as _},
+    path::Path,
+    sync::mpsc::{self, RecvTimeoutError, Sender},
+    thread,
+    time::{Duration, Instant},
+};
+
+use ourspace_protocol::{
+    feed::clean,
+    hash::sha256,
+    seams::{ToxCommand, ToxContact, ToxEvent},
+    tox::ToxKey,
+};
+
+use crate::{
+    config::{BootstrapNode, Config},
+    contact::Contact,
+    ffi::{Api, Callback, Instance},
+};
+
+/// The only argument with which the program runs as the helper.
+pub const ARGUMENT: &str = "tox-helper";
+
+/// The library has no socket to wait on, so these polling intervals bound the latency: in a
+/// conversation, with a contact online, and otherwise.
+const INTERVALS: [Duration; 3] = [
+    Duration::from_millis(5),
+    Duration::from_millis(25),
+    Duration::from_millis(50),
+];
+/// A conversation lasts this long after its last message.
+const CONVERSATION: Duration = Duration::from_secs(30);
+const HEARTBEAT: Duration = Duration::from_secs(2);
+/// How often the bootstrap nodes are tried while the client is offline.
+const BOOTSTRAP: Duration = Duration::from_secs(5);
+/// How long the nodes of a saved profile are tried before the bootstrap nodes.
+const REMEMBERED_FIRST: Duration = Duration::from_secs(10);
+const RESOLVE: Duration = Duration::from_secs(60);
+const SAVE: Duration = Duration::from_secs(600);
+const MAX_NAME: usize = 128;
+
+enum Input {
+    Command(ToxCommand),
+    Nodes(Vec<(SocketAddr, ToxKey)>),
+    End,
+}
+
+struct Helper<'a> {
+    tox: Instance<'a>,
+    config: Config,
+    contacts: BTreeMap<ToxKey, Contact>,
+    nodes: Vec<(SocketAddr, ToxKey)>,
+    online: bool,
+    active_until: Instant,
+    next_bootstrap: Instant,
+    next_heartbeat: Instant,
+    next_save: Instant,
+}
+
+/// Runs the helper until its standard input ends.
+///
+/// # Errors
+/// If the client cannot start, or the node has gone.
+pub fn run() -> io::Result<()> {
+    let Some(api) = Api::load() else {
+        return report(&ToxEvent::Missing);
+    };
+    report(&ToxEvent::Loaded(api.version()))?;
+    let Some(line) = io::stdin().lines().next().transpose()? else {
+        return Ok(());
+    };
+    let mut helper = Helper::start(&api, serde_json::from_str(&line)?)?;
+    let (sender, inputs) = mpsc::channel();
+    resolve(helper.config.nodes.clone(), sender.clone());
+    thread::spawn(move || {
+        let lines = io::stdin().lock().lines().map_while(Result::ok);
+        let commands = lines.filter_map(|line| serde_json::from_str(&line).ok());
+        let mut inputs = commands.map(Input::Command).chain([Input::End]);
+        drop(inputs.try_for_each(|input| sender.send(input)));
+    });
+    loop {
+        let deadline = Instant::now() + helper.iterate()?;
+        while let Some(wait) = deadline.checked_duration_since(Instant::now()) {
+            match inputs.recv_timeout(wait) {
+                Ok(Input::Command(command)) => helper.obey(command),
+                Ok(Input::Nodes(nodes)) => helper.nodes = nodes,
+                Err(RecvTimeoutError::Timeout) => {}
+                Ok(Input::End) | Err(RecvTimeoutError::Disconnected) => return helper.save(),
+            }
+        }
+    }
+}
+
+fn report(event: &ToxEvent) -> io::Result<()> {
+    writeln!(io::stdout(), "{}", serde_json::to_string(event)?)
+}
+
+/// Looks host names up in a thread, because the library would block on them.
+fn resolve(nodes: Vec<BootstrapNode>, inputs: Sender<Input>) {
+    let addresses = |node: &BootstrapNode| {
+        let (found, key) = ((node.host.as_str(), node.port).to_socket_addrs(), node.key);
+        found
+            .ok()
+            .map(|all| all.map(|address| (address, key)).collect::<Vec<_>>())
+    };
+    thread::spawn(move || {
+        loop {
+            let found: Vec<_> = nodes.iter().filter_map(addresses).collect();
+            if inputs.send(Input::Nodes(found.concat())).is_err() || found.len() == nodes.len() {
+                return;
+            }
+            thread::sleep(RESOLVE);
+        }
+    });
+}
+
+/// Precedes the profile in its file. The library never sees one that is damaged, or of another key.
+fn checksum(secret: &[u8; 32], profile: &[u8]) -> [u8; 32] {
+    sha256(&[profile, secret].concat())
+}
+
+impl<'a> Helper<'a> {
+    fn start(api: &'a Api, config: Config) -> io::Result<Self> {
+        let file = config.profile.as_ref().and_then(|path| fs::read(path).ok());
+        let parts = file.as_deref().and_then(<[u8]>::split_first_chunk);
+        let profile = parts.filter(|(sum, profile)| **sum == checksum(&config.secret, profile));
+        let profile = profile.map(|(_, profile)| profile);
+        let new = |profile, ipv6| Instance::new(api, &config.secret, profile, ipv6);
+        let tox = new(profile, !config.local).or_else(|| new(None, false));
+        let tox = tox.ok_or_else(|| io::Error::other("libtoxcore could not open a UDP port"))?;
+        #[cfg(target_os = "linux")]
+        if config.local {
+            crate::ffi::confine_to_loopback()?;
+        }
+        let [a, b, c, d, ..] = checksum(&config.secret, b"nospam");
+        let id = tox.id(u32::from_be_bytes([a, b, c, d]));
+        report(&ToxEvent::Started(id.ok_or(io::ErrorKind::InvalidData)?))?;
+        let (friends, now) = (tox.friends().into_iter(), Instant::now());
+        Ok(Self {
+            contacts: friends
+                .map(|(key, number)| (key, Contact::new(number, false)))
+                .collect(),
+            nodes: Vec::new(),
+            online: false,
+            active_until: now,
+            next_bootstrap: now + profile.map_or(Duration::ZERO, |_| REMEMBERED_FIRST),
+            next_heartbeat: now,
+            next_save: now + SAVE,
+            tox,
+            config,
+        })
+    }
+
+    /// Does what is due, and returns how long to wait.
+    fn iterate(&mut self) -> io::Result<Duration> {
+        let now = Instant::now();
+        for callback in self.tox.iterate() {
+            if let Some(event) = self.event(callback) {
+                if matches!(
+                    event,
+                    ToxEvent::Text(..) | ToxEvent::Packet(..) | ToxEvent::Typing(_, true)
+                ) {
+                    self.active_until = now + CONVERSATION;
+                }
+                report(&event)?;
+            }
+        }
+        self.contacts
+            .values_mut()
+            .for_each(|contact| contact.flush(&self.tox));
+        if self.online != self.tox.is_online() {
+            self.online = !self.online;
+            report(&ToxEvent::Online(self.online))?;
+        }
+        if !self.online && !self.nodes.is_empty() && now >= self.next_bootstrap {
+            self.next_bootstrap = now + BOOTSTRAP;
+            self.nodes
+                .iter()
+                .for_each(|(address, key)| self.tox.bootstrap(*address, *key));
+        }
+        if now >= self.next_heartbeat {
+            self.next_heartbeat = now + HEARTBEAT;
+            writeln!(io::stdout())?;
+        }
+        if now >= self.next_save {
+            self.next_save = now + SAVE;
+            // A full disk must not end conversations.
+            drop(self.save());
+        }
+        let [active, connected, idle] = INTERVALS;
+        Ok(match self.contacts.values().any(Contact::is_online) {
+            true if now < self.active_until => active,
+            true => connected,
+            false => idle,
+        })
+    }
+
+    fn event(&mut self, callback: Callback) -> Option<ToxEvent> {
+        match callback {
+            Callback::Request(key, text) => Some(ToxEvent::Request(
+                key,
+                String::from_utf8_lossy(&text).into_owned(),
+            )),
+            Callback::Friend(number, event) => {
+                let (key, contact) = self
+                    .contacts
+                    .iter_mut()
+                    .find(|(_, contact)| contact.number == number)?;
+                contact.handle(*key, event)
+            }
+        }
+    }
+
+    fn obey(&mut self, command: ToxCommand) {
+        match command {
+            ToxCommand::Contacts(wanted) => self.set_contacts(&wanted),
+            ToxCommand::Name(mut name) => {
+                clean::shorten(&mut name, MAX_NAME);
+                self.tox.set_name(&name);
+            }
+            ToxCommand::Text(key, number, text) => {
+                self.send(key, |contact| contact.send_text(number, &text))
+            }
+            ToxCommand::Packet(key, packet) => {
+                self.send(key, |contact| contact.send_packet(&packet))
+            }
+            ToxCommand::Typing(key, typing) => {
+                if let Some(contact) = self.contacts.get(&key) {
+                    self.tox.set_typing(contact.number, typing);
+                }
+            }
+        }
+    }
+
+    fn send(&mut self, key: ToxKey, queue: impl FnOnce(&mut Contact)) {
+        if let Some(contact) = self.contacts.get_mut(&key) {
+            queue(contact);
+            contact.flush(&self.tox);
+            self.active_until = Instant::now() + CONVERSATION;
+        }
+    }
+
+    fn set_contacts(&mut self, wanted: &[ToxContact]) {
+        let wanted: BTreeMap<_, _> = wanted
+            .iter()
+            .map(|one| (one.key, one.request.as_ref()))
+            .collect();
+        self.contacts.retain(|key, contact| {
+            // The library sends a request only for a friend that is new to it.
+            let stays = wanted.get(key).is_some_and(|request| {
+                request.is_none() || contact.requested || contact.is_online()
+            });
+            if !stays {
+                self.tox.remove(contact.number);
+            }
+            stays
+        });
+        for (key, request) in wanted {
+            if !self.contacts.contains_key(&key)
+                && let Some(number) = self.tox.add(key, request)
+            {
+                self.contacts
+                    .insert(key, Contact::new(number, request.is_some()));
+            }
+        }
+    }
+
+    /// Remembers the known nodes, unless there are none that work.
+    fn save(&self) -> io::Result<()> {
+        let Some(path) = self.config.profile.as_ref().filter(|_| self.online) else {
+            return Ok(());
+        };
+        let (profile, folder) = (self.tox.profile(), path.parent().unwrap_or(Path::new(".")));
+        let mut file = tempfile::NamedTempFile::new_in(folder)?;
+        file.write_all(&[&checksum(&self.config.secret, &profile), &profile[..]].concat())?;
+        file.persist(path).map(drop).map_err(|error| error.error)
+    }
+}

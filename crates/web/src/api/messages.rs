@@ -1,0 +1,211 @@
+//! Routes for direct messages and contacts. All of them need a token with the messages scope.
+
+use ourspace_node::{
+    api::Addressee,
+    messages::{MessageError, MessageId, parse_id},
+};
+use serde::Deserialize;
+
+use super::{
+    Asked, Route,
+    answer::{Answer, Problem},
+    asking, route, taking,
+};
+
+const LIMIT: (&str, &str) = ("limit", "The most messages, from 1 to 100 (default 20).");
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/contacts"),
+        "List contacts, requests and conversations. This and the following routes need a token with access to messages. \
+         A contact is an address, a name, a Tox ID, or the Tox key of a known contact.",
+        Some("message-contacts"),
+        contacts,
+    ),
+    route(
+        ("PUT", "/contacts/{contact}"),
+        "Add a contact, or accept their request.",
+        Some("message-contact"),
+        add,
+    ),
+    route(
+        ("DELETE", "/contacts/{contact}"),
+        "Disconnect a contact or decline their request, and ignore further requests.",
+        None,
+        remove,
+    ),
+    asking(
+        route(
+            ("GET", "/contacts/{contact}/messages"),
+            "Get the latest messages of a conversation, oldest first.",
+            Some("message-list"),
+            list,
+        ),
+        &[
+            LIMIT,
+            ("before", "Only messages before the one with this ID."),
+        ],
+    ),
+    taking(
+        route(
+            ("POST", "/contacts/{contact}/messages"),
+            "Send a message. A new contact gets a request first.",
+            Some("message"),
+            send,
+        ),
+        "new_message",
+    ),
+    route(
+        ("DELETE", "/contacts/{contact}/messages"),
+        "Delete a conversation from this device.",
+        None,
+        delete,
+    ),
+    route(
+        ("DELETE", "/contacts/{contact}/messages/{message_id}"),
+        "Delete a message from this device, and cancel its delivery.",
+        None,
+        delete,
+    ),
+    route(
+        ("POST", "/contacts/{contact}/read"),
+        "Mark a conversation as read.",
+        None,
+        mark_read,
+    ),
+    route(
+        ("POST", "/contacts/{contact}/typing"),
+        "Tell a contact that you are typing, for four seconds.",
+        None,
+        typing,
+    ),
+    asking(
+        route(
+            ("GET", "/messages"),
+            "Search all conversations, newest first.",
+            Some("message-list"),
+            search,
+        ),
+        &[
+            LIMIT,
+            (
+                "words",
+                "The words to find; without any, all messages match.",
+            ),
+        ],
+    ),
+    route(
+        ("GET", "/tox"),
+        "Get this device's Tox ID and connection.",
+        Some("message-status"),
+        status,
+    ),
+];
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewMessage {
+    text: String,
+}
+
+impl From<MessageError> for Problem {
+    fn from(error: MessageError) -> Self {
+        match error {
+            MessageError::Read(error) => error.into(),
+            MessageError::NotFound | MessageError::Target(_) | MessageError::Tox(_) => {
+                Self::new(axum::http::StatusCode::NOT_FOUND, error)
+            }
+            error => Self::refused(error),
+        }
+    }
+}
+
+impl Asked {
+    fn needs_messages(&self) -> Result<(), Problem> {
+        let why = "this API token has no access to messages; create one that has in Settings";
+        self.access
+            .messages
+            .then_some(())
+            .ok_or_else(|| Problem::forbidden(why))
+    }
+
+    fn addressee(&self) -> Result<Addressee, Problem> {
+        self.needs_messages()?;
+        Ok(self
+            .app
+            .node
+            .addressee(self.path.get("contact").map_or("", String::as_str))?)
+    }
+}
+
+fn message_id(text: Option<&String>) -> Result<Option<MessageId>, Problem> {
+    text.map(|text| parse_id(text).ok_or_else(Problem::absent))
+        .transpose()
+}
+
+fn contacts(asked: &Asked) -> Result<Answer, Problem> {
+    asked.needs_messages()?;
+    Answer::of(
+        &asked
+            .snapshot()?
+            .contacts(&asked.app.node.daemon().chat_status())?,
+    )
+}
+
+fn add(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, to) = (&asked.app.node, asked.addressee()?);
+    node.add_contact(to)?;
+    Answer::of(
+        &asked
+            .snapshot()?
+            .contact(to.peer, &node.daemon().chat_status())?,
+    )
+}
+
+fn remove(asked: &Asked) -> Result<Answer, Problem> {
+    asked.app.node.remove_contact(asked.addressee()?.peer)?;
+    Ok(Answer::done())
+}
+
+fn list(asked: &Asked) -> Result<Answer, Problem> {
+    let (peer, before) = (
+        asked.addressee()?.peer,
+        message_id(asked.query.get("before"))?,
+    );
+    Answer::of(&asked.snapshot()?.messages(peer, before, asked.limit()?)?)
+}
+
+fn send(asked: &Asked) -> Result<Answer, Problem> {
+    let (to, NewMessage { text }) = (asked.addressee()?, asked.object()?);
+    Ok(Answer::of(&asked.app.node.send_message(to, &text)?)?.made())
+}
+
+fn delete(asked: &Asked) -> Result<Answer, Problem> {
+    let (peer, only) = (
+        asked.addressee()?.peer,
+        message_id(asked.path.get("message_id"))?,
+    );
+    asked.app.node.delete_messages(peer, only)?;
+    Ok(Answer::done())
+}
+
+fn mark_read(asked: &Asked) -> Result<Answer, Problem> {
+    asked.app.node.mark_messages_read(asked.addressee()?.peer)?;
+    Ok(Answer::done())
+}
+
+fn typing(asked: &Asked) -> Result<Answer, Problem> {
+    asked.app.node.report_typing(asked.addressee()?.peer);
+    Ok(Answer::done())
+}
+
+fn search(asked: &Asked) -> Result<Answer, Problem> {
+    asked.needs_messages()?;
+    let words = asked.query.get("words").map_or("", String::as_str);
+    Answer::of(&asked.snapshot()?.search_messages(words, asked.limit()?)?)
+}
+
+fn status(asked: &Asked) -> Result<Answer, Problem> {
+    asked.needs_messages()?;
+    Answer::of(&asked.app.node.daemon().chat_status().tox)
+}
