@@ -57,6 +57,20 @@ pub fn verb(program: &Path, home: &Path, words: &[&str]) -> Result<()> {
     Ok(())
 }
 
+/// The CPU seconds of a process so far.
+///
+/// # Errors
+/// If its clock cannot be read.
+pub fn cpu_of(pid: u32) -> Result<f64> {
+    // The clock of a process is named by its number (clock_getcpuclockid(3)); only unsafe
+    // code gets at it from here.
+    let clock = (!i64::from(pid) << 3) | 2;
+    let ask = format!("import time; print(time.clock_gettime({clock}))");
+    let output = Command::new("python3").args(["-c", &ask]).output()?;
+    let said = String::from_utf8(output.stdout)?;
+    said.trim().parse().context("its CPU clock is not read")
+}
+
 /// A program that runs; it ends with the value.
 #[derive(Debug)]
 pub struct Running {
@@ -100,18 +114,26 @@ impl Running {
         })
     }
 
+    /// The process ID of its Tox helper.
+    ///
+    /// # Errors
+    /// If it has none.
+    pub fn tox_helper(&self) -> Result<u32> {
+        let found = Command::new("pgrep")
+            .args(["-P", &self.child.id().to_string()])
+            .output()?;
+        String::from_utf8(found.stdout)?
+            .trim()
+            .parse()
+            .context("it has no Tox helper")
+    }
+
     /// CPU time of all its threads so far in seconds, by its own clock: ticks are too coarse.
     ///
     /// # Errors
     /// When it cannot be read.
     pub fn cpu(&self) -> Result<f64> {
-        // The clock of a process is named by its number (clock_getcpuclockid(3)); only unsafe
-        // code gets at it from here.
-        let clock = (!i64::from(self.child.id()) << 3) | 2;
-        let ask = format!("import time; print(time.clock_gettime({clock}))");
-        let output = Command::new("python3").args(["-c", &ask]).output()?;
-        let said = String::from_utf8(output.stdout)?;
-        said.trim().parse().context("its CPU clock is not read")
+        cpu_of(self.child.id())
     }
 
     /// Bytes of its memory: what is resident, what of it is its own, and the most that was

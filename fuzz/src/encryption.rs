@@ -122,7 +122,7 @@ pub fn file(bytes: &[u8]) {
     assert!(!is_whole || read.len() as u64 == size.saturating_sub(at));
 }
 
-/// A Tox ID or key as text, and a packet from another device: both survive a round trip.
+/// A Tox ID or key as text, a packet from another device and a frame of a call: all survive a round trip.
 pub fn tox(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     if let Ok(id) = text.parse::<ToxId>() {
@@ -130,6 +130,9 @@ pub fn tox(bytes: &[u8]) {
     }
     if let Ok(peer) = text.parse::<Peer>() {
         assert_eq!(Peer::from_bytes(peer.as_bytes()), Some(peer));
+    }
+    if let Some(frame) = ourspace_protocol::call::Frame::parse(bytes) {
+        assert_eq!(frame.to_bytes(), bytes);
     }
     if let Ok(packet) = serde_json::from_slice::<chat::Packet>(bytes) {
         let again = serde_json::to_vec(&packet).unwrap_or_default();

@@ -8,10 +8,16 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Invalid, Type, encoding};
+use crate::{Invalid, Type, encoding, file::FileKey};
 
 /// The longest text of a message, in bytes.
 pub const MAX_TEXT: usize = 8_000;
+/// The largest file of a message.
+pub const MAX_FILE: u64 = 4 << 30;
+/// The largest file that an outbox carrier lists, and that is downloaded without asking.
+pub const SMALL_FILE: u64 = 16 << 20;
+/// The most files that one packet asks for.
+pub const MAX_WANTED: usize = 256;
 /// The largest outbox payload.
 pub const MAX_OUTBOX: usize = 40 * 1024;
 const OUTBOX_STEP: usize = 4 * 1024;
@@ -31,8 +37,21 @@ pub struct DirectMessage {
     pub to: Account,
     /// When it was written.
     pub date: Millis,
-    /// Its plain text.
+    /// Its plain text, or the name of its file.
     pub text: String,
+    /// Its file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<SharedFile>,
+}
+
+/// The file of a message.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SharedFile {
+    /// The size of the plaintext.
+    pub size: u64,
+    /// Its ciphertext and key.
+    #[serde(flatten)]
+    pub secret: FileKey,
 }
 
 impl fmt::Debug for DirectMessage {
@@ -52,11 +71,18 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Whether every message has a valid date and length.
+    /// Whether every message has a valid date, length and file size.
     #[must_use]
     pub fn is_valid(&self) -> bool {
         let mut messages = self.messages.iter();
-        messages.all(|one| one.date <= MAX_MILLIS && (1..=MAX_TEXT).contains(&one.text.len()))
+        messages.all(|one| {
+            one.date <= MAX_MILLIS
+                && (1..=MAX_TEXT).contains(&one.text.len())
+                && one
+                    .file
+                    .as_ref()
+                    .is_none_or(|file| (1..=MAX_FILE).contains(&file.size))
+        })
     }
 }
 
@@ -65,8 +91,28 @@ impl Batch {
 pub struct Packet {
     /// The sending device's account.
     pub account: Account,
-    /// The content.
+    /// Messages and acknowledgements.
+    #[serde(default)]
     pub chat: Batch,
+    /// The messages whose files the recipient should offer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub want: Vec<MessageId>,
+    /// Whether another device has answered the call that rings at the recipient.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub answered: bool,
+}
+
+impl Packet {
+    /// A packet that only names its sender.
+    #[must_use]
+    pub fn new(account: Account) -> Self {
+        Self {
+            account,
+            chat: Batch::default(),
+            want: Vec::new(),
+            answered: false,
+        }
+    }
 }
 
 /// The outbox payload with these envelopes. The caller keeps it within [`MAX_OUTBOX`].

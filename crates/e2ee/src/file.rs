@@ -4,6 +4,9 @@
 
 use std::io::{self, Read};
 
+use ourspace_protocol::dag::Cid;
+use serde::{Deserialize, Serialize};
+
 use crate::{Invalid, Key, key::TAG_BYTES};
 
 const CHUNK: u64 = 64 * 1024;
@@ -16,6 +19,15 @@ fn padded_size(size: u64) -> u64 {
     let exponent = size.ilog2();
     let step = 1 << (exponent - exponent.ilog2() - 1);
     size.div_ceil(step).saturating_mul(step)
+}
+
+/// The key and the ciphertext of a media file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileKey {
+    /// The CID of the ciphertext.
+    pub cid: Cid,
+    /// The key.
+    pub key: Key,
 }
 
 /// The size of the ciphertext of a file.

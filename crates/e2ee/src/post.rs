@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use ourspace_protocol::{
     account::Account,
     carrier::{Carrier, Detached},
-    dag::Cid,
     feed::{
         check::{self, forms},
         model::{Item, ItemId, Kind, Target, canonical},
@@ -22,7 +21,9 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Invalid, Key, Rng, Type, encoding, file, key::TAG_BYTES, message::AudienceKey};
+use crate::{
+    Invalid, Key, Rng, Type, encoding, file, file::FileKey, key::TAG_BYTES, message::AudienceKey,
+};
 
 const TAGS: &[u8] = b"ourspace/post-tags/1";
 const KEY: &[u8] = b"ourspace/post-key/1";
@@ -33,15 +34,6 @@ pub const MAX_PLAINTEXT: usize = 40 * 1024;
 
 /// An author and the ID of one of their items.
 pub type PostId = (Account, ItemId);
-
-/// The key and the ciphertext of a media file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FileKey {
-    /// The CID of the ciphertext.
-    pub cid: Cid,
-    /// The key.
-    pub key: Key,
-}
 
 /// The keys of an item's files, by path.
 pub type FileKeys = BTreeMap<String, FileKey>;

@@ -7,9 +7,10 @@ use ourspace_e2ee::{
     device::{DeviceKey, public_key},
     envelope,
     file::Encryptor,
+    file::FileKey,
     message::{AudienceId, Group, Membership, Message, Status},
     pair,
-    post::{FileKey, Post, relay_id},
+    post::{Post, relay_id},
 };
 use ourspace_protocol::{
     carrier::{Carrier, REQUEST},

@@ -32,7 +32,7 @@ pub use crate::{
     clean::clean,
     error::MediaError,
     limits::{PICTURE_BYTES, PICTURE_PIXELS},
-    picture::{avatar, picture, preview, read_code},
+    picture::{avatar, picture, preview, read_code, without_metadata},
     qr::Qr,
     sniff::sniff,
     types::{Clean, Encoded, Kind, Picture, Type},

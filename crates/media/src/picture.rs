@@ -66,6 +66,14 @@ pub fn picture(bytes: &[u8], keep_original: bool) -> Result<Picture, MediaError>
     })
 }
 
+/// Copies a picture without its metadata, and without decoding it.
+///
+/// # Errors
+/// [`MediaError`] if it is not a picture, or is damaged or too large.
+pub fn without_metadata(bytes: &[u8]) -> Result<Vec<u8>, MediaError> {
+    open(bytes).map(|stripped| stripped.bytes)
+}
+
 /// Makes an avatar: the centred square of a picture, at most 480 px, never enlarged.
 ///
 /// `wide` is the square; `small` and `original` are `None`.

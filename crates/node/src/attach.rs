@@ -27,8 +27,8 @@ use crate::home::Home;
 
 use ourspace_e2ee::{
     Rng,
-    file::Encryptor,
-    post::{FileKey, FileKeys},
+    file::{Encryptor, FileKey},
+    post::FileKeys,
 };
 use ourspace_protocol::{carrier, dag::Cid};
 

@@ -1,21 +1,25 @@
 //! Direct messages without Tox: through feeds, on several devices, and through the API.
 
+use std::io::Write as _;
+
+use tungstenite::Message;
+
 use crate::{
     nodes::{Node, until},
     observed::containing,
     schema,
     served::{Guest, Program},
     support::Place,
-    tox::{contact, conversation, follow_each_other, send},
+    tox::{CallSocket, contact, conversation, follow_each_other, send},
 };
 
-fn without_tox(mut place: Place) -> Node {
+pub(crate) fn without_tox(mut place: Place) -> Node {
     place.run_options.push("--no-tox".to_owned());
     Node::of(place)
 }
 
-fn second_device(first: &Node) -> Node {
-    let place = Place::empty();
+pub(crate) fn second_device(first: &Node) -> Node {
+    let mut place = Place::empty();
     let code = place.json(&["device", "join"])["code"].clone();
     let added = first
         .place
@@ -28,13 +32,14 @@ fn second_device(first: &Node) -> Node {
             added["answer"].as_str().unwrap(),
         ])
         .ok();
-    let node = without_tox(place);
+    place.run_options.clone_from(&first.place.run_options);
+    let node = Node::of(place);
     node.dial(first);
     node
 }
 
 /// Whether a node has the newest version of another's feed. A public post marks that version.
-fn catches_up(node: &Node, with: &Node, marker: &str) {
+pub(crate) fn catches_up(node: &Node, with: &Node, marker: &str) {
     with.post(&[marker]);
     until(marker, || {
         node.texts(&with.account)
@@ -209,6 +214,8 @@ fn a_token_needs_the_messages_scope() {
         ("POST", "/contacts/WHO/messages", "second"),
         ("DELETE", &format!("/contacts/WHO/messages/{id}"), ""),
         ("GET", "/contacts/WHO/messages", "second"),
+        ("POST", "/contacts/WHO/files?name=a.txt", "a.txt"),
+        ("GET", "/call", "null"),
         ("POST", "/contacts/WHO/read", ""),
         ("POST", "/contacts/WHO/typing", ""),
         ("DELETE", "/contacts/WHO", ""),
@@ -226,4 +233,64 @@ fn a_token_needs_the_messages_scope() {
         );
     }
     assert!(conversation(&node, other, "text").is_empty());
+}
+
+#[test]
+fn the_call_socket_refuses_other_origins_and_malformed_messages() {
+    let node = without_tox(Place::new());
+    let guest = Guest::enter(&node.app);
+    let (line, own) = (
+        "GET /api/v1/call/socket",
+        format!("Origin: http://{}", guest.host),
+    );
+    // A request that is let in gets as far as the check of its WebSocket headers.
+    for (origin, status) in [
+        ("Origin: http://example.org", 403),
+        ("Origin: null", 403),
+        (&own, 400),
+    ] {
+        assert_eq!(
+            guest.ask(line, &[origin, "Upgrade: websocket"], b"").status,
+            status,
+            "{origin}"
+        );
+    }
+    for scope in ["writes", "messages"] {
+        let program = Program::new(&guest, &[("name", scope), (scope, "1")]);
+        assert_eq!(
+            program.call(line, "Upgrade: websocket\r\n", "").status,
+            403,
+            "{scope}"
+        );
+    }
+
+    let mut socket = CallSocket::open(&node);
+    socket.act("answer", "");
+    socket.reports("no_call");
+    socket.act("call", &"AB".repeat(32));
+    socket.reports("not online");
+    assert!(
+        node.place
+            .run(&["message", "call", "--hang-up"])
+            .refused(1)
+            .contains("no such call")
+    );
+    let closes = |send: &dyn Fn(&mut CallSocket), reason: &str| {
+        let mut socket = CallSocket::open(&node);
+        send(&mut socket);
+        let close = std::iter::repeat_with(|| socket.0.read().unwrap()).find(Message::is_close);
+        assert_eq!(close.unwrap().to_text().unwrap(), reason);
+    };
+    closes(&|socket| socket.act("dance", ""), "malformed action");
+    let short = Message::binary(vec![2, 0, 0, 0, 128, 2, 224, 1, 0]);
+    closes(
+        &|socket| socket.0.send(short.clone()).unwrap(),
+        "malformed audio or video frame",
+    );
+    // The header of a masked frame of 4 GiB.
+    let huge = [0x82, 0xff, 0, 0, 0, 1, 0, 0, 0, 0, 1, 2, 3, 4];
+    closes(
+        &|socket| socket.0.get_mut().write_all(&huge).unwrap(),
+        "malformed or oversized message",
+    );
 }

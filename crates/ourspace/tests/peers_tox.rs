@@ -1,11 +1,19 @@
 //! Direct messages over real Tox: between nodes, with toxic, and in Chromium.
 
+use std::{fs, process::Command, sync::mpsc, time::Duration};
+
+use ourspace_protocol::seams::ToxEvent;
+use ourspace_testkit::peers::BARE_TOX;
+use ourspace_tox::{Config, Supervisor};
 use serde_json::json;
 
 use crate::{
-    nodes::until,
+    nodes::{Node, until},
     support::{browse, peers},
-    tox::{Network, contact, contacts, conversation, follow_each_other, send, wait},
+    tox::{
+        CallSocket, Network, Toxic, contact, contacts, conversation, follow_each_other, last,
+        noise, online, received, send, send_file, wait,
+    },
 };
 
 #[test]
@@ -13,9 +21,7 @@ fn mutual_follows_connect_and_no_crash_loses_or_doubles_a_message() {
     let network = Network::start();
     let (mut ada, mut bea) = (network.node("Ada"), network.node("Bea"));
     follow_each_other(&ada, &bea);
-    wait("presence", || {
-        contact(&ada, "online") == true && contact(&bea, "online") == true
-    });
+    online(&[&ada, &bea]);
     let mut texts = vec!["\"ü\"".repeat(2_000)];
     send(&ada, &bea.account, &texts[0]);
     until("the receipt", || {
@@ -55,7 +61,7 @@ fn mutual_follows_connect_and_no_crash_loses_or_doubles_a_message() {
 }
 
 #[test]
-fn toxic_exchanges_requests_and_text_with_a_node() {
+fn toxic_exchanges_requests_text_files_and_calls_with_a_node() {
     let network = Network::start();
     let (ada, toxic) = (network.node("Ada"), network.toxic());
     let published = || ada.place.json(&["profile"]).to_string();
@@ -81,7 +87,7 @@ fn toxic_exchanges_requests_and_text_with_a_node() {
     until("the name", || contact(&ada, "display_name") == "Tom");
     until("the chat window", || {
         toxic.tmux(&["send-keys", "C-p"]);
-        std::thread::sleep(std::time::Duration::from_millis(300));
+        std::thread::sleep(Duration::from_millis(300));
         toxic.screen().contains("the end")
     });
     assert!(toxic.screen().contains("Ada"));
@@ -93,6 +99,149 @@ fn toxic_exchanges_requests_and_text_with_a_node() {
         conversation(&ada, &key, "from"),
         [ada.account.as_str(), &key]
     );
+    files_with_toxic(&network, &toxic, (&ada, &key));
+    calls_with_toxic(&toxic, (&ada, &key));
+}
+
+fn files_with_toxic(network: &Network, toxic: &Toxic<'_>, (ada, key): (&Node, &str)) {
+    let (folder, bytes) = (network.0.folder.path(), noise(3_000_000));
+    fs::write(folder.join("from-tom.bin"), &bytes).unwrap();
+    toxic.enter("/sendfile from-tom.bin");
+    assert!(received(ada, key, "from-tom.bin") == bytes);
+    for (name, command, status) in [
+        ("unwanted.bin", "/cancel in", "declined"),
+        ("from-ada.bin", "/savefile", "delivered"),
+    ] {
+        send_file(ada, key, name, &bytes);
+        toxic.shows(name);
+        let screen = toxic.screen();
+        toxic.enter(&format!(
+            "{command} {}",
+            &screen.rsplit_once("/savefile ").unwrap().1[..1]
+        ));
+        wait(status, || last(ada, key)["status"] == status);
+    }
+    until("toxic's copy", || {
+        fs::read(folder.join("from-ada.bin")).unwrap() == bytes
+    });
+}
+
+fn calls_with_toxic(toxic: &Toxic<'_>, (ada, key): (&Node, &str)) {
+    let mut socket = CallSocket::open(ada);
+    socket.act("call", key);
+    toxic.shows("Incoming audio call");
+    toxic.enter("/answer");
+    socket.reports("active");
+    toxic.shows("Call started");
+    toxic.enter("/hangup");
+    socket.reports("completed");
+    toxic.enter("/call");
+    socket.reports("ringing");
+    socket.act("answer", "");
+    socket.reports("active");
+    // A call ends with its client.
+    drop(socket);
+    until("the record", || {
+        conversation(ada, key, "text").ends_with(&["Call".to_owned(), "Call".to_owned()])
+    });
+}
+
+#[test]
+fn a_large_file_waits_for_consent_and_resumes_after_kill_9() {
+    let network = Network::start();
+    let (ada, mut bea, bytes) = (network.node("Ada"), network.node("Bea"), noise(60_000_000));
+    follow_each_other(&ada, &bea);
+    online(&[&ada, &bea]);
+    send_file(&ada, &bea.account, "large.bin", &bytes);
+    until("the offer", || {
+        last(&bea, &ada.account)["file"]["state"] == "offered"
+    });
+    let id = conversation(&bea, &ada.account, "id").remove(0);
+    assert!(
+        bea.place
+            .run(&["message", "save", &ada.account, &id])
+            .refused(1)
+            .contains("not on this device")
+    );
+    bea.place
+        .run(&["message", "download", &ada.account, &id])
+        .ok();
+    let transferred = |node: &Node, with: &str| last(node, with)["file"]["transferred"].as_u64();
+    until("progress", || {
+        transferred(&bea, &ada.account) > Some(2_000_000)
+    });
+    let before = transferred(&bea, &ada.account);
+    bea.kill();
+    assert!(transferred(&ada, &bea.account) > Some(0));
+    assert_eq!(last(&bea, &ada.account)["file"]["state"], "downloading");
+    bea.start();
+    let mut first = None;
+    wait("the transfer", || {
+        first = transferred(&bea, &ada.account);
+        first.is_some()
+    });
+    assert!(first >= before, "{first:?} {before:?}");
+    assert!(received(&bea, &ada.account, "large.bin") == bytes);
+    until("the cleanup", || {
+        fs::read_dir(bea.place.home().join("downloads"))
+            .unwrap()
+            .count()
+            == 0
+    });
+}
+
+#[test]
+fn bad_text_packets_and_files_from_a_contact_are_cleaned_or_refused() {
+    let network = Network::start();
+    let ada = network.node("Ada");
+    let id = || ada.place.json(&["message", "status"])["tox_id"].clone();
+    until("the Tox ID", || id().is_string());
+    let mut client = Command::new("python3");
+    client.args([
+        "-B",
+        "-c",
+        include_str!("peers/rude_tox.py"),
+        &network.0.address(),
+        id().as_str().unwrap(),
+    ]);
+    let mut client = client.env("PYTHONPATH", BARE_TOX).spawn().unwrap();
+    wait("the request", || contact(&ada, "state") == "incoming");
+    let key = contact(&ada, "id").as_str().unwrap().to_owned();
+    ada.place.run(&["message", "accept", &key]).ok();
+    assert_eq!(received(&ada, &key, "authorized_keys"), b"x".repeat(5_000));
+    send(&ada, &key, "done");
+    assert!(client.wait().unwrap().success());
+    assert_eq!(
+        conversation(&ada, &key, "text"),
+        ["a\u{fffd}b", "authorized_keys", "done"]
+    );
+}
+
+#[test]
+fn a_corrupt_profile_is_ignored_and_the_tox_id_stays() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("tox.profile");
+    let start = || {
+        let config = Config {
+            secret: [7; 32],
+            profile: Some(path.clone()),
+            nodes: Vec::new(),
+            local: true,
+        };
+        let (report, events) = mpsc::channel();
+        let _helper = Supervisor::start(
+            env!("CARGO_BIN_EXE_ourspace").into(),
+            config,
+            move |event| drop(report.send(event)),
+        );
+        [(); 2].map(|()| events.recv_timeout(Duration::from_secs(60)).unwrap())
+    };
+    let fresh = start();
+    assert!(matches!(fresh[1], ToxEvent::Started(_)));
+    for damaged in [Vec::new(), noise(4_000)] {
+        fs::write(&path, damaged).unwrap();
+        assert_eq!(start(), fresh);
+    }
 }
 
 #[test]

@@ -10,6 +10,7 @@
 
 pub mod account;
 pub mod announcement;
+pub mod call;
 pub mod carrier;
 pub mod cbor;
 mod compat;

@@ -33,10 +33,20 @@ CREATE TABLE message (
     via_tox INTEGER NOT NULL,
     status INTEGER NOT NULL,
     text TEXT NOT NULL,
+    -- With a file, the text is its name. The CID is that of its ciphertext.
+    file_size INTEGER,
+    file_state INTEGER,
+    file_cid BLOB,
+    file_key BLOB,
+    -- The outcome of a call; 0 if it was missed.
+    call INTEGER,
+    call_seconds INTEGER,
     UNIQUE (id, peer, outgoing)
 ) STRICT;
 CREATE INDEX message_date ON message (peer, date, id) WHERE text <> '';
 CREATE INDEX message_unread ON message (peer, number) WHERE text <> '' AND NOT outgoing;
+CREATE INDEX message_wanted_file ON message (number) WHERE file_state = 1;
+CREATE INDEX message_stored_file ON message (file_cid) WHERE file_state = 2;
 
 -- The messages that a device of `recipient` still lacks. The user's own account is a recipient too.
 CREATE TABLE message_outbox (

@@ -44,6 +44,7 @@ pub use private::{
     files::PrivateFile,
     items::{PrivateItem, Relay},
     keys::{Recipient, SendingKey},
+    message_body::{CallOutcome, CallRecord, FileState, MessageBody, MessageFile},
     messages::{Delivery, Pending, StoredMessage},
     notices::PrivateNotice,
 };

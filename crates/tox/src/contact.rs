@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, VecDeque};
 
 use ourspace_protocol::{seams::ToxEvent, tox::ToxKey};
 
-use crate::ffi::{FriendEvent, Instance};
+use crate::{
+    ffi::{FriendEvent, Instance},
+    transfers::Transfers,
+};
 
 /// The custom lossless packet ID of OurSpace.
 const PACKET_ID: u8 = 171;
@@ -34,6 +37,7 @@ struct Connection {
     receipts: BTreeMap<u32, i64>,
     /// The fragments so far, cut off after the limit.
     incoming: Vec<u8>,
+    transfers: Transfers,
 }
 
 impl Contact {
@@ -48,6 +52,10 @@ impl Contact {
 
     pub(crate) fn is_online(&self) -> bool {
         self.connection.is_some()
+    }
+
+    pub(crate) fn transfers(&mut self) -> Option<&mut Transfers> {
+        Some(&mut self.connection.as_mut()?.transfers)
     }
 
     fn queue(&mut self) -> Option<&mut VecDeque<Part>> {

@@ -1,13 +1,14 @@
-//! The helper process. Its first input line is a [`Config`], and the others are commands. It prints
-//! events, and an empty line as a heartbeat. It exits when its input ends.
+//! The helper process. Its first input is a [`Config`], and the others are commands. Its outputs are
+//! optional events, with `None` as a heartbeat. It exits when its input ends.
 
 use std::{
     collections::BTreeMap,
-    fs,
-    io::{self, BufRead as _, Write as _},
+    fs::{self, File},
+    io::{self, Write as _},
     net::{SocketAddr, ToSocketAddrs as _},
+    os::fd::AsFd as _,
     path::Path,
-    sync::mpsc::{self, RecvTimeoutError, Sender},
+    sync::mpsc::{self, RecvTimeoutError, SyncSender},
     thread,
     time::{Duration, Instant},
 };
@@ -15,28 +16,35 @@ use std::{
 use ourspace_protocol::{
     feed::clean,
     hash::sha256,
-    seams::{ToxCommand, ToxContact, ToxEvent},
+    seams::{CallEvent, ToxCommand, ToxContact, ToxEvent},
     tox::ToxKey,
 };
 
 use crate::{
+    call::Calls,
     config::{BootstrapNode, Config},
     contact::Contact,
     ffi::{Api, Callback, Instance},
+    pipe,
 };
 
 /// The only argument with which the program runs as the helper.
 pub const ARGUMENT: &str = "tox-helper";
 
-/// The library has no socket to wait on, so these polling intervals bound the latency: in a
-/// conversation, with a contact online, and otherwise.
-const INTERVALS: [Duration; 3] = [
+/// The library has no socket to wait on, so these polling intervals bound the latency: while a
+/// file moves, in a conversation or call, with a contact online, and otherwise.
+const INTERVALS: [Duration; 4] = [
+    Duration::from_millis(1),
     Duration::from_millis(5),
     Duration::from_millis(25),
     Duration::from_millis(50),
 ];
 /// A conversation lasts this long after its last message.
 const CONVERSATION: Duration = Duration::from_secs(30);
+/// A transfer counts as moving for this long after a chunk.
+const TRANSFER: Duration = Duration::from_millis(500);
+/// The most commands that wait to be read.
+const INPUTS: usize = 32;
 const HEARTBEAT: Duration = Duration::from_secs(2);
 /// How often the bootstrap nodes are tried while the client is offline.
 const BOOTSTRAP: Duration = Duration::from_secs(5);
@@ -57,8 +65,14 @@ struct Helper<'a> {
     config: Config,
     contacts: BTreeMap<ToxKey, Contact>,
     nodes: Vec<(SocketAddr, ToxKey)>,
+    calls: Calls,
     online: bool,
+    timers: Timers,
+}
+
+struct Timers {
     active_until: Instant,
+    transfer_until: Instant,
     next_bootstrap: Instant,
     next_heartbeat: Instant,
     next_save: Instant,
@@ -73,15 +87,14 @@ pub fn run() -> io::Result<()> {
         return report(&ToxEvent::Missing);
     };
     report(&ToxEvent::Loaded(api.version()))?;
-    let Some(line) = io::stdin().lines().next().transpose()? else {
+    let Some(config) = pipe::read(&mut io::stdin()) else {
         return Ok(());
     };
-    let mut helper = Helper::start(&api, serde_json::from_str(&line)?)?;
-    let (sender, inputs) = mpsc::channel();
+    let mut helper = Helper::start(&api, config)?;
+    let (sender, inputs) = mpsc::sync_channel(INPUTS);
     resolve(helper.config.nodes.clone(), sender.clone());
     thread::spawn(move || {
-        let lines = io::stdin().lock().lines().map_while(Result::ok);
-        let commands = lines.filter_map(|line| serde_json::from_str(&line).ok());
+        let commands = std::iter::from_fn(|| pipe::read(&mut io::stdin()));
         let mut inputs = commands.map(Input::Command).chain([Input::End]);
         drop(inputs.try_for_each(|input| sender.send(input)));
     });
@@ -89,7 +102,7 @@ pub fn run() -> io::Result<()> {
         let deadline = Instant::now() + helper.iterate()?;
         while let Some(wait) = deadline.checked_duration_since(Instant::now()) {
             match inputs.recv_timeout(wait) {
-                Ok(Input::Command(command)) => helper.obey(command),
+                Ok(Input::Command(command)) => helper.obey(command)?,
                 Ok(Input::Nodes(nodes)) => helper.nodes = nodes,
                 Err(RecvTimeoutError::Timeout) => {}
                 Ok(Input::End) | Err(RecvTimeoutError::Disconnected) => return helper.save(),
@@ -99,11 +112,16 @@ pub fn run() -> io::Result<()> {
 }
 
 fn report(event: &ToxEvent) -> io::Result<()> {
-    writeln!(io::stdout(), "{}", serde_json::to_string(event)?)
+    write(Some(event))
+}
+
+/// Bypasses the line buffer of the standard output.
+fn write(event: Option<&ToxEvent>) -> io::Result<()> {
+    File::from(io::stdout().as_fd().try_clone_to_owned()?).write_all(&pipe::encode(&event)?)
 }
 
 /// Looks host names up in a thread, because the library would block on them.
-fn resolve(nodes: Vec<BootstrapNode>, inputs: Sender<Input>) {
+fn resolve(nodes: Vec<BootstrapNode>, inputs: SyncSender<Input>) {
     let addresses = |node: &BootstrapNode| {
         let (found, key) = ((node.host.as_str(), node.port).to_socket_addrs(), node.key);
         found
@@ -119,6 +137,15 @@ fn resolve(nodes: Vec<BootstrapNode>, inputs: Sender<Input>) {
             thread::sleep(RESOLVE);
         }
     });
+}
+
+fn by_number(
+    contacts: &mut BTreeMap<ToxKey, Contact>,
+    number: u32,
+) -> Option<(&ToxKey, &mut Contact)> {
+    contacts
+        .iter_mut()
+        .find(|(_, contact)| contact.number == number)
 }
 
 /// Precedes the profile in its file. The library never sees one that is damaged, or of another key.
@@ -149,10 +176,14 @@ impl<'a> Helper<'a> {
                 .collect(),
             nodes: Vec::new(),
             online: false,
-            active_until: now,
-            next_bootstrap: now + profile.map_or(Duration::ZERO, |_| REMEMBERED_FIRST),
-            next_heartbeat: now,
-            next_save: now + SAVE,
+            calls: Calls::default(),
+            timers: Timers {
+                active_until: now,
+                transfer_until: now,
+                next_bootstrap: now + profile.map_or(Duration::ZERO, |_| REMEMBERED_FIRST),
+                next_heartbeat: now,
+                next_save: now + SAVE,
+            },
             tox,
             config,
         })
@@ -167,39 +198,55 @@ impl<'a> Helper<'a> {
                     event,
                     ToxEvent::Text(..) | ToxEvent::Packet(..) | ToxEvent::Typing(_, true)
                 ) {
-                    self.active_until = now + CONVERSATION;
+                    self.timers.active_until = now + CONVERSATION;
                 }
                 report(&event)?;
             }
         }
-        self.contacts
-            .values_mut()
-            .for_each(|contact| contact.flush(&self.tox));
+        self.flush(now)?;
         if self.online != self.tox.is_online() {
             self.online = !self.online;
             report(&ToxEvent::Online(self.online))?;
         }
-        if !self.online && !self.nodes.is_empty() && now >= self.next_bootstrap {
-            self.next_bootstrap = now + BOOTSTRAP;
+        if !self.online && !self.nodes.is_empty() && now >= self.timers.next_bootstrap {
+            self.timers.next_bootstrap = now + BOOTSTRAP;
             self.nodes
                 .iter()
                 .for_each(|(address, key)| self.tox.bootstrap(*address, *key));
         }
-        if now >= self.next_heartbeat {
-            self.next_heartbeat = now + HEARTBEAT;
-            writeln!(io::stdout())?;
+        if now >= self.timers.next_heartbeat {
+            self.timers.next_heartbeat = now + HEARTBEAT;
+            write(None)?;
         }
-        if now >= self.next_save {
-            self.next_save = now + SAVE;
+        if now >= self.timers.next_save {
+            self.timers.next_save = now + SAVE;
             // A full disk must not end conversations.
             drop(self.save());
         }
-        let [active, connected, idle] = INTERVALS;
+        let [transfer, active, connected, idle] = INTERVALS;
         Ok(match self.contacts.values().any(Contact::is_online) {
-            true if now < self.active_until => active,
+            true if now < self.timers.transfer_until => transfer,
+            true if now < self.timers.active_until || self.calls.is_active() => active,
             true => connected,
             false => idle,
         })
+    }
+
+    fn flush(&mut self, now: Instant) -> io::Result<()> {
+        for (key, contact) in &mut self.contacts {
+            contact.flush(&self.tox);
+            let friend = (&self.tox, contact.number);
+            for (id, event) in contact
+                .transfers()
+                .into_iter()
+                .flat_map(|all| all.flush(friend, now))
+            {
+                report(&ToxEvent::File(*key, id, event))?;
+            }
+        }
+        self.calls
+            .flush(&self.tox)
+            .map_or(Ok(()), |event| report(&event))
     }
 
     fn event(&mut self, callback: Callback) -> Option<ToxEvent> {
@@ -209,16 +256,24 @@ impl<'a> Helper<'a> {
                 String::from_utf8_lossy(&text).into_owned(),
             )),
             Callback::Friend(number, event) => {
-                let (key, contact) = self
-                    .contacts
-                    .iter_mut()
-                    .find(|(_, contact)| contact.number == number)?;
+                let (key, contact) = by_number(&mut self.contacts, number)?;
                 contact.handle(*key, event)
             }
+            Callback::File(number, file, callback) => {
+                self.timers.transfer_until = Instant::now() + TRANSFER;
+                let (_, contact) = by_number(&mut self.contacts, number)?;
+                contact
+                    .transfers()?
+                    .handle((&self.tox, number), file, callback);
+                None
+            }
+            Callback::Av(number, callback) => self
+                .calls
+                .handle(*by_number(&mut self.contacts, number)?.0, callback),
         }
     }
 
-    fn obey(&mut self, command: ToxCommand) {
+    fn obey(&mut self, command: ToxCommand) -> io::Result<()> {
         match command {
             ToxCommand::Contacts(wanted) => self.set_contacts(&wanted),
             ToxCommand::Name(mut name) => {
@@ -236,14 +291,30 @@ impl<'a> Helper<'a> {
                     self.tox.set_typing(contact.number, typing);
                 }
             }
+            ToxCommand::File(key, id, command) => {
+                if let Some(contact) = self.contacts.get_mut(&key) {
+                    let friend = (&self.tox, contact.number);
+                    if let Some(transfers) = contact.transfers() {
+                        transfers.obey(friend, id, command);
+                    }
+                }
+            }
+            ToxCommand::Call(key, command) => {
+                let friend = self.contacts.get(&key).map(|contact| (key, contact.number));
+                if !friend.is_some_and(|friend| self.calls.obey(&self.tox, friend, command)) {
+                    report(&ToxEvent::Call(key, CallEvent::Failed))?;
+                }
+            }
+            ToxCommand::Media(frame) => self.calls.send(&self.tox, frame),
         }
+        Ok(())
     }
 
     fn send(&mut self, key: ToxKey, queue: impl FnOnce(&mut Contact)) {
         if let Some(contact) = self.contacts.get_mut(&key) {
             queue(contact);
             contact.flush(&self.tox);
-            self.active_until = Instant::now() + CONVERSATION;
+            self.timers.active_until = Instant::now() + CONVERSATION;
         }
     }
 
@@ -259,6 +330,7 @@ impl<'a> Helper<'a> {
             });
             if !stays {
                 self.tox.remove(contact.number);
+                self.calls.forget(*key);
             }
             stays
         });

@@ -2,12 +2,13 @@
 
 use std::{
     env,
-    io::{self, BufRead as _, BufReader, Read as _, Write as _},
+    io::{self, BufReader, Write as _},
     os::unix::process::CommandExt as _,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     sync::{
         Arc, Condvar, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicUsize, Ordering},
         mpsc::{self, Receiver, Sender},
     },
     thread::{self, JoinHandle},
@@ -16,7 +17,7 @@ use std::{
 
 use ourspace_protocol::seams::{Tox, ToxCommand, ToxEvent};
 
-use crate::{config::Config, ffi::LIBRARY_VARIABLE, helper};
+use crate::{config::Config, ffi::LIBRARY_VARIABLE, helper, pipe};
 
 /// A helper that is silent for this long is killed.
 const WATCHDOG: Duration = Duration::from_secs(10);
@@ -24,13 +25,31 @@ const WATCHDOG: Duration = Duration::from_secs(10);
 /// library is missing.
 const FIRST_DELAY: Duration = Duration::from_millis(500);
 const LAST_DELAY: Duration = Duration::from_secs(60);
-/// The longest line from the helper: the largest packet, fully escaped.
-const MAX_LINE: u64 = 512 * 1024;
+/// Video, and then audio, is dropped while this many bytes wait for the helper.
+const VIDEO_BACKLOG: usize = 1 << 20;
+const AUDIO_BACKLOG: usize = 16 << 20;
+
+/// The queue of the helper's standard input.
+#[derive(Debug)]
+struct Input {
+    messages: Sender<Vec<u8>>,
+    backlog: Arc<AtomicUsize>,
+}
+
+impl Input {
+    fn send(&self, message: Vec<u8>, max_backlog: usize) {
+        if self.backlog.load(Ordering::Relaxed) < max_backlog {
+            self.backlog.fetch_add(message.len(), Ordering::Relaxed);
+            // The helper has died, which is reported as an event.
+            drop(self.messages.send(message));
+        }
+    }
+}
 
 #[derive(Debug, Default)]
 struct State {
     /// The input of the running helper.
-    input: Option<Sender<String>>,
+    input: Option<Input>,
     stopping: bool,
 }
 
@@ -65,11 +84,13 @@ impl Supervisor {
 
 impl Tox for Supervisor {
     fn send(&self, command: ToxCommand) {
-        if let (Some(input), Ok(line)) =
-            (&self.shared.state().input, serde_json::to_string(&command))
-        {
-            // The helper has died, which is reported as an event.
-            drop(input.send(line));
+        let max_backlog = match &command {
+            ToxCommand::Media(frame) if frame.is_video() => VIDEO_BACKLOG,
+            ToxCommand::Media(_) => AUDIO_BACKLOG,
+            _ => usize::MAX,
+        };
+        if let (Ok(message), Some(input)) = (pipe::encode(&command), &self.shared.state().input) {
+            input.send(message, max_backlog);
         }
     }
 }
@@ -117,17 +138,17 @@ impl Shared {
 
     /// Runs one helper to its end, and returns whether the library is missing.
     fn run(&self, program: &Path, config: &Config, report: &dyn Fn(ToxEvent)) -> io::Result<bool> {
-        let first = serde_json::to_string(config)?;
+        let first = pipe::encode(config)?;
         let mut child = command(program).stdin(Stdio::piped()).spawn()?;
-        let (input, lines) = connect(&mut child);
-        drop(input.send(first));
+        let (input, events) = connect(&mut child);
+        input.send(first, usize::MAX);
         {
             let mut state = self.state();
             state.input = Some(input).filter(|_| !state.stopping);
         }
         let mut is_missing = false;
-        while let Ok(line) = lines.recv_timeout(WATCHDOG) {
-            if let Ok(event) = serde_json::from_str(&line) {
+        while let Ok(output) = events.recv_timeout(WATCHDOG) {
+            if let Some(event) = output {
                 is_missing |= event == ToxEvent::Missing;
                 report(event);
             }
@@ -149,34 +170,33 @@ fn command(program: &Path) -> Command {
     command
 }
 
-/// Starts the threads that write and read a child's lines.
-fn connect(child: &mut Child) -> (Sender<String>, Receiver<String>) {
-    let ((input, commands), (output, lines)) = (mpsc::channel::<String>(), mpsc::sync_channel(16));
+/// Starts the threads that write and read a child's messages.
+fn connect(child: &mut Child) -> (Input, Receiver<Option<ToxEvent>>) {
+    let ((messages, commands), (output, events)) =
+        (mpsc::channel::<Vec<u8>>(), mpsc::sync_channel(16));
+    let backlog = Arc::new(AtomicUsize::new(0));
     if let (Some(mut stdin), Some(stdout)) = (child.stdin.take(), child.stdout.take()) {
+        let backlog = Arc::clone(&backlog);
         thread::spawn(move || {
-            commands
-                .iter()
-                .try_for_each(|line| stdin.write_all((line + "\n").as_bytes()))
+            commands.iter().try_for_each(|message| {
+                backlog.fetch_sub(message.len(), Ordering::Relaxed);
+                stdin.write_all(&message)
+            })
         });
         thread::spawn(move || {
-            let (mut stdout, mut line) = (BufReader::new(stdout), String::new());
-            while (&mut stdout)
-                .take(MAX_LINE)
-                .read_line(&mut line)
-                .is_ok_and(|read| read > 0)
-                && output.send(std::mem::take(&mut line)).is_ok()
-            {}
+            let mut stdout = BufReader::new(stdout);
+            while pipe::read(&mut stdout).is_some_and(|event| output.send(event).is_ok()) {}
         });
     }
-    (input, lines)
+    (Input { messages, backlog }, events)
 }
 
 /// The version of the installed library, from a helper that exits at once.
 #[must_use]
 pub fn probe(program: &Path) -> Option<[u32; 3]> {
     let output = command(program).stdin(Stdio::null()).output().ok()?;
-    match serde_json::from_slice(&output.stdout).ok()? {
-        ToxEvent::Loaded(version) => Some(version),
+    match pipe::read(&mut output.stdout.as_slice())? {
+        Some(ToxEvent::Loaded(version)) => Some(version),
         _ => None,
     }
 }

@@ -82,11 +82,30 @@ async function newer() {
 function parts(page) {
   for (const part of page ? all("[data-part]") : []) {
     const fresh = $(`[data-part=${part.dataset.part}]`, page);
+    if (fresh && "keyed" in part.dataset) {
+      patch(part, fresh);
+      continue;
+    }
     if (!fresh || fresh.outerHTML === part.outerHTML || busy(part) || $("details[open]:not(.far)", part)) continue;
     unfold(part, fresh);
     part.replaceWith(fresh);
     ready(fresh);
   }
+}
+
+// Replaces only the children that have changed, so that images do not reload and players keep playing.
+function patch(part, fresh) {
+  const old = new Map([...part.children].map((child) => [child.id, child]));
+  let last;
+  for (const child of [...fresh.children]) {
+    const shown = old.get(child.id);
+    old.delete(child.id);
+    const keeps = shown && (shown.outerHTML === child.outerHTML || inUse(shown));
+    if (!shown) last ? last.after(child) : part.prepend(child);
+    else if (!keeps) replace(shown, child);
+    last = keeps ? shown : child;
+  }
+  for (const gone of old.values()) gone.remove();
 }
 
 // A thread: its parts are asked for anew, and what is the same in them stays.

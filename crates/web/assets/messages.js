@@ -1,4 +1,4 @@
-// Sends a message without leaving the page, and reports typing. Enter sends; Shift+Enter adds a line.
+// Sends messages and files without leaving the page, and reports typing. Enter sends; Shift+Enter adds a line.
 import { say, why } from "./app.js";
 
 const TYPING_INTERVAL_MS = 2000;
@@ -9,17 +9,28 @@ let sending = Promise.resolve();
 let nextTyping = 0;
 
 /**
+ * Submits a form's data, and returns whether that worked.
+ * @param {string} url
+ * @param {FormData | URLSearchParams} body
+ */
+async function post(url, body) {
+  try {
+    const response = await fetch(url, { method: "POST", headers, body });
+    if (!response.ok) throw new Error(await response.text());
+    return true;
+  } catch (error) {
+    say(why(error));
+    return false;
+  }
+}
+
+/**
  * Sends one text, and puts it back into the field if that fails.
  * @param {string} text
  */
 async function send(text) {
-  try {
-    const response = await fetch(form.action, { method: "POST", headers, body: new URLSearchParams({ text }) });
-    if (!response.ok) throw new Error(await response.text());
-  } catch (error) {
-    input.value = [text, input.value].filter(Boolean).join("\n");
-    say(why(error));
-  }
+  if (await post(form.action, new URLSearchParams({ text }))) return;
+  input.value = [text, input.value].filter(Boolean).join("\n");
 }
 
 form.addEventListener("submit", (event) => {
@@ -41,4 +52,36 @@ input.addEventListener("input", () => {
   if (Date.now() < nextTyping) return;
   nextTyping = Date.now() + TYPING_INTERVAL_MS;
   fetch(`${form.action}/typing`, { method: "POST", headers }).catch(() => {});
+});
+
+const attach = /** @type {HTMLFormElement} */ (document.querySelector("#attach"));
+const picker = /** @type {HTMLInputElement} */ (attach.querySelector("[type=file]"));
+
+attach.addEventListener("submit", async (event) => {
+  event.preventDefault();
+  const [body, button] = [new FormData(attach), /** @type {HTMLButtonElement} */ (attach.querySelector("button"))];
+  button.disabled = true;
+  // One request for each file leaves only those that were not sent in the field.
+  for (const file of [...(picker.files ?? [])]) {
+    body.set("file", file);
+    if (!(await post(attach.action, body))) break;
+    const rest = new DataTransfer();
+    for (const other of [...(picker.files ?? [])].slice(1)) rest.items.add(other);
+    picker.files = rest.files;
+  }
+  button.disabled = false;
+});
+
+document.querySelector(".chat")?.addEventListener("submit", (event) => {
+  event.preventDefault();
+  const bubble = /** @type {HTMLFormElement} */ (event.target);
+  const { name, value } = /** @type {HTMLButtonElement} */ (/** @type {SubmitEvent} */ (event).submitter);
+  post(bubble.action, new URLSearchParams({ [name]: value }));
+});
+
+document.querySelector(".calls")?.removeAttribute("hidden");
+const notify = /** @type {HTMLButtonElement} */ (document.querySelector("#notify"));
+notify.hidden = globalThis.Notification?.permission !== "default";
+notify.addEventListener("click", async () => {
+  notify.hidden = (await Notification.requestPermission()) !== "default";
 });

@@ -19,7 +19,7 @@ const JS: &str = "text/javascript; charset=utf-8";
 const SVG: &str = "image/svg+xml";
 
 /// Each by its name, with its type.
-static FILES: [(&str, &str, &[u8]); 12] = [
+static FILES: [(&str, &str, &[u8]); 16] = [
     ("app.css", CSS, include_bytes!("../assets/app.css")),
     ("app.js", JS, include_bytes!("../assets/app.js")),
     ("live.js", JS, include_bytes!("../assets/live.js")),
@@ -28,6 +28,18 @@ static FILES: [(&str, &str, &[u8]); 12] = [
     ("scan.js", JS, include_bytes!("../assets/scan.js")),
     ("wallet.js", JS, include_bytes!("../assets/wallet.js")),
     ("messages.js", JS, include_bytes!("../assets/messages.js")),
+    ("ring.js", JS, include_bytes!("../assets/ring.js")),
+    ("call.js", JS, include_bytes!("../assets/call.js")),
+    (
+        "call-media.js",
+        JS,
+        include_bytes!("../assets/call-media.js"),
+    ),
+    (
+        "call-audio.js",
+        JS,
+        include_bytes!("../assets/call-audio.js"),
+    ),
     ("pay.js", JS, include_bytes!("../assets/pay.js")),
     (
         "reader/ethereum.js",

@@ -13,8 +13,11 @@ use crate::{
     state::AppState,
 };
 
-use axum::http::{HeaderValue, header::CACHE_CONTROL};
-use ourspace_node::{api::EncryptedFile, friends::DecryptingStream};
+use axum::http::{
+    HeaderValue,
+    header::{CACHE_CONTROL, CONTENT_DISPOSITION},
+};
+use ourspace_node::{api::EncryptedFile, friends::DecryptingStream, messages::OpenFile};
 
 /// Answers with a media file of an account, or with a range of it. Files of friends-only posts are
 /// found only if `private`.
@@ -83,6 +86,39 @@ async fn decrypted(app: &AppState, file: EncryptedFile, path: String, request: &
     response
         .headers_mut()
         .insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response
+}
+
+/// The path that gives a file of a message its media type. Only images, audio and video have one.
+pub(crate) fn media_path(name: &str) -> String {
+    let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
+    format!(
+        "media/file.{}",
+        extension.to_ascii_lowercase().replace("jpeg", "jpg")
+    )
+}
+
+/// Answers with the file of a message, or with a range of it.
+pub(crate) fn of_message(file: OpenFile, request: &Parts) -> Response {
+    let name: String = url::form_urlencoded::byte_serialize(file.name.as_bytes()).collect();
+    let resource = Resource {
+        path: media_path(&file.name),
+        cid: file.ciphertext.cid(),
+        immutable: true,
+        content: Content::Encrypted(file.ciphertext, file.cipher),
+    };
+    let mut response = site::found(request, Found::File(resource));
+    let headers = response.headers_mut();
+    let kind = if headers.contains_key(CONTENT_DISPOSITION) {
+        "attachment"
+    } else {
+        "inline"
+    };
+    let name = name.replace('+', "%20").replace('*', "%2A");
+    if let Ok(value) = HeaderValue::try_from(format!("{kind}; filename*=UTF-8''{name}")) {
+        headers.insert(CONTENT_DISPOSITION, value);
+    }
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response
 }
 

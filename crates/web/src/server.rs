@@ -78,7 +78,8 @@ where
         .header_read_timeout(HEADER_TIME)
         .max_headers(HEADERS)
         .max_buf_size(HEADER_BYTES)
-        .serve_connection(TokioIo::new(slot.stream(stream)), service);
+        .serve_connection(TokioIo::new(slot.stream(stream)), service)
+        .with_upgrades();
     let mut connection = pin!(connection);
     let rest = tokio::select! {
         ended = connection.as_mut() => {

@@ -170,6 +170,26 @@ fn tidy(folder: &Path, now: Millis) -> Result<usize, UploadError> {
     Ok(there)
 }
 
+/// Writes a body into an unnamed file, and stops one piece after the limit.
+pub(crate) async fn spool<E: Into<axum::BoxError>>(
+    body: impl futures::Stream<Item = Result<Bytes, E>>,
+    home: &Path,
+    limit: u64,
+) -> io::Result<File> {
+    let (mut body, mut file, mut length) = (std::pin::pin!(body), tempfile::tempfile_in(home)?, 0);
+    while length <= limit
+        && let Some(piece) = body
+            .next()
+            .await
+            .map(|piece| piece.map_err(io::Error::other))
+    {
+        let piece = piece?;
+        length += piece.len() as u64;
+        file = write(file, piece).await?;
+    }
+    Ok(file)
+}
+
 /// Writes a piece in a thread that may wait for the disk.
 pub(crate) async fn write(mut file: File, piece: Bytes) -> io::Result<File> {
     let written = tokio::task::spawn_blocking(move || {

@@ -9,7 +9,7 @@ use ourspace_protocol::{
 use crate::{
     connectivity::Connectivity,
     discovery::Discovery,
-    messages::{ChatStatus, Messenger},
+    messages::{CallError, ChatStatus, Messenger},
     network::{EventBus, Playing, Transfer},
     services::Services,
     webfeeds::Linked,
@@ -103,6 +103,15 @@ pub trait Daemon: Send + Sync + 'static {
     /// The Tox client and the presence of contacts.
     fn chat_status(&self) -> ChatStatus {
         self.messenger().map(Messenger::status).unwrap_or_default()
+    }
+
+    /// Declines or ends the current call. This method blocks briefly.
+    ///
+    /// # Errors
+    /// [`CallError::NoCall`] if there is none.
+    fn hang_up(&self) -> Result<(), CallError> {
+        self.messenger()
+            .map_or(Err(CallError::NoCall), Messenger::hang_up)
     }
 
     /// The daemon's events.

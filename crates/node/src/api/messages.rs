@@ -1,19 +1,22 @@
 //! Direct messages and contacts.
 
-use std::cmp::Reverse;
+use std::{
+    cmp::Reverse,
+    io::{Read, Seek},
+};
 
 use ourspace_protocol::{
     seams::Tox,
     time::Millis,
     tox::{Peer, ToxError, ToxId},
 };
-use ourspace_store::{Contact, ContactState, Writer};
+use ourspace_store::{Contact, ContactState, FileState, MessageBody, StoredMessage, Writer};
 
 use super::{FollowTarget, Node, Snapshot, Wake};
 use crate::{
     messages::{
-        ChatStatus, ContactView, Inputs, MessageError, MessageId, MessageView, contacts, history,
-        service, view,
+        ChatStatus, ContactView, Inputs, MessageError, MessageId, MessageView, OpenFile, contacts,
+        files, history, service, view,
     },
     read::ReadError,
 };
@@ -102,11 +105,69 @@ impl Node {
 
     /// Stores a message, which the daemon delivers. This adds or accepts the contact if necessary.
     pub fn send_message(&self, to: Addressee, text: &str) -> Result<MessageView, MessageError> {
-        let (text, own, now) = (history::checked(text)?, self.account(), self.now());
-        let message = self.with_contact(to, |writer| {
-            Ok(history::send(writer.private(), (own, to.peer), text, now)?)
-        })?;
-        Ok(MessageView::new(own, message))
+        let content = (history::checked(text)?, MessageBody::Text);
+        self.with_contact(to, |writer| self.queue(writer, to.peer, content))
+    }
+
+    /// Like [`send_message`](Self::send_message), with a file. A photo loses its metadata, unless the
+    /// `original` is to be sent.
+    pub fn send_file(
+        &self,
+        to: Addressee,
+        name: &str,
+        input: impl Read + Seek,
+        original: bool,
+    ) -> Result<MessageView, MessageError> {
+        let (stage, body) = files::stage(self.home(), input, original)?;
+        self.with_contact(to, |writer| {
+            writer.keep(stage)?;
+            self.queue(writer, to.peer, (files::name(name), body))
+        })
+    }
+
+    fn queue(
+        &self,
+        writer: &Writer<'_>,
+        peer: Peer,
+        content: (String, MessageBody),
+    ) -> Result<MessageView, MessageError> {
+        let (private, own) = (writer.private(), self.account());
+        let message = history::send(private, (own, peer), content, self.now())?;
+        Ok(MessageView::new(
+            private,
+            own,
+            message,
+            &ChatStatus::default(),
+        )?)
+    }
+
+    /// Starts or cancels the download of a message's file, unless it is complete.
+    pub fn download_file(
+        &self,
+        peer: Peer,
+        id: MessageId,
+        is_wanted: bool,
+    ) -> Result<MessageView, MessageError> {
+        self.change_messages(|writer| {
+            let private = writer.private();
+            let find = || private.message(peer, id)?.ok_or(MessageError::NotFound);
+            let message = find()?;
+            if !files::is_stored(private, message.body.file().ok_or(MessageError::NotFound)?)? {
+                let state = match peer {
+                    _ if is_wanted => FileState::Wanted,
+                    Peer::Account(_) => FileState::Offered,
+                    // Another Tox client cannot be asked for a file.
+                    Peer::Tox(_) => FileState::Failed,
+                };
+                private.set_file_state(message.number, state)?;
+            }
+            Ok(MessageView::new(
+                private,
+                self.account(),
+                find()?,
+                &ChatStatus::default(),
+            )?)
+        })
     }
 
     /// Sends a contact request, or accepts one.
@@ -128,10 +189,14 @@ impl Node {
                 .private()
                 .contact(peer)?
                 .ok_or(MessageError::NotFound)?;
-            match writer.private().delete_messages(peer, only)? {
-                0 if only.is_some() => Err(MessageError::NotFound),
-                _ => Ok(()),
+            let deleted = writer.private().delete_messages(peer, only)?;
+            if deleted.is_empty() && only.is_some() {
+                return Err(MessageError::NotFound);
             }
+            Ok(deleted
+                .into_iter()
+                .flatten()
+                .try_for_each(|cid| writer.release(cid))?)
         })
     }
 
@@ -241,6 +306,7 @@ impl Snapshot<'_> {
         peer: Peer,
         before: Option<MessageId>,
         limit: usize,
+        status: &ChatStatus,
     ) -> Result<Vec<MessageView>, MessageError> {
         let private = self.reader.private()?;
         let before = before
@@ -250,9 +316,34 @@ impl Snapshot<'_> {
             .messages(peer, before.as_ref(), limit)?
             .into_iter()
             .rev();
-        Ok(messages
-            .map(|message| MessageView::new(self.own, message))
-            .collect())
+        Ok(self.message_views(messages, status)?)
+    }
+
+    fn message_views(
+        &self,
+        all: impl IntoIterator<Item = StoredMessage>,
+        status: &ChatStatus,
+    ) -> Result<Vec<MessageView>, ReadError> {
+        let private = self.reader.private()?;
+        all.into_iter()
+            .map(|one| Ok(MessageView::new(private, self.own, one, status)?))
+            .collect()
+    }
+
+    /// The file of a message.
+    pub fn message_file(&self, peer: Peer, id: MessageId) -> Result<OpenFile, MessageError> {
+        let message = self.reader.private()?.message(peer, id)?;
+        let message = message
+            .filter(|one| one.body.file().is_some())
+            .ok_or(MessageError::NotFound)?;
+        files::open(&self.reader, &message)?.ok_or(MessageError::NotDownloaded)
+    }
+
+    /// The missed calls in conversations that have not been read since, latest first.
+    pub fn missed_calls(&self, limit: usize) -> Result<Vec<MessageView>, ReadError> {
+        let mut missed = self.reader.private()?.missed_calls(limit)?;
+        missed.retain(|one| !self.is_hidden(one.peer).unwrap_or(true));
+        self.message_views(missed, &ChatStatus::default())
     }
 
     /// The latest messages that contain all words of a query, in any letter case.
@@ -267,10 +358,7 @@ impl Snapshot<'_> {
             query.split_whitespace().all(|word| text.contains(word))
                 && !self.is_hidden(one.peer).unwrap_or(true)
         })?;
-        Ok(found
-            .into_iter()
-            .map(|message| MessageView::new(self.own, message))
-            .collect())
+        self.message_views(found, &ChatStatus::default())
     }
 
     /// The number of requests and conversations with unread messages.

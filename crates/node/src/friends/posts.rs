@@ -2,8 +2,9 @@
 
 use ourspace_e2ee::{
     Invalid,
+    file::FileKey,
     message::AudienceId,
-    post::{self, FileKey, FileKeys, MAX_PLAINTEXT, Post, PostId, Proof},
+    post::{self, FileKeys, MAX_PLAINTEXT, Post, PostId, Proof},
 };
 use ourspace_protocol::{
     account::Account,

@@ -5,7 +5,8 @@
 
 use ourspace_e2ee::{
     file::Decryptor,
-    post::{self, FileKey, FileKeys, MAX_PLAINTEXT, Post},
+    file::FileKey,
+    post::{self, FileKeys, MAX_PLAINTEXT, Post},
 };
 use ourspace_protocol::time::Millis;
 use ourspace_store::{PrivateFile, PrivateItem, Reader, Stage, StoreError};

@@ -152,12 +152,12 @@ impl Session<'_> {
     }
 
     /// Publishes a new version of such a carrier.
-    pub(crate) fn overwrite(&mut self, id: ItemId, payload: Vec<u8>) -> Result<(), FriendError> {
+    pub(crate) fn overwrite(&mut self, id: ItemId, carrier: &Carrier) -> Result<(), FriendError> {
         let (date, written) = match self.private.carrier((self.own, id))? {
             Some(old) => (old.date, self.now.max(old.written() + 1)),
             None => (self.now, self.now),
         };
-        let item = Carrier::new(payload).to_item(id, date, written);
+        let item = carrier.to_item(id, date, written);
         self.changes.items.push(item.ok_or(Invalid::Format)?);
         self.known.push(id);
         Ok(())

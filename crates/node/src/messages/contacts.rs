@@ -183,3 +183,28 @@ pub(super) fn request(
     }
     Ok(Some(peer))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flood_of_requests_stops_at_the_limit() {
+        let folder = tempfile::tempdir().unwrap();
+        let home = Home::open_or_make(folder.path()).unwrap();
+        let stored = home.store().write(|writer| {
+            let send = |number| request(writer, Account([1; 20]), (ToxKey([number; 32]), "hi"), 5);
+            let mut stored = (0..=255).map(send).collect::<Result<Vec<_>, _>>()?;
+            // Declining one makes room for one more, but not for the declined sender.
+            remove(writer.private(), Peer::Tox(ToxKey([0; 32]))).unwrap();
+            stored.extend([send(0)?, send(200)?, send(201)?]);
+            Ok::<_, StoreError>(stored)
+        });
+        let senders = stored
+            .unwrap()
+            .into_iter()
+            .flatten()
+            .map(|peer| peer.as_bytes()[0]);
+        assert!(senders.eq((0..100).chain([200])));
+    }
+}

@@ -1,6 +1,7 @@
 //! Errors of messages and contacts.
 
-use ourspace_e2ee::chat::MAX_TEXT;
+use ourspace_e2ee::chat::{MAX_FILE, MAX_TEXT};
+use ourspace_media::MediaError;
 use ourspace_protocol::{account::Account, tox::ToxError};
 use ourspace_store::StoreError;
 
@@ -15,6 +16,18 @@ pub enum MessageError {
     /// The text is over the limit.
     #[error("the message is too long ({0} bytes, limit {MAX_TEXT}); split it into several")]
     TooLong(usize),
+    /// The file has no bytes.
+    #[error("the file is empty")]
+    EmptyFile,
+    /// The file is over the limit.
+    #[error("the file is too large (limit {} GiB)", MAX_FILE >> 30)]
+    FileTooLarge,
+    /// The metadata of a photo could not be removed.
+    #[error("could not remove the photo's metadata, but you can send it as the original: {0}")]
+    Photo(MediaError),
+    /// The file has not been downloaded.
+    #[error("this file is not on this device; see `ourspace message download`")]
+    NotDownloaded,
     /// The user's own account or Tox ID, or a web feed.
     #[error("messages can only be sent to another account or Tox ID")]
     NotAPerson,
@@ -41,6 +54,18 @@ pub enum MessageError {
 impl From<StoreError> for MessageError {
     fn from(error: StoreError) -> Self {
         Self::Read(error.into())
+    }
+}
+
+impl From<std::io::Error> for MessageError {
+    fn from(source: std::io::Error) -> Self {
+        let (doing, path) = ("read or write", "the file of a message".into());
+        StoreError::File {
+            doing,
+            path,
+            source,
+        }
+        .into()
     }
 }
 

@@ -1,15 +1,17 @@
 //! Stores new messages and acknowledgements, from the user, from Tox and from feeds.
 
-use ourspace_e2ee::chat::{Batch, DirectMessage, MAX_TEXT, MessageId};
+use ourspace_e2ee::chat::{Batch, DirectMessage, MAX_TEXT, MessageId, SharedFile};
 use ourspace_protocol::{
     account::Account,
     feed::clean,
     time::Millis,
     tox::{Peer, ToxKey},
 };
-use ourspace_store::{ContactState, Delivery, Private, StoreError, StoredMessage, Writer};
+use ourspace_store::{
+    ContactState, Delivery, MessageBody, Private, StoreError, StoredMessage, Writer,
+};
 
-use super::{MessageError, contacts};
+use super::{MessageError, contacts, files};
 use crate::attach::rng;
 
 /// How far a message may be dated ahead of this device's clock.
@@ -20,10 +22,10 @@ pub(super) type Device = (Account, Account);
 
 /// A new message. Its date is after the conversation's last, so that an answer follows its question
 /// even if the clocks differ.
-fn next(
+pub(super) fn next(
     private: Private<'_>,
     peer: Peer,
-    text: String,
+    (text, body): (String, MessageBody),
     now: Millis,
 ) -> Result<StoredMessage, StoreError> {
     let last = private.messages(peer, None, 1)?.pop();
@@ -36,6 +38,7 @@ fn next(
         via_tox: peer.account().is_none(),
         status: Delivery::Waiting,
         text,
+        body,
     })
 }
 
@@ -52,10 +55,10 @@ pub(crate) fn checked(text: &str) -> Result<String, MessageError> {
 pub(crate) fn send(
     private: Private<'_>,
     (own, peer): (Account, Peer),
-    text: String,
+    content: (String, MessageBody),
     now: Millis,
 ) -> Result<StoredMessage, StoreError> {
-    let message = next(private, peer, text, now)?;
+    let message = next(private, peer, content, now)?;
     if let Some(number) = private.put_message(&message)? {
         private.queue_message(peer, number, now)?;
         if peer.account().is_some() && private.chat_devices(own, now)?.len() > 1 {
@@ -76,7 +79,7 @@ pub(super) fn receive_text(
         return Ok(());
     };
     let (message, status) = (
-        next(private, Peer::Tox(key), text, now)?,
+        next(private, Peer::Tox(key), (text, MessageBody::Text), now)?,
         Delivery::Delivered,
     );
     private
@@ -102,6 +105,12 @@ pub(super) fn direct(own: Account, message: &StoredMessage) -> Option<DirectMess
         to,
         date: message.date,
         text: message.text.clone(),
+        file: message.body.file().and_then(|file| {
+            Some(SharedFile {
+                size: file.size,
+                secret: file.secret.clone()?,
+            })
+        }),
     })
 }
 
@@ -130,6 +139,12 @@ pub(super) fn receive(
         } else {
             Delivery::Delivered
         };
+        let (text, body) = match &one.file {
+            Some(file) => {
+                files::incoming(private, peer, (&text, file.size), Some(file.secret.clone()))?
+            }
+            None => (text, MessageBody::Text),
+        };
         let message = StoredMessage {
             number: 0,
             peer,
@@ -139,6 +154,7 @@ pub(super) fn receive(
             via_tox,
             status,
             text,
+            body,
         };
         let is_removed = private
             .contact(peer)?

@@ -1,6 +1,9 @@
 //! The Tox side of the message service: the friend list, presence and the sending window.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use data_encoding::BASE64_NOPAD;
 use ourspace_e2ee::{
@@ -13,7 +16,7 @@ use ourspace_protocol::{
     time::Millis,
     tox::{Peer, ToxId, ToxKey},
 };
-use ourspace_store::{Contact, ContactState, Private, Reader, StoreError};
+use ourspace_store::{Contact, ContactState, Private, Reader, StoreError, StoredMessage};
 
 use super::{
     MessageError,
@@ -39,17 +42,30 @@ pub(super) struct Connection {
     /// When each unacknowledged message was sent.
     in_flight: BTreeMap<i64, Millis>,
     pub(super) is_typing: bool,
+    /// The account that its last packet named.
+    pub(super) account: Option<Account>,
     /// When the user stops counting as typing to this device.
     typing_until: Option<Millis>,
 }
 
 #[derive(Default)]
 pub(super) struct Link {
-    pub(super) tox: Option<Box<dyn Tox>>,
+    pub(super) tox: Option<Arc<dyn Tox>>,
     pub(super) status: ToxStatus,
     /// A key can have several routes, because anyone can publish any Tox ID.
     routes: BTreeMap<ToxKey, Vec<Route>>,
     pub(super) connections: BTreeMap<ToxKey, Connection>,
+}
+
+/// The active contacts, and the user's own account for their other devices.
+fn active_contacts(private: Private<'_>, own: Account) -> Result<Vec<Contact>, StoreError> {
+    let mut all = private.contacts()?;
+    all.retain(|one| one.state.is_active());
+    all.push(Contact {
+        state: ContactState::Mutual,
+        ..Contact::new(Peer::Account(own), 0)
+    });
+    Ok(all)
 }
 
 impl Link {
@@ -59,10 +75,35 @@ impl Link {
         }
     }
 
-    pub(super) fn send_batch(&self, key: ToxKey, account: Account, chat: Batch) {
-        if let Ok(json) = serde_json::to_string(&Packet { account, chat }) {
+    pub(super) fn send_packet(&self, key: ToxKey, packet: &Packet) {
+        if let Ok(json) = serde_json::to_string(packet) {
             self.send(ToxCommand::Packet(key, json));
         }
+    }
+
+    pub(super) fn send_batch(&self, key: ToxKey, own: Account, chat: Batch) {
+        self.send_packet(
+            key,
+            &Packet {
+                chat,
+                ..Packet::new(own)
+            },
+        );
+    }
+
+    /// Names the user's account to an OurSpace device, which needs that for files and calls.
+    pub(super) fn greet(&self, key: ToxKey, own: Account) {
+        if self.routes(key).iter().any(|(_, device)| device.is_some()) {
+            self.send_packet(key, &Packet::new(own));
+        }
+    }
+
+    /// The peer behind a connection: an account that it has named and that has published its key,
+    /// or else a plain Tox contact.
+    pub(super) fn peer_of(&self, key: ToxKey) -> Option<Peer> {
+        let named = self.connections.get(&key)?.account.map(Peer::Account);
+        let mut candidates = named.into_iter().chain([Peer::Tox(key)]);
+        candidates.find(|peer| self.routes(key).iter().any(|route| route.0 == *peer))
     }
 
     pub(super) fn routes(&self, key: ToxKey) -> &[Route] {
@@ -85,17 +126,8 @@ impl Link {
             .map_err(FriendError::from)?;
         let introduction = format!("{REQUEST_PREFIX}{} {name}", BASE64_NOPAD.encode(&signed));
         let mut wanted: BTreeMap<ToxKey, Option<(ToxId, String)>> = BTreeMap::new();
-        let own = Contact {
-            state: ContactState::Mutual,
-            ..Contact::new(Peer::Account(here.own), 0)
-        };
         self.routes.clear();
-        for contact in private
-            .contacts()?
-            .into_iter()
-            .chain([own])
-            .filter(|one| one.state.is_active())
-        {
+        for contact in active_contacts(private, here.own)? {
             let asks = contact.state == ContactState::Added && !contact.confirmed;
             let mut add = |key, device, request: Option<(ToxId, &str)>| {
                 self.routes
@@ -129,6 +161,9 @@ impl Link {
             }
         }
         self.connections.retain(|key, _| wanted.contains_key(key));
+        self.connections
+            .keys()
+            .for_each(|key| self.greet(*key, here.own));
         self.send(ToxCommand::Name(name));
         let wanted = wanted
             .into_iter()
@@ -137,8 +172,13 @@ impl Link {
         Ok(())
     }
 
-    /// Sends each connected device the queued messages that it lacks.
-    pub(super) fn deliver(&mut self, private: Private<'_>, here: Here) -> Result<(), StoreError> {
+    /// Sends each connected device the queued messages that it lacks. Returns the files to offer to
+    /// other Tox clients.
+    pub(super) fn deliver(
+        &mut self,
+        private: Private<'_>,
+        here: Here,
+    ) -> Result<Vec<(ToxKey, StoredMessage)>, StoreError> {
         let (waiting, mut batches) = (private.outbox_recipients()?, Vec::new());
         for (key, connection) in &mut self.connections {
             let mut before = std::mem::take(&mut connection.in_flight);
@@ -146,7 +186,15 @@ impl Link {
             for (peer, device) in routes.filter(|(peer, _)| waiting.contains(peer)) {
                 let mut pending = private.pending_messages(*peer, None)?;
                 pending.retain(|one| device.is_none_or(|device| !one.receipts.contains(&device)));
-                for message in pending.into_iter().take(WINDOW).map(|one| one.message) {
+                // An offer that nobody answers must not hold up text.
+                let (offers, others): (Vec<_>, Vec<_>) = pending
+                    .into_iter()
+                    .map(|one| one.message)
+                    .partition(|one| device.is_none() && one.body.file().is_some());
+                for message in [offers, others]
+                    .into_iter()
+                    .flat_map(|all| all.into_iter().take(WINDOW))
+                {
                     let sent = before
                         .remove(&message.number)
                         .filter(|at| device.is_none() || at + RESEND > here.now);
@@ -157,6 +205,7 @@ impl Link {
                 }
             }
         }
+        let mut offers = Vec::new();
         for (key, message) in batches {
             match history::direct(here.own, &message) {
                 Some(direct) => self.send_batch(
@@ -167,11 +216,12 @@ impl Link {
                         acks: Vec::new(),
                     },
                 ),
+                None if message.body.file().is_some() => offers.push((key, message)),
                 None => self.send(ToxCommand::Text(key, message.number, message.text)),
             }
             self.set_typing(|other, _| other == key, None);
         }
-        Ok(())
+        Ok(offers)
     }
 
     /// Tells a peer's devices that the user is typing.
@@ -229,6 +279,7 @@ impl Link {
             tox: self.status.clone(),
             online: peers(false),
             typing: peers(true),
+            ..ChatStatus::default()
         }
     }
 }

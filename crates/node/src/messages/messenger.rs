@@ -1,17 +1,19 @@
 //! The handle to the daemon's message service, and the state that only the service knows.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Mutex, MutexGuard, PoisonError, mpsc},
 };
 
 use ourspace_protocol::{
+    call::Frame,
     seams::ToxEvent,
     tox::{Peer, ToxId},
 };
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+use super::call_client::{CallAction, CallClient, CallError, CallView, MediaRoute};
 use crate::{
     home::Home,
     identity::{IdentityError, device_key_of},
@@ -71,6 +73,10 @@ pub struct ChatStatus {
     pub online: BTreeSet<Peer>,
     /// Those who are typing.
     pub typing: BTreeSet<Peer>,
+    /// The bytes so far of each running file transfer, by message ID.
+    pub transfers: BTreeMap<String, u64>,
+    /// The current or last call.
+    pub call: Option<CallView>,
 }
 
 #[derive(Debug)]
@@ -79,6 +85,7 @@ pub(crate) enum Input {
     /// The store may have changed.
     Changed,
     Typing(Peer),
+    Call(CallClient, CallAction, mpsc::Sender<Result<(), CallError>>),
     Stop,
 }
 
@@ -92,6 +99,8 @@ pub struct Messenger {
     inputs: mpsc::SyncSender<Input>,
     status: Mutex<ChatStatus>,
     changes: watch::Sender<()>,
+    media: Mutex<Option<MediaRoute>>,
+    has_stopped: watch::Sender<bool>,
 }
 
 impl Messenger {
@@ -105,6 +114,8 @@ impl Messenger {
                 inputs,
                 status,
                 changes,
+                media: Mutex::default(),
+                has_stopped: watch::Sender::new(false),
             },
             Inputs(receiver),
         )
@@ -112,11 +123,58 @@ impl Messenger {
 
     /// Passes on an event of the Tox client. It blocks while the service is behind.
     pub fn report(&self, event: ToxEvent) {
-        drop(self.inputs.send(Input::Tox(event)));
+        match event {
+            ToxEvent::Media(frame) => {
+                if let Some(route) = &*self.media() {
+                    route.receive(frame);
+                }
+            }
+            event => drop(self.inputs.send(Input::Tox(event))),
+        }
+    }
+
+    /// Places, answers, changes or ends a call. It blocks until the service has done so.
+    ///
+    /// # Errors
+    /// [`CallError`]; nothing has changed then.
+    pub fn control_call(&self, client: &CallClient, action: CallAction) -> Result<(), CallError> {
+        let (reply, result) = mpsc::channel();
+        drop(self.inputs.send(Input::Call(client.clone(), action, reply)));
+        result.recv().unwrap_or(Err(CallError::Offline))
+    }
+
+    /// Declines or ends the current call, whichever client has it.
+    ///
+    /// # Errors
+    /// [`CallError::NoCall`] if there is none.
+    pub fn hang_up(&self) -> Result<(), CallError> {
+        self.control_call(&CallClient::new().0, CallAction::HangUp)
+    }
+
+    /// Sends a frame, if this client is in an active call.
+    pub fn send_frame(&self, client: &CallClient, frame: Frame) {
+        if let Some(route) = &*self.media() {
+            route.send(client, frame);
+        }
+    }
+
+    pub(super) fn media(&self) -> MutexGuard<'_, Option<MediaRoute>> {
+        self.media.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Waits for [`stop`](Self::stop).
+    pub async fn stopped(&self) {
+        drop(
+            self.has_stopped
+                .subscribe()
+                .wait_for(|stopped| *stopped)
+                .await,
+        );
     }
 
     /// Ends the service after it has published what is pending. It blocks like [`report`](Self::report).
     pub fn stop(&self) {
+        self.has_stopped.send_replace(true);
         drop(self.inputs.send(Input::Stop));
     }
 

@@ -6,6 +6,10 @@
 //! outbox     writes the outbox carriers, and publishes this device's Tox ID
 //! inbox      reads the outbox carriers and Tox IDs of others
 //! link       the Tox client's friend list, presence and sending window
+//! files      puts the files of messages into the store, and reads them
+//! uploads    sends them over Tox
+//! downloads  receives them over Tox
+//! calls      call signalling; `call_client` is its interface
 //! service    the daemon's loop around all of these
 //! messenger  the handle to that loop
 //! ```
@@ -13,18 +17,25 @@
 //! A message is stored and queued before anything is sent, and stays queued until every device of
 //! its recipient has acknowledged it. Recipients drop duplicates by ID.
 
+mod call_client;
+mod calls;
 pub(crate) mod contacts;
+mod downloads;
 mod error;
+pub(crate) mod files;
 pub(crate) mod history;
 mod inbox;
 mod link;
 mod messenger;
 mod outbox;
 pub(crate) mod service;
+mod uploads;
 pub(crate) mod view;
 
+pub use call_client::{CallAction, CallClient, CallError, CallFrames, CallState, CallView};
 pub use error::MessageError;
+pub use files::OpenFile;
 pub use messenger::{ChatStatus, Inputs, Messenger, ToxState, ToxStatus, tox_secret};
-pub use ourspace_e2ee::chat::{MAX_TEXT, MessageId};
-pub use ourspace_store::{ContactState, Delivery};
-pub use view::{ContactView, MessageView, parse_id};
+pub use ourspace_e2ee::chat::{MAX_FILE, MAX_TEXT, MessageId};
+pub use ourspace_store::{CallOutcome, CallRecord, ContactState, Delivery};
+pub use view::{ContactView, Download, FileView, MessageView, parse_id};

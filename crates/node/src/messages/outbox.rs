@@ -4,14 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::{
-    chat::{self, Batch, MAX_OUTBOX},
+    chat::{self, Batch, MAX_OUTBOX, SMALL_FILE},
     device::ToxDevice,
     envelope,
+    file::encrypted_size,
     message::Message,
 };
 use ourspace_protocol::{
     account::Account,
-    carrier::Carrier,
+    carrier::{Carrier, Detached, MAX_FILES},
     feed::{
         model::{ItemId, Stamped},
         state::FeedState as _,
@@ -20,7 +21,7 @@ use ourspace_protocol::{
     time::Millis,
     tox::{Peer, ToxId},
 };
-use ourspace_store::{Delivery, Pending, Private, Recipient, StoreError};
+use ourspace_store::{Delivery, MessageBody, Pending, Private, Recipient, StoreError};
 
 use super::{MessageError, history};
 use crate::{
@@ -52,6 +53,25 @@ struct Planned {
     batch: Batch,
     /// The messages in it that have not left this device yet.
     waiting: Vec<i64>,
+}
+
+impl Planned {
+    /// The ciphertexts that mirrors should store with it. The user's own devices use Tox instead.
+    fn files(&self, private: Private<'_>, own: Account) -> Result<Vec<Detached>, StoreError> {
+        let mut listed = Vec::new();
+        for file in self
+            .batch
+            .messages
+            .iter()
+            .filter_map(|one| one.file.as_ref())
+        {
+            let (cid, size) = (file.secret.cid, encrypted_size(file.size));
+            if self.to != own && file.size <= SMALL_FILE && private.has_file(cid)? {
+                listed.push(Detached { cid, size });
+            }
+        }
+        Ok(listed)
+    }
 }
 
 /// This device, and the time.
@@ -187,12 +207,17 @@ pub(super) fn publish(
         let mut planned = planned.into_iter().peekable();
         for number in 0..CARRIERS {
             let (id, mut envelopes) = (session.fixed_id(&format!("outbox/{number}")), Vec::new());
+            let mut files = Vec::new();
             while let Some(one) = planned.peek() {
+                let listed = one.files(session.private, here.own)?;
                 envelopes.push(seal(session, here, one, id)?);
-                if chat::pack(&envelopes).len() > MAX_OUTBOX {
+                if chat::pack(&envelopes).len() > MAX_OUTBOX
+                    || files.len() + listed.len() > MAX_FILES
+                {
                     envelopes.pop();
                     break;
                 }
+                files.extend(listed);
                 for number in planned.next().into_iter().flat_map(|one| one.waiting) {
                     session
                         .private
@@ -205,7 +230,7 @@ pub(super) fn publish(
             );
             let old = old.as_ref().and_then(Carrier::read);
             if old.map_or(!envelopes.is_empty(), |old| old.payload != payload) {
-                session.overwrite(id, payload)?;
+                session.overwrite(id, &Carrier { payload, files })?;
             }
         }
         Ok(())
@@ -265,7 +290,7 @@ pub(super) fn publish_tox_id(home: &Home, id: ToxId, now: Millis) -> Result<bool
             };
             session.changes.profile = Some(profile);
         }
-        session.overwrite(session.fixed_id("tox-id"), payload)
+        session.overwrite(session.fixed_id("tox-id"), &Carrier::new(payload))
     })?;
     Ok(published.is_some())
 }
@@ -282,7 +307,9 @@ pub(super) fn backfill(home: &Home, here: Here) -> Result<(), StoreError> {
     }
     home.store().write(|writer| {
         let private = writer.private();
-        for message in private.find_messages(BACKFILL, |one| one.peer.account().is_some())? {
+        for message in private.find_messages(BACKFILL, |one| {
+            one.peer.account().is_some() && !matches!(one.body, MessageBody::Call(_))
+        })? {
             private.queue_message(Peer::Account(here.own), message.number, here.now)?;
         }
         writer.put_setting(DEVICES, &devices)

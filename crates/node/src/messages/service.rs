@@ -1,25 +1,35 @@
 //! The daemon's message loop: it handles the Tox client's events, and sends what is queued.
 
-use std::{sync::mpsc::RecvTimeoutError, time::Duration};
+mod events;
 
-use ourspace_e2ee::chat::{Batch, Packet};
-use ourspace_protocol::{
-    seams::{Tox, ToxEvent},
-    time::Millis,
-    tox::{Peer, ToxKey},
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, mpsc::RecvTimeoutError},
+    time::Duration,
 };
-use ourspace_store::{Contact, ContactState, Delivery, StoreError};
+
+use ourspace_protocol::{seams::Tox, time::Millis, tox::ToxKey};
 
 use super::{
-    MessageError, contacts, history, inbox,
-    link::{Connection, Link},
+    ChatStatus, MessageError,
+    calls::Calls,
+    contacts,
+    downloads::Downloads,
+    inbox,
+    link::Link,
     messenger::{Input, Inputs, Messenger, ToxState},
     outbox::{self, Here},
+    uploads::Uploads,
+    view,
 };
 use crate::{friends::FriendError, home::Home, identity::Identity};
 
 const IDLE_TICK: Duration = Duration::from_secs(2);
 const BUSY_TICK: Duration = Duration::from_millis(250);
+/// The tick while a download is being stored.
+const STORING_TICK: Duration = Duration::from_millis(20);
+/// How often progress is reported, and how often downloads are checked without a cause.
+const PROGRESS_INTERVAL: Millis = 250;
 /// The most inputs between two rounds of sending.
 const BATCH: usize = 64;
 /// The shortest time between two checks of follows and friends, and two versions of the outbox.
@@ -42,17 +52,28 @@ struct Service<'a> {
     messenger: &'a Messenger,
     here: Here,
     link: Link,
+    uploads: Uploads,
+    downloads: Downloads,
+    calls: Calls,
+    progress: BTreeMap<String, u64>,
+    due: Schedule,
+}
+
+#[derive(Default)]
+struct Schedule {
     /// The store's generation when the friend list, and this device's Tox ID, were last up to date.
     configured: Option<u64>,
     announced: Option<u64>,
     next_refresh: Millis,
     next_publish: Millis,
     next_expiry: Millis,
+    next_files: Millis,
+    next_progress: Millis,
 }
 
 /// Runs until the messenger is stopped.
 pub(crate) fn run(
-    home: &Home,
+    home: &Arc<Home>,
     host: &dyn Host,
     (messenger, inputs): (&Messenger, Inputs),
     tox: Option<Box<dyn Tox>>,
@@ -63,7 +84,7 @@ pub(crate) fn run(
     } else {
         ToxState::Off
     };
-    link.tox = tox;
+    link.tox = tox.map(Arc::from);
     let device = crate::identity::device_key_of(home)
         .map_err(FriendError::from)
         .map(|key| key.address());
@@ -77,11 +98,11 @@ pub(crate) fn run(
             device: *device,
             now: host.now(),
         },
-        configured: None,
-        announced: None,
-        next_refresh: 0,
-        next_publish: 0,
-        next_expiry: 0,
+        uploads: Uploads::default(),
+        downloads: Downloads::new(Arc::clone(home)),
+        calls: Calls::default(),
+        progress: BTreeMap::new(),
+        due: Schedule::default(),
         home,
         host,
         messenger,
@@ -90,8 +111,14 @@ pub(crate) fn run(
     while service.round(&inputs) {}
     // The client's last events must not block on the channel while it is shut down.
     drop(inputs);
-    (service.here.now, service.next_publish) = (host.now(), 0);
-    service.link.connections.clear();
+    (service.here.now, service.due.next_publish) = (host.now(), 0);
+    service.disconnect(|_| false);
+    *messenger.media() = None;
+    log(service
+        .calls
+        .record(home, host.now())
+        .map(drop)
+        .map_err(Into::into));
     service.publish()
 }
 
@@ -105,10 +132,20 @@ impl Service<'_> {
     /// Sends what is due, then waits for inputs and handles them. False once it is stopped.
     fn round(&mut self, Inputs(inputs): &Inputs) -> bool {
         log(self.sync());
+        log(self.sync_files());
+        log(self.sync_call());
         log(self.publish());
-        self.messenger.set_status(&self.link.chat_status());
-        let is_busy = self.link.is_busy() || self.next_publish + MIN_INTERVAL > self.here.now;
-        let first = match inputs.recv_timeout(if is_busy { BUSY_TICK } else { IDLE_TICK }) {
+        self.report();
+        let is_busy = self.link.is_busy()
+            || self.calls.is_busy()
+            || !self.progress.is_empty()
+            || self.due.next_publish + MIN_INTERVAL > self.here.now;
+        let tick = match is_busy {
+            _ if self.downloads.is_storing() => STORING_TICK,
+            true => BUSY_TICK,
+            false => IDLE_TICK,
+        };
+        let first = match inputs.recv_timeout(tick) {
             Ok(input) => Some(input),
             Err(RecvTimeoutError::Timeout) => None,
             Err(RecvTimeoutError::Disconnected) => return false,
@@ -117,7 +154,13 @@ impl Service<'_> {
         for input in first.into_iter().chain(inputs.try_iter()).take(BATCH) {
             match input {
                 Input::Stop => return false,
-                Input::Changed => {}
+                Input::Changed => self.due.next_files = 0,
+                Input::Call(client, action, reply) => {
+                    let result = self.calls.act(&self.link, self.here, client, action);
+                    log(self.sync_call());
+                    self.report();
+                    reply.send(result).unwrap_or(());
+                }
                 Input::Typing(peer) => self.link.start_typing(peer, self.here.now),
                 Input::Tox(event) => {
                     if let Err(error) = self.handle(event) {
@@ -137,177 +180,110 @@ impl Service<'_> {
     fn sync(&mut self) -> Result<(), MessageError> {
         let (home, here) = (self.home, self.here);
         self.link.expire_typing(here.now);
-        if here.now >= self.next_expiry {
-            (self.next_expiry, self.configured) = (here.now + EXPIRY_INTERVAL, None);
+        if here.now >= self.due.next_expiry {
+            (self.due.next_expiry, self.due.configured) = (here.now + EXPIRY_INTERVAL, None);
             outbox::expire(home, here)?;
         }
-        if here.now >= self.next_refresh {
-            self.next_refresh = here.now + MIN_INTERVAL;
+        if here.now >= self.due.next_refresh {
+            self.due.next_refresh = here.now + MIN_INTERVAL;
             if contacts::refresh(home, here.own, here.now)? {
                 self.messenger.notify();
             }
             outbox::backfill(home, here)?;
         }
         if inbox::read(home, here.own, here.now)? {
+            self.due.next_files = 0;
             self.changed();
         }
         let (Some(id), reader) = (self.link.status.tox_id, home.store().read()?) else {
             return Ok(());
         };
         let generation = Some(reader.private()?.generation()?);
-        if self.configured != generation {
+        if self.due.configured != generation {
             self.link.configure(
                 &reader,
                 &Identity::load(home).map_err(FriendError::from)?,
                 id,
                 here,
             )?;
-            self.configured = generation;
+            self.due.configured = generation;
+            self.disconnect(|_| true);
         }
-        self.link.deliver(reader.private()?, here)?;
+        for (key, message) in self.link.deliver(reader.private()?, here)? {
+            self.uploads.offer(&self.link, key, message);
+        }
         drop(reader);
-        if self.link.status.state == ToxState::Online && self.announced != generation {
+        if self.link.status.state == ToxState::Online && self.due.announced != generation {
             if outbox::publish_tox_id(home, id, here.now)? {
                 self.host.published();
             }
-            self.announced = generation;
+            self.due.announced = generation;
         }
         Ok(())
+    }
+
+    fn sync_files(&mut self) -> Result<(), MessageError> {
+        if self.here.now >= self.due.next_files || self.downloads.is_storing() {
+            self.due.next_files = self.here.now + PROGRESS_INTERVAL;
+            self.uploads
+                .prune(&self.link, self.home.store().read()?.private()?);
+            if self.downloads.check(&self.link, self.here)? {
+                self.due.next_progress = 0;
+                self.messenger.notify();
+            }
+        }
+        Ok(())
+    }
+
+    fn sync_call(&mut self) -> Result<(), MessageError> {
+        self.calls.expire(&self.link, self.here.now);
+        *self.messenger.media() = self.calls.route(&self.link);
+        if self.calls.record(self.home, self.here.now)? {
+            self.changed();
+        }
+        if let Some(call) = self
+            .calls
+            .view
+            .as_mut()
+            .filter(|call| call.outcome.is_none() && call.display_name.is_empty())
+        {
+            call.display_name = view::name(&self.home.store().read()?, call.contact)?;
+        }
+        Ok(())
+    }
+
+    fn report(&mut self) {
+        if self.here.now >= self.due.next_progress {
+            self.due.next_progress = self.here.now + PROGRESS_INTERVAL;
+            let running = self.uploads.progress().chain(self.downloads.progress());
+            self.progress = running
+                .map(|(id, bytes)| (view::id_text(id), bytes))
+                .collect();
+        }
+        let (transfers, call) = (self.progress.clone(), self.calls.view.clone());
+        self.messenger.set_status(&ChatStatus {
+            transfers,
+            call,
+            ..self.link.chat_status()
+        });
+    }
+
+    /// Drops connections, and the transfers and calls that have lost theirs.
+    fn disconnect(&mut self, stays: impl Fn(&ToxKey) -> bool) {
+        self.link.connections.retain(|key, _| stays(key));
+        let is_connected = |key: &ToxKey| self.link.connections.contains_key(key);
+        self.uploads.retain(is_connected);
+        self.downloads.retain(is_connected);
+        self.calls.retain(&self.link, is_connected, self.here.now);
     }
 
     fn publish(&mut self) -> Result<(), MessageError> {
-        if self.here.now >= self.next_publish
+        if self.here.now >= self.due.next_publish
             && outbox::publish(self.home, self.here, &self.link.connected_devices())?
         {
-            self.next_publish = self.here.now + MIN_INTERVAL;
+            self.due.next_publish = self.here.now + MIN_INTERVAL;
             self.host.published();
             self.messenger.notify();
-        }
-        Ok(())
-    }
-
-    fn handle(&mut self, event: ToxEvent) -> Result<(), MessageError> {
-        let (link, store, Here { own, now, .. }) = (&mut self.link, self.home.store(), self.here);
-        match event {
-            ToxEvent::Missing => link.status.state = ToxState::Missing,
-            ToxEvent::Loaded(version) => link.status.set_version(version),
-            ToxEvent::Started(id) => {
-                (link.status.tox_id, link.status.state, self.configured) =
-                    (Some(id), ToxState::Connecting, None)
-            }
-            ToxEvent::Stopped => {
-                link.status.state = ToxState::Connecting;
-                link.connections.clear();
-            }
-            ToxEvent::Online(true) => link.status.state = ToxState::Online,
-            ToxEvent::Online(false) => link.status.state = ToxState::Connecting,
-            ToxEvent::Presence(key, false) => drop(link.connections.remove(&key)),
-            ToxEvent::Presence(key, true) => {
-                link.connections.insert(key, Connection::default());
-                self.update(key, |contact| contact.confirmed = true)?;
-            }
-            ToxEvent::Name(key, name) => {
-                self.update(key, |contact| contact.name = contacts::name(&name))?
-            }
-            ToxEvent::Typing(key, is_typing) => link
-                .connections
-                .get_mut(&key)
-                .into_iter()
-                .for_each(|one| one.is_typing = is_typing),
-            ToxEvent::Request(key, text) => {
-                if store
-                    .write(|writer| contacts::request(writer, own, (key, &text), now))?
-                    .is_some()
-                {
-                    self.changed();
-                }
-            }
-            ToxEvent::Text(key, text) => self.text(key, &text)?,
-            ToxEvent::Packet(key, json) => self.packet(key, &json)?,
-            ToxEvent::Receipt(key, number) => {
-                store.write(|writer| {
-                    writer
-                        .private()
-                        .advance_message(number, Delivery::Delivered, true)?;
-                    writer.private().unqueue_message(Peer::Tox(key), number)
-                })?;
-                self.messenger.notify();
-            }
-        }
-        Ok(())
-    }
-
-    /// Changes the contacts of a key. It only reads if they stay the same.
-    fn update(&self, key: ToxKey, change: impl Fn(&mut Contact)) -> Result<(), StoreError> {
-        let changed = |old: Option<Contact>| {
-            let mut new = old.clone()?;
-            change(&mut new);
-            Some(new).filter(|new| old.as_ref() != Some(new))
-        };
-        for (peer, _) in self.link.routes(key) {
-            if changed(self.home.store().read()?.private()?.contact(*peer)?).is_some() {
-                self.home.store().write(|writer| {
-                    let new = changed(writer.private().contact(*peer)?);
-                    new.map_or(Ok(()), |new| writer.private().put_contact(&new))
-                })?;
-                self.messenger.notify();
-            }
-        }
-        Ok(())
-    }
-
-    /// Plain text does not say which account wrote it, so it goes into the key's own conversation.
-    fn text(&self, key: ToxKey, text: &str) -> Result<(), StoreError> {
-        let Here { own, now, .. } = self.here;
-        self.home.store().write(|writer| {
-            let state = writer
-                .private()
-                .contact(Peer::Tox(key))?
-                .map(|one| one.state);
-            match state == Some(ContactState::Added)
-                || contacts::request(writer, own, (key, ""), now)?.is_some()
-            {
-                true => history::receive_text(writer.private(), key, text, now),
-                false => Ok(()),
-            }
-        })?;
-        self.changed();
-        Ok(())
-    }
-
-    /// Acknowledges messages only after they are on disk.
-    fn packet(&self, key: ToxKey, json: &str) -> Result<(), MessageError> {
-        let Ok(Packet { account, chat }) = serde_json::from_str(json) else {
-            return Ok(());
-        };
-        let route = self
-            .link
-            .routes(key)
-            .iter()
-            .find(|(peer, _)| *peer == Peer::Account(account));
-        let Some(device) = route
-            .and_then(|(_, device)| *device)
-            .filter(|_| chat.is_valid())
-        else {
-            return Ok(());
-        };
-        let Here { own, now, .. } = self.here;
-        let acks = self
-            .home
-            .store()
-            .write(|writer| history::receive(writer, (own, now), (account, device), &chat, true))?;
-        if acks.is_empty() {
-            self.messenger.notify();
-        } else {
-            self.link.send_batch(
-                key,
-                own,
-                Batch {
-                    messages: Vec::new(),
-                    acks,
-                },
-            );
-            self.changed();
         }
         Ok(())
     }

@@ -3,10 +3,13 @@
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use ourspace_e2ee::chat::MessageId;
 use ourspace_protocol::{account::Account, time::rfc3339, tox::Peer};
-use ourspace_store::{Contact, ContactState, Delivery, Reader, StoredMessage};
+use ourspace_store::{
+    CallRecord, Contact, ContactState, Delivery, FileState, MessageBody, Private, Reader,
+    StoreError, StoredMessage,
+};
 use serde::Serialize;
 
-use super::ChatStatus;
+use super::{ChatStatus, files};
 use crate::read::{self, ReadError};
 
 /// A message.
@@ -18,7 +21,7 @@ pub struct MessageView {
     pub contact: Peer,
     /// Its author.
     pub from: Peer,
-    /// Its plain text.
+    /// Its plain text, the name of its file, or a description of its call.
     pub text: String,
     /// When it was written (RFC 3339).
     pub date: String,
@@ -26,6 +29,37 @@ pub struct MessageView {
     pub via: &'static str,
     /// How far it has travelled.
     pub status: Delivery,
+    /// Its file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<FileView>,
+    /// The call that it records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub call: Option<CallRecord>,
+}
+
+/// The file of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct FileView {
+    /// Its size in bytes.
+    pub size: u64,
+    /// Whether this device has it.
+    pub state: Download,
+    /// The bytes so far, while it is sent or received over Tox.
+    pub transferred: Option<u64>,
+}
+
+/// The state of a file on this device.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Download {
+    /// The user has to start the download.
+    Offered,
+    /// It is being downloaded, or waits for a device that has it.
+    Downloading,
+    /// It is here.
+    Complete,
+    /// The sender has withdrawn it, or it could not be stored.
+    Failed,
 }
 
 impl std::fmt::Debug for MessageView {
@@ -35,9 +69,34 @@ impl std::fmt::Debug for MessageView {
 }
 
 impl MessageView {
-    pub(crate) fn new(own: Account, message: StoredMessage) -> Self {
-        Self {
-            id: HEXLOWER.encode(&message.id.0),
+    pub(crate) fn new(
+        private: Private<'_>,
+        own: Account,
+        message: StoredMessage,
+        status: &ChatStatus,
+    ) -> Result<Self, StoreError> {
+        let (id, mut file, mut call) = (id_text(message.id), None, None);
+        match &message.body {
+            MessageBody::Text => {}
+            MessageBody::Call(record) => call = Some(*record),
+            MessageBody::File(one) => {
+                let state = match one.state {
+                    FileState::Wanted => Download::Downloading,
+                    FileState::Failed => Download::Failed,
+                    _ if files::is_stored(private, one)? => Download::Complete,
+                    _ => Download::Offered,
+                };
+                file = Some(FileView {
+                    size: one.size,
+                    state,
+                    transferred: status.transfers.get(&id).copied(),
+                });
+            }
+        }
+        Ok(Self {
+            id,
+            file,
+            call,
             contact: message.peer,
             from: if message.outgoing {
                 Peer::Account(own)
@@ -48,8 +107,28 @@ impl MessageView {
             via: if message.via_tox { "tox" } else { "feed" },
             status: message.status,
             text: message.text,
-        }
+        })
     }
+}
+
+pub(super) fn id_text(id: MessageId) -> String {
+    HEXLOWER.encode(&id.0)
+}
+
+/// The name in a peer's profile, or else the one from their Tox client.
+pub(super) fn name(reader: &Reader<'_>, peer: Peer) -> Result<String, ReadError> {
+    let name = peer
+        .account()
+        .map(|account| read::name(reader, account))
+        .transpose()?;
+    Ok(match name.filter(|name| !name.is_empty()) {
+        Some(name) => name,
+        None => reader
+            .private()?
+            .contact(peer)?
+            .map(|one| one.name)
+            .unwrap_or_default(),
+    })
 }
 
 /// Parses the ID of a [`MessageView`].
@@ -90,14 +169,10 @@ pub(crate) fn contact(
     status: &ChatStatus,
 ) -> Result<ContactView, ReadError> {
     let (private, id) = (reader.private()?, one.peer);
-    let name = id
-        .account()
-        .map(|account| read::name(reader, account))
-        .transpose()?;
     Ok(ContactView {
         id,
         account: id.account(),
-        display_name: name.filter(|name| !name.is_empty()).unwrap_or(one.name),
+        display_name: name(reader, id)?,
         state: one.state,
         online: status.online.contains(&id),
         typing: status.typing.contains(&id),
@@ -106,6 +181,7 @@ pub(crate) fn contact(
         last: private
             .messages(id, None, 1)?
             .pop()
-            .map(|last| MessageView::new(own, last)),
+            .map(|last| MessageView::new(private, own, last, status))
+            .transpose()?,
     })
 }

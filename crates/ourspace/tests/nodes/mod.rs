@@ -91,9 +91,14 @@ impl Node {
 
     /// Sends a signal to its Tox helper.
     pub(crate) fn signal_helper(&self, signal: &str) {
-        let parent = self.child.as_ref().unwrap().id().to_string();
-        let sent = Command::new("pkill").args([signal, "-P", &parent]).status();
+        let sent = Command::new("pkill")
+            .args([signal, "-P", &self.pid()])
+            .status();
         assert!(sent.unwrap().success());
+    }
+
+    pub(crate) fn pid(&self) -> String {
+        self.child.as_ref().unwrap().id().to_string()
     }
 
     /// CPU seconds of the process so far.

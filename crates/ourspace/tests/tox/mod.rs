@@ -1,19 +1,15 @@
 //! A Tox network on loopback, the stock client toxic, and the conversations of nodes.
 
-use std::{
-    fs,
-    net::TcpListener,
-    process::{Child, Command, Stdio},
-    time::Duration,
-};
+use std::{fs, net::TcpStream, process::Command, time::Duration};
 
-use data_encoding::HEXUPPER;
+use ourspace_testkit::{peers::ToxBootstrap, random::Random};
 use serde_json::Value;
-use tempfile::TempDir;
+use tungstenite::{Message, WebSocket, client::IntoClientRequest as _};
 
 use crate::{
     nodes::{Node, until, within},
     schema,
+    served::{Guest, Program},
     support::Place,
 };
 
@@ -22,73 +18,35 @@ pub(crate) fn wait(what: &str, holds: impl FnMut() -> bool) {
     within(Duration::from_secs(200), what, holds);
 }
 
-/// A `tox-bootstrapd`.
-pub(crate) struct Network {
-    child: Child,
-    port: u16,
-    key: String,
-    folder: TempDir,
-}
+pub(crate) struct Network(pub(crate) ToxBootstrap);
 
 impl Network {
     pub(crate) fn start() -> Self {
-        let folder = TempDir::new().unwrap();
-        let port = TcpListener::bind("127.0.0.1:0")
-            .unwrap()
-            .local_addr()
-            .unwrap()
-            .port();
-        let config = format!(
-            "port = {port}\nkeys_file_path = \"keys\"\npid_file_path = \"pid\"\nenable_ipv6 = false\n\
-             enable_lan_discovery = false\nenable_tcp_relay = true\ntcp_relay_ports = [{port}]\nbootstrap_nodes = ()\n"
-        );
-        fs::write(folder.path().join("config"), config).unwrap();
-        let mut command = Command::new("tox-bootstrapd");
-        command.args([
-            "--config",
-            "config",
-            "--foreground",
-            "--log-backend",
-            "stdout",
-        ]);
-        let child = command
-            .current_dir(folder.path())
-            .stdout(Stdio::null())
-            .spawn()
-            .unwrap();
-        let keys = || fs::read(folder.path().join("keys")).unwrap_or_default();
-        until("the bootstrap node's keys", || keys().len() == 64);
-        let key = HEXUPPER.encode(&keys()[..32]);
-        Self {
-            child,
-            port,
-            key,
-            folder,
-        }
+        Self(ToxBootstrap::start().unwrap())
     }
 
     /// A node on this network, with a display name.
     pub(crate) fn node(&self, name: &str) -> Node {
         let mut place = Place::new();
         place.run(&["profile", "--name", name]).ok();
-        place.run_options = vec![format!("--tox-node=127.0.0.1:{}:{}", self.port, self.key)];
+        place.run_options = vec![format!("--tox-node={}", self.0.address())];
         Node::of(place)
     }
 
     /// Starts toxic with a new profile. It uses the TCP relay only, so it broadcasts nothing,
     /// and it does not download a list of nodes.
     pub(crate) fn toxic(&self) -> Toxic<'_> {
-        let (folder, Self { port, key, .. }) = (self.folder.path(), self);
+        let (folder, ToxBootstrap { port, key, .. }) = (self.0.folder.path(), &self.0);
         let nodes = format!(
             r#"{{"last_scan":2100000000,"nodes":[{{"ipv4":"127.0.0.1","ipv6":"-","port":{port},"public_key":"{key}","last_ping":2100000000}}]}}"#
         );
         fs::write(folder.join("nodes.json"), nodes + "\n").unwrap();
         fs::write(
             folder.join("toxic.conf"),
-            "ui = { nodeslist_update_freq = 0; };\n",
+            "ui = { nodeslist_update_freq = 0; };\ntox = { download_path = \"./\"; };\n",
         )
         .unwrap();
-        let toxic = Toxic(self);
+        let toxic = Toxic(&self.0);
         let command = "toxic -4 -t -n nodes.json -c toxic.conf -f profile.tox";
         toxic.tmux(&["new-session", "-d", "-x", "200", "-y", "60", command]);
         toxic.shows("encrypt");
@@ -98,15 +56,8 @@ impl Network {
     }
 }
 
-impl Drop for Network {
-    fn drop(&mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
-    }
-}
-
 /// toxic in a tmux server of its own.
-pub(crate) struct Toxic<'a>(&'a Network);
+pub(crate) struct Toxic<'a>(&'a ToxBootstrap);
 
 impl Toxic<'_> {
     pub(crate) fn tmux(&self, arguments: &[&str]) -> String {
@@ -178,4 +129,91 @@ pub(crate) fn follow_each_other(one: &Node, other: &Node) {
             .iter()
             .all(|node| contact(node, "state") == "mutual")
     });
+}
+
+pub(crate) fn online(nodes: &[&Node]) {
+    wait("presence", || {
+        nodes.iter().all(|node| contact(node, "online") == true)
+    });
+}
+
+/// The last message of a conversation, or null.
+pub(crate) fn last(node: &Node, with: &str) -> Value {
+    let all = node.place.json(&["message", "list", with, "--limit", "1"]);
+    schema::holds("message-list", &all);
+    all[0].clone()
+}
+
+pub(crate) fn send_file(from: &Node, to: &str, name: &str, bytes: &[u8]) {
+    fs::write(from.place.folder().join(name), bytes).unwrap();
+    schema::holds(
+        "message",
+        &from.place.json(&["message", "send-file", to, name]),
+    );
+}
+
+/// Waits until the last message is the complete file of this name, and returns its bytes.
+pub(crate) fn received(node: &Node, with: &str, name: &str) -> Vec<u8> {
+    wait(name, || {
+        let last = last(node, with);
+        last["text"] == name && last["file"]["state"] == "complete"
+    });
+    saved(&node.place, with, &last(node, with)["id"])
+}
+
+pub(crate) fn saved(place: &Place, with: &str, id: &Value) -> Vec<u8> {
+    let folder = tempfile::tempdir().unwrap();
+    let saved = place.json(&[
+        "message",
+        "save",
+        with,
+        id.as_str().unwrap(),
+        folder.path().to_str().unwrap(),
+    ]);
+    fs::read(saved["path"].as_str().unwrap()).unwrap()
+}
+
+/// The call socket of a node, opened with an API token.
+pub(crate) struct CallSocket(pub(crate) WebSocket<TcpStream>);
+
+impl CallSocket {
+    pub(crate) fn open(node: &Node) -> Self {
+        let guest = Guest::enter(&node.app);
+        let program = Program::new(
+            &guest,
+            &[("name", "calls"), ("writes", "1"), ("messages", "1")],
+        );
+        let mut request = format!("ws://{}/api/v1/call/socket", guest.host)
+            .into_client_request()
+            .unwrap();
+        let token = format!("Bearer {}", program.token).parse().unwrap();
+        request.headers_mut().insert("authorization", token);
+        let stream = TcpStream::connect(&guest.host).unwrap();
+        stream
+            .set_read_timeout(Some(Duration::from_secs(100)))
+            .unwrap();
+        Self(tungstenite::client(request, stream).unwrap().0)
+    }
+
+    /// Sends an action with the microphone on. Only an update turns the camera on.
+    pub(crate) fn act(&mut self, action: &str, contact: &str) {
+        let tracks = serde_json::json!({ "audio": true, "video": action == "update" });
+        let action = serde_json::json!({ "action": action, "contact": contact, "tracks": tracks });
+        self.0.send(Message::text(action.to_string())).unwrap();
+    }
+
+    /// Reads up to the first update that contains a text.
+    pub(crate) fn reports(&mut self, text: &str) {
+        while !matches!(self.0.read().unwrap(), Message::Text(update) if update.contains(text)) {}
+    }
+}
+
+pub(crate) fn noise(bytes: usize) -> Vec<u8> {
+    let mut random = Random::new(7);
+    let block: Vec<u8> = (0..12_503)
+        .flat_map(|_| random.number().to_be_bytes())
+        .collect();
+    let mut all = block.repeat(bytes / block.len() + 1);
+    all.truncate(bytes);
+    all
 }

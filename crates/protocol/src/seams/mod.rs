@@ -33,7 +33,10 @@ pub use push::Push;
 pub use reach::is_public;
 pub use resolver::{Candidate, Lookup, Resolver};
 pub use signer::{Signer, SignerError};
-pub use tox::{Tox, ToxCommand, ToxContact, ToxEvent};
+pub use tox::{
+    CallCommand, CallEvent, FileBlock, FileCommand, FileEvent, FileOffer, Tox, ToxCommand,
+    ToxContact, ToxEvent, TransferId,
+};
 pub use transport::{Arrival, Session, Transport, Want};
 pub use web::{Web, WebAnswer, WebAsk, WebError};
 

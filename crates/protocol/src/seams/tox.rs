@@ -2,10 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::tox::{ToxId, ToxKey};
+use crate::{
+    call::{Frame, Quality, Tracks},
+    tox::{ToxId, ToxKey},
+};
 
 /// A running Tox client. Its [`ToxEvent`]s arrive through a callback.
-pub trait Tox: Send {
+pub trait Tox: Send + Sync {
     /// Queues a command. It is lost if the client restarts, or its recipient goes offline.
     fn send(&self, command: ToxCommand);
 }
@@ -32,6 +35,12 @@ pub enum ToxCommand {
     Packet(ToxKey, String),
     /// Says whether the user is typing.
     Typing(ToxKey, bool),
+    /// Controls a file transfer.
+    File(ToxKey, TransferId, FileCommand),
+    /// Controls a call.
+    Call(ToxKey, CallCommand),
+    /// Sends a frame in the current call. It is dropped if the client is behind.
+    Media(Frame),
 }
 
 /// A report from the client.
@@ -61,6 +70,90 @@ pub enum ToxEvent {
     Packet(ToxKey, String),
     /// Whether a contact is typing.
     Typing(ToxKey, bool),
+    /// A step of a file transfer. Transfers end without one when their contact disconnects.
+    File(ToxKey, TransferId, FileEvent),
+    /// A change to a call.
+    Call(ToxKey, CallEvent),
+    /// A frame of the current call.
+    Media(Frame),
+}
+
+/// The Tox file ID of a transfer, which its sender chooses.
+pub type TransferId = [u8; 32];
+
+/// The description of a file.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileOffer {
+    /// Its name, which a contact's client may fill with anything.
+    pub name: String,
+    /// Its size; the largest number for a stream.
+    pub size: u64,
+}
+
+/// A part of a file.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileBlock {
+    /// The offset of its first byte.
+    pub position: u64,
+    /// Its bytes.
+    #[serde(with = "serde_bytes")]
+    pub bytes: Vec<u8>,
+}
+
+/// An instruction about a file transfer.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FileCommand {
+    /// Offers a file.
+    Offer(FileOffer),
+    /// Answers a [`FileEvent::Read`].
+    Data(FileBlock),
+    /// Accepts an offer, starting at this offset.
+    Accept(u64),
+    /// Refuses an offer, or ends a transfer.
+    Cancel,
+}
+
+/// A step of a file transfer.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FileEvent {
+    /// The contact offers a file.
+    Offered(FileOffer),
+    /// The next part of an accepted file has arrived.
+    Data(FileBlock),
+    /// The client needs the part of an offered file that starts at this offset.
+    Read(u64),
+    /// The contact has received the whole file.
+    Sent,
+    /// The transfer has ended early.
+    Cancelled,
+}
+
+/// An instruction about a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CallCommand {
+    /// Rings the contact.
+    Invite(Tracks),
+    /// Answers, which makes it the current call.
+    Answer(Tracks),
+    /// Sets the tracks of an answered call, and makes it the current one.
+    Update(Tracks),
+    /// Cancels, declines or ends it.
+    HangUp,
+}
+
+/// A change to a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CallEvent {
+    /// The contact rings, and will send these tracks.
+    Invited(Tracks),
+    /// The contact has answered, or changed their tracks.
+    Active(Tracks),
+    /// The load has changed the video that can be sent.
+    Quality(Quality),
+    /// The contact has cancelled, declined or ended it.
+    Ended,
+    /// It could not start, or its connection was lost.
+    Failed,
 }
 
 /// `Debug` shows the variant alone, so that messages cannot reach a log.
@@ -74,4 +167,16 @@ macro_rules! opaque_debug {
     )*};
 }
 
-opaque_debug!(ToxCommand, ToxEvent);
+opaque_debug!(ToxCommand, ToxEvent, FileCommand, FileEvent);
+
+impl std::fmt::Debug for FileOffer {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("FileOffer").field(&self.size).finish()
+    }
+}
+
+impl std::fmt::Debug for FileBlock {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("FileBlock").field(&self.position).finish()
+    }
+}

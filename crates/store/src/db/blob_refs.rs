@@ -128,13 +128,16 @@ impl Writer<'_> {
     }
 
     /// Drops a file that no account's feed uses any more: it is gone when this change is
-    /// committed. Does nothing if it is not kept, or if a feed still uses it. What it
+    /// committed. Does nothing if it is not kept, or if a feed or a message still uses it. What it
     /// occupied in a pack is freed when more than half of the pack is dead.
     ///
     /// # Errors
     /// [`StoreError`] of the database.
     pub fn release(&self, cid: Cid) -> Result<(), StoreError> {
-        if !is_used(self.conn, cid)? {
+        let mut attached = self
+            .conn
+            .prepare_cached("SELECT 1 FROM message WHERE file_cid = ? AND file_state = 2")?;
+        if !is_used(self.conn, cid)? && !attached.exists([cid.to_bytes()])? {
             self.drop_file(cid)?;
         }
         Ok(())

@@ -2,12 +2,15 @@
 
 use std::fmt;
 
-use ourspace_e2ee::{chat::MessageId, post::PostId};
-use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
+use ourspace_e2ee::{
+    chat::{MessageId, SMALL_FILE},
+    post::PostId,
+};
+use ourspace_protocol::{account::Account, dag::Cid, time::Millis, tox::Peer};
 use rusqlite::{Row, params};
 use serde::Serialize;
 
-use super::{Private, contacts::peer_at, uint};
+use super::{Private, contacts::peer_at, message_body::MessageBody, uint};
 use crate::{error::StoreError, social::notices::most, tables::columns::instant};
 
 /// How far a message has travelled.
@@ -20,6 +23,8 @@ pub enum Delivery {
     Sent = 1,
     /// One of the recipient's devices has it.
     Delivered = 2,
+    /// Another Tox client has refused its file.
+    Declined = 3,
 }
 
 /// A message of a conversation.
@@ -41,6 +46,8 @@ pub struct StoredMessage {
     pub status: Delivery,
     /// Its text.
     pub text: String,
+    /// Its file or call.
+    pub body: MessageBody,
 }
 
 impl fmt::Debug for StoredMessage {
@@ -71,9 +78,11 @@ fn message_of(row: &Row<'_>) -> Result<StoredMessage, StoreError> {
         status: match row.get(6)? {
             0 => Delivery::Waiting,
             1 => Delivery::Sent,
-            _ => Delivery::Delivered,
+            2 => Delivery::Delivered,
+            _ => Delivery::Declined,
         },
         text: row.get(7)?,
+        body: MessageBody::of(row)?,
     })
 }
 
@@ -107,6 +116,24 @@ impl Private<'_> {
         )
     }
 
+    /// The messages with an ID, in all conversations.
+    pub fn messages_with_id(&self, id: MessageId) -> Result<Vec<StoredMessage>, StoreError> {
+        self.all("SELECT * FROM message WHERE id = ?", [id.0], message_of)
+    }
+
+    /// The latest messages whose files are to be downloaded.
+    pub fn wanted_files(&self, limit: usize) -> Result<Vec<StoredMessage>, StoreError> {
+        let sql = "SELECT * FROM message WHERE file_state = 1 ORDER BY number DESC LIMIT ?";
+        self.all(sql, [most(limit)], message_of)
+    }
+
+    /// The unread missed calls, latest first.
+    pub fn missed_calls(&self, limit: usize) -> Result<Vec<StoredMessage>, StoreError> {
+        let sql = "SELECT message.* FROM contact CROSS JOIN message USING (peer)
+                   WHERE number > read AND text <> '' AND NOT outgoing AND call = 0 ORDER BY number DESC LIMIT ?";
+        self.all(sql, [most(limit)], message_of)
+    }
+
     /// The latest messages of all conversations that pass a test.
     pub fn find_messages(
         &self,
@@ -124,7 +151,7 @@ impl Private<'_> {
     /// The number of incoming messages after the one with the number `read`, and the last one's number.
     pub fn unread_messages(&self, peer: Peer, read: i64) -> Result<(u64, i64), StoreError> {
         let sql = "SELECT count(*), coalesce(max(number), ?2) FROM message
-                   WHERE peer = ?1 AND number > ?2 AND text <> '' AND NOT outgoing";
+                   WHERE peer = ?1 AND number > ?2 AND text <> '' AND NOT outgoing AND coalesce(call, 0) = 0";
         let found = self.one(sql, params![peer.as_bytes(), read], |row| {
             Ok((uint(row, 0)?, row.get(1)?))
         })?;
@@ -134,13 +161,15 @@ impl Private<'_> {
     /// The contacts with an unread message, or with a request.
     pub fn unread_conversations(&self) -> Result<Vec<Peer>, StoreError> {
         let sql = "SELECT peer FROM contact WHERE state = 1 OR EXISTS (SELECT 1 FROM message
-                     WHERE peer = contact.peer AND number > read AND text <> '' AND NOT outgoing)";
+                     WHERE peer = contact.peer AND number > read AND text <> '' AND NOT outgoing
+                       AND coalesce(call, 0) = 0)";
         self.all(sql, [], |row| peer_at(row, 0))
     }
 
     /// Stores a message and returns its number; `None` if it is or was stored already.
     pub fn put_message(&self, one: &StoredMessage) -> Result<Option<i64>, StoreError> {
-        let sql = "INSERT OR IGNORE INTO message VALUES (NULL, ?, ?, ?, ?, ?, ?, ?)";
+        let sql = "INSERT OR IGNORE INTO message (peer, id, outgoing, date, via_tox, status, text)
+                   VALUES (?, ?, ?, ?, ?, ?, ?)";
         let (peer, date) = (one.peer.as_bytes(), instant(one.date)?);
         let values = params![
             peer,
@@ -151,7 +180,9 @@ impl Private<'_> {
             one.status as i64,
             one.text
         ];
-        Ok((self.execute(sql, values)? > 0).then(|| self.view.conn.last_insert_rowid()))
+        let number = (self.execute(sql, values)? > 0).then(|| self.view.conn.last_insert_rowid());
+        number.map_or(Ok(()), |number| self.put_body(number, &one.body))?;
+        Ok(number)
     }
 
     /// Records that a message has travelled further.
@@ -166,12 +197,13 @@ impl Private<'_> {
             .map(drop)
     }
 
-    /// Deletes one message or a whole conversation, and stops sending it. Returns how many there were.
+    /// Deletes one message or a whole conversation, and stops sending it. Returns an entry for each,
+    /// with the file to release.
     pub fn delete_messages(
         &self,
         peer: Peer,
         only: Option<MessageId>,
-    ) -> Result<usize, StoreError> {
+    ) -> Result<Vec<Option<Cid>>, StoreError> {
         let (peer, id) = (peer.as_bytes(), only.map(|id| id.0));
         self.execute(
             "DELETE FROM message_outbox WHERE message IN
@@ -179,8 +211,21 @@ impl Private<'_> {
             params![peer, id],
         )?;
         let sql =
-            "UPDATE message SET text = '' WHERE peer = ?1 AND text <> '' AND id = coalesce(?2, id)";
-        self.execute(sql, params![peer, id])
+            "SELECT file_cid FROM message WHERE peer = ?1 AND text <> '' AND id = coalesce(?2, id)";
+        let deleted = self.all(sql, params![peer, id], |row| {
+            Ok(row
+                .get_ref(0)?
+                .as_blob()
+                .ok()
+                .and_then(|cid| Cid::from_bytes(cid).ok()))
+        })?;
+        self.execute(
+            "UPDATE message SET text = '', file_size = NULL, file_state = NULL, file_cid = NULL, file_key = NULL,
+               call = NULL, call_seconds = NULL
+             WHERE peer = ?1 AND text <> '' AND id = coalesce(?2, id)",
+            params![peer, id],
+        )?;
+        Ok(deleted)
     }
 
     /// Adds a message to the outbox.
@@ -223,10 +268,10 @@ impl Private<'_> {
             sql,
             params![recipient.as_bytes(), only.map(|id| id.0)],
             |row| {
-                let (devices, _) = row.get_ref(9)?.as_blob().unwrap_or_default().as_chunks();
+                let (devices, _) = row.get_ref(15)?.as_blob().unwrap_or_default().as_chunks();
                 Ok(Pending {
                     message: message_of(row)?,
-                    queued: uint(row, 8)?,
+                    queued: uint(row, 14)?,
                     receipts: devices.iter().copied().map(Account).collect(),
                 })
             },
@@ -263,10 +308,13 @@ impl Private<'_> {
         Ok(())
     }
 
-    /// All messages to acknowledge, each with the account whose feed has it.
+    /// All messages to acknowledge, each with the account whose feed has it. One with a small
+    /// file waits for that, because the acknowledgement removes the file from the feed.
     pub fn acks(&self) -> Result<Vec<(Account, MessageId)>, StoreError> {
-        let sql = "SELECT DISTINCT address, id FROM message_ack ORDER BY address, id";
-        self.all(sql, [], |row| {
+        let sql = "SELECT DISTINCT address, id FROM message_ack WHERE NOT EXISTS (SELECT 1 FROM message
+                     WHERE id = message_ack.id AND peer = address AND file_state = 1 AND file_size <= ?)
+                   ORDER BY address, id";
+        self.all(sql, [instant(SMALL_FILE)?], |row| {
             Ok((Account(row.get(0)?), MessageId(row.get(1)?)))
         })
     }

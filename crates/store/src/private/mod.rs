@@ -6,6 +6,7 @@ pub(crate) mod files;
 mod friends;
 pub(crate) mod items;
 pub(crate) mod keys;
+pub(crate) mod message_body;
 pub(crate) mod messages;
 pub(crate) mod notices;
 

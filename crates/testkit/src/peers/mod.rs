@@ -1,4 +1,4 @@
-//! Unmodified third-party programs, each in its own process: Kubo, Helia, anvil and dnsmasq.
+//! Unmodified third-party programs, each in its own process: Kubo, Helia, anvil, dnsmasq and tox-bootstrapd.
 //!
 //! The IPFS nodes take commands as JSON lines and exit when their handle is dropped. They listen on loopback
 //! or on a host of a [`Lab`](crate::lab::Lab), and know only the peers that a test gives them.
@@ -8,6 +8,7 @@ mod dnsmasq;
 mod libtorrent;
 mod lines;
 mod public_kubo;
+mod tox;
 
 use std::{
     collections::BTreeMap,
@@ -23,8 +24,12 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 pub use self::{
-    anvil::Anvil, dnsmasq::Dnsmasq, libtorrent::MainlineNodes, lines::Lines,
+    anvil::Anvil,
+    dnsmasq::Dnsmasq,
+    libtorrent::MainlineNodes,
+    lines::Lines,
     public_kubo::PublicKubo,
+    tox::{BARE_TOX, CALL_PAGES, ToxBootstrap},
 };
 use crate::lab::Host;
 

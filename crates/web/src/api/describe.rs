@@ -7,7 +7,7 @@ use axum::{
 };
 use serde_json::{Map, Value, json};
 
-use super::{FILE, ROOT, Route, routes, uploads};
+use super::{FILE, ROOT, Route, call, message_files, routes, uploads};
 use crate::assets;
 
 macro_rules! schemas {
@@ -21,6 +21,7 @@ const SCHEMAS: &[(&str, &str)] = schemas![
     "attachment",
     "audience",
     "balance",
+    "call",
     "chain",
     "connectivity",
     "device-list",
@@ -78,7 +79,9 @@ fn document() -> Value {
     }
     paths.insert("/events".to_owned(), events());
     paths.insert(FILE.to_owned(), file());
+    paths.insert(call::SOCKET.to_owned(), call::described(&problem()));
     let uploads = uploads::described(&problem()).into_iter();
+    let uploads = uploads.chain(message_files::described(&problem(), &content("message")));
     paths.extend(uploads.map(|(path, what)| (path.to_owned(), what)));
     json!({
         "openapi": "3.1.0",
@@ -232,7 +235,7 @@ mod tests {
                 .map(|route| route.path)
                 .collect::<std::collections::BTreeSet<_>>()
                 .len()
-                + 4
+                + 7
         );
     }
 }

@@ -7,7 +7,7 @@ use ourspace_node::{
 use serde::Deserialize;
 
 use super::{
-    Asked, Route,
+    Access, Asked, Route,
     answer::{Answer, Problem},
     asking, route, taking,
 };
@@ -79,6 +79,33 @@ pub(super) const ROUTES: &[Route] = &[
         None,
         typing,
     ),
+    route(
+        ("PUT", "/contacts/{contact}/messages/{message_id}/download"),
+        "Download the file of a message. Small files are downloaded without this.",
+        Some("message"),
+        |asked| download(asked, true),
+    ),
+    route(
+        (
+            "DELETE",
+            "/contacts/{contact}/messages/{message_id}/download",
+        ),
+        "Cancel the download of a message's file.",
+        Some("message"),
+        |asked| download(asked, false),
+    ),
+    route(
+        ("GET", "/call"),
+        "Get the current or last call. To place or answer one, use the WebSocket at `/call/socket`.",
+        Some("call"),
+        call,
+    ),
+    route(
+        ("DELETE", "/call"),
+        "Decline or end the current call.",
+        None,
+        hang_up,
+    ),
     asking(
         route(
             ("GET", "/messages"),
@@ -112,21 +139,26 @@ impl From<MessageError> for Problem {
     fn from(error: MessageError) -> Self {
         match error {
             MessageError::Read(error) => error.into(),
-            MessageError::NotFound | MessageError::Target(_) | MessageError::Tox(_) => {
-                Self::new(axum::http::StatusCode::NOT_FOUND, error)
-            }
+            MessageError::NotFound
+            | MessageError::NotDownloaded
+            | MessageError::Target(_)
+            | MessageError::Tox(_) => Self::new(axum::http::StatusCode::NOT_FOUND, error),
             error => Self::refused(error),
         }
     }
 }
 
+pub(super) fn needs_messages(access: Access) -> Result<(), Problem> {
+    let why = "this API token has no access to messages; create one that has in Settings";
+    access
+        .messages
+        .then_some(())
+        .ok_or_else(|| Problem::forbidden(why))
+}
+
 impl Asked {
     fn needs_messages(&self) -> Result<(), Problem> {
-        let why = "this API token has no access to messages; create one that has in Settings";
-        self.access
-            .messages
-            .then_some(())
-            .ok_or_else(|| Problem::forbidden(why))
+        needs_messages(self.access)
     }
 
     fn addressee(&self) -> Result<Addressee, Problem> {
@@ -172,7 +204,12 @@ fn list(asked: &Asked) -> Result<Answer, Problem> {
         asked.addressee()?.peer,
         message_id(asked.query.get("before"))?,
     );
-    Answer::of(&asked.snapshot()?.messages(peer, before, asked.limit()?)?)
+    let status = asked.app.node.daemon().chat_status();
+    Answer::of(
+        &asked
+            .snapshot()?
+            .messages(peer, before, asked.limit()?, &status)?,
+    )
 }
 
 fn send(asked: &Asked) -> Result<Answer, Problem> {
@@ -186,6 +223,24 @@ fn delete(asked: &Asked) -> Result<Answer, Problem> {
         message_id(asked.path.get("message_id"))?,
     );
     asked.app.node.delete_messages(peer, only)?;
+    Ok(Answer::done())
+}
+
+fn download(asked: &Asked, is_wanted: bool) -> Result<Answer, Problem> {
+    let peer = asked.addressee()?.peer;
+    let id = message_id(asked.path.get("message_id"))?.ok_or_else(Problem::absent)?;
+    Answer::of(&asked.app.node.download_file(peer, id, is_wanted)?)
+}
+
+fn call(asked: &Asked) -> Result<Answer, Problem> {
+    asked.needs_messages()?;
+    Answer::of(&serde_json::json!({ "call": asked.app.node.daemon().chat_status().call }))
+}
+
+fn hang_up(asked: &Asked) -> Result<Answer, Problem> {
+    asked.needs_messages()?;
+    let ended = asked.app.node.daemon().hang_up();
+    ended.map_err(|error| Problem::new(axum::http::StatusCode::NOT_FOUND, error))?;
     Ok(Answer::done())
 }
 

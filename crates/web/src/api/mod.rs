@@ -5,9 +5,11 @@
 //! documents that the CLI prints with `--json`, as defined in `spec/schemas`.
 
 mod answer;
+mod call;
 mod describe;
 mod follow_options;
 mod friends;
+mod message_files;
 mod messages;
 mod names;
 mod payments;
@@ -107,7 +109,7 @@ const fn taking(mut route: Route, schema: &'static str) -> Route {
 /// A file that an item or a profile names by its path: `media/YEAR/MONTH/NAME`.
 const FILE: &str = "/accounts/{account}/media/{year}/{month}/{name}";
 
-/// Every route, except the event stream, files and uploads.
+/// Every route, except the event stream, the call socket, files and uploads.
 fn routes() -> impl Iterator<Item = &'static Route> {
     social::ROUTES
         .iter()
@@ -124,6 +126,8 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/", get(describe::page))
         .route("/events", get(events))
         .route(FILE, get(file))
+        .route(call::SOCKET, get(call::socket))
+        .merge(message_files::router())
         .merge(uploads::router());
     for route in routes() {
         let filter = MethodFilter::try_from(method(route)).unwrap_or(MethodFilter::GET);

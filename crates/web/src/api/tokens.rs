@@ -1,6 +1,6 @@
 //! Bearer authentication of the HTTP API.
 
-use axum::http::{Method, StatusCode, request::Parts};
+use axum::http::{Method, StatusCode, header::UPGRADE, request::Parts};
 use ourspace_node::{
     HomeError,
     api::{Scope, Token},
@@ -39,7 +39,8 @@ pub(super) fn allows(
 ) -> Result<super::Access, Problem> {
     app.auth.called_rightly(request)?;
     let token = find(app, shown)?;
-    let reads = matches!(request.method, Method::GET | Method::HEAD);
+    let reads = matches!(request.method, Method::GET | Method::HEAD)
+        && !request.headers.contains_key(UPGRADE);
     match token {
         Some(token) if reads || token.scope == Scope::Write => Ok(super::Access {
             friends: token.friends,

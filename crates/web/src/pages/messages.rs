@@ -13,8 +13,8 @@ use axum::{
 use ourspace_node::{
     api::settings::TOX_EXPLAINED,
     messages::{
-        ContactState, ContactView, Delivery, MessageError, MessageView, ToxState, ToxStatus,
-        parse_id,
+        CallOutcome, ContactState, ContactView, Delivery, Download, MessageError, MessageView,
+        ToxState, ToxStatus, parse_id,
     },
 };
 use ourspace_protocol::{account::Account, tox::Peer};
@@ -24,7 +24,7 @@ use super::{
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
-use crate::{state::AppState, view::View};
+use crate::{files::media_path, i18n::Locale, site, state::AppState, view::View};
 
 /// The messages of one page.
 const PAGE: usize = 100;
@@ -33,6 +33,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
         .route("/messages", get(list).post(add))
         .route("/messages/explained", post(explained))
+        .route("/messages/call", get(call_panel))
         .route("/messages/{peer}", get(conversation).post(send))
         .route("/messages/{peer}/typing", post(typing))
         .route("/messages/{peer}/delete", post(delete))
@@ -44,9 +45,12 @@ impl From<MessageError> for PageError {
         Self::known(match error {
             MessageError::Read(error) => return error.into(),
             MessageError::Publish(error) => return error.into(),
-            MessageError::NotFound => return Self::absent(),
+            MessageError::NotFound | MessageError::NotDownloaded => return Self::absent(),
             MessageError::Empty => "message-empty",
             MessageError::TooLong(_) => "message-long",
+            MessageError::EmptyFile => "file-empty",
+            MessageError::FileTooLarge => "file-too-large",
+            MessageError::Photo(_) => "file-photo",
             MessageError::Blocked(_) => "blocked-them",
             MessageError::NotAPerson | MessageError::Tox(_) | MessageError::Target(_) => {
                 "contact-invalid"
@@ -89,13 +93,55 @@ impl Row {
         })
     }
 
-    fn preview(&self) -> String {
-        let last = self.contact.last.as_ref();
-        last.map_or(&self.contact.note, |last| &last.text)
+    fn preview(&self, words: &Locale) -> String {
+        let last = self.contact.last.as_ref().map(|last| text(*words, last));
+        last.as_ref()
+            .unwrap_or(&self.contact.note)
             .chars()
             .take(200)
             .collect()
     }
+}
+
+/// The text of a message, or the description of a call in the user's language.
+fn text(words: Locale, message: &MessageView) -> String {
+    let Some(call) = message.call else {
+        return message.text.clone();
+    };
+    let outcome = words.t(match call.outcome {
+        CallOutcome::Missed => "call-missed",
+        CallOutcome::Completed => "call-completed",
+        CallOutcome::Declined => "call-declined",
+        CallOutcome::Unanswered => "call-unanswered",
+        CallOutcome::Failed => "call-failed",
+        CallOutcome::Elsewhere => "call-elsewhere",
+    });
+    match call.seconds {
+        0 => outcome,
+        seconds => format!("{outcome} · {}:{:02}", seconds / 60, seconds % 60),
+    }
+}
+
+/// The unread missed calls: the link, name and age of each.
+pub(super) fn missed_calls(view: &View<'_>) -> Result<Vec<[String; 3]>, PageError> {
+    let mut all = Vec::new();
+    for one in view.snapshot.missed_calls(20)? {
+        let row = Row::new(
+            view,
+            view.snapshot.contact(one.contact, &Default::default())?,
+        )?;
+        all.push([
+            format!("/messages/{}", one.contact),
+            row.name,
+            age(view, &one),
+        ]);
+    }
+    Ok(all)
+}
+
+fn age(view: &View<'_>, message: &MessageView) -> String {
+    let date = ourspace_node::import::parse_date(&message.date).unwrap_or(view.now);
+    view.words.ago(date, view.now)
 }
 
 #[derive(Template)]
@@ -124,6 +170,15 @@ struct Conversation {
 }
 
 impl Conversation {
+    fn text(&self, message: &MessageView) -> String {
+        text(self.shell.words, message)
+    }
+
+    /// Whether a file's name stands for an `image`, `audio` or `video` that browsers show.
+    fn is_media(name: &str, kind: &str) -> bool {
+        site::kind(&media_path(name)).mime.starts_with(kind)
+    }
+
     fn older(&self) -> Option<&str> {
         let first = self
             .messages
@@ -144,7 +199,7 @@ struct Fields {
     id: String,
 }
 
-fn peer(text: &str) -> Result<Peer, PageError> {
+pub(super) fn peer(text: &str) -> Result<Peer, PageError> {
     text.parse().map_err(|_| PageError::absent())
 }
 
@@ -197,21 +252,22 @@ async fn conversation(
 ) -> Response {
     request
         .answer(move |request| {
-            let (snapshot, status, peer) = (
-                request.snapshot()?,
-                request.node().daemon().chat_status(),
-                peer(&id)?,
-            );
+            let (node, peer) = (request.node(), peer(&id)?);
+            let unread = request
+                .snapshot()?
+                .contact(peer, &Default::default())?
+                .unread;
+            if unread > 0 && node.daemon().messenger().is_some() {
+                node.mark_messages_read(peer)?;
+            }
+            let (snapshot, status) = (request.snapshot()?, node.daemon().chat_status());
             let view = request.view(&snapshot)?;
             let row = Row::new(&view, snapshot.contact(peer, &status)?)?;
             let with_age = |one: MessageView| {
-                let date = ourspace_node::import::parse_date(&one.date).unwrap_or(view.now);
-                (one, request.words.ago(date, view.now))
+                let age = age(&view, &one);
+                (one, age)
             };
-            let messages = snapshot.messages(peer, parse_id(&fields.before), PAGE)?;
-            if row.contact.unread > 0 && request.node().daemon().messenger().is_some() {
-                request.node().mark_messages_read(peer)?;
-            }
+            let messages = snapshot.messages(peer, parse_id(&fields.before), PAGE, &status)?;
             html(&Conversation {
                 shell: request.shell(&view, "messages", row.name.clone())?,
                 tox: Tox {
@@ -270,7 +326,7 @@ async fn delete(
             request
                 .node()
                 .delete_messages(peer(&id)?, only.transpose()?)?;
-            Ok(request.back("/messages"))
+            Ok(request.lead(&format!("/messages/{}", peer(&id)?)))
         })
         .await
 }
@@ -280,6 +336,23 @@ async fn remove(request: PageRequest, Path(id): Path<String>) -> Response {
         .answer(move |request| {
             request.node().remove_contact(peer(&id)?)?;
             Ok(go("/messages"))
+        })
+        .await
+}
+
+#[derive(Template)]
+#[template(path = "call.html")]
+struct CallPanel {
+    words: Locale,
+}
+
+/// The panel that a page loads for its first call.
+async fn call_panel(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            html(&CallPanel {
+                words: request.words,
+            })
         })
         .await
 }

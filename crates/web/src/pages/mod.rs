@@ -20,6 +20,7 @@ mod identicon;
 mod import_export;
 mod invite;
 mod lists;
+mod message_files;
 mod messages;
 mod name;
 pub(crate) mod network;
@@ -99,7 +100,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .merge(connecting())
         .merge(payments_and_names())
         .merge(friends_and_groups())
-        .merge(messages::router())
+        .merge(messages::router().merge(message_files::router()))
         .route(
             "/settings",
             get(settings::settings).post(settings::save).layer(files()),

@@ -21,6 +21,7 @@ struct Page {
     alerts: Vec<Alert>,
     /// Those of people beyond two hops, folded.
     strangers: Vec<Alert>,
+    missed_calls: Vec<[String; 3]>,
 }
 
 impl Page {
@@ -76,6 +77,7 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
                 shell,
                 alerts,
                 strangers,
+                missed_calls: super::messages::missed_calls(&view)?,
             })
         })
         .await

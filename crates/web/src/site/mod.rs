@@ -27,6 +27,7 @@ use ourspace_node::{Home, HomeError, api::PublicFiles, mirror::Served};
 use ourspace_protocol::account::Account;
 
 use crate::{auth::Hosts, i18n::Locale};
+pub(crate) use kinds::kind;
 use reader::READER;
 pub(crate) use reply::found;
 

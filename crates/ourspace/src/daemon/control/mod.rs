@@ -38,6 +38,8 @@ pub(crate) enum Request {
     Purged,
     /// The Tox client and the presence of contacts.
     Chat,
+    /// Decline or end the current call. The answer says whether there was one.
+    HangUp,
     /// How is it doing?
     Network,
     /// How many bytes have come of each account since it runs?

@@ -9,7 +9,7 @@ use std::{
 use ourspace_node::{
     api::{Daemon, Wake},
     connectivity::Reach,
-    messages::ChatStatus,
+    messages::{CallError, ChatStatus},
     services::Services,
 };
 use ourspace_protocol::{account::Account, link::Address, time::Millis};
@@ -124,6 +124,15 @@ impl Daemon for Remote {
         answer
             .and_then(|json| serde_json::from_value(json).ok())
             .unwrap_or_default()
+    }
+
+    fn hang_up(&self) -> Result<(), CallError> {
+        let daemon = Client::connect(&self.home).ok().flatten();
+        let answer = daemon.and_then(|mut daemon| daemon.one(&Request::HangUp).ok());
+        answer
+            .filter(|ended| *ended == true)
+            .map(drop)
+            .ok_or(CallError::NoCall)
     }
 
     fn services(&self) -> Option<&Services> {

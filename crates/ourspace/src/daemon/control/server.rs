@@ -123,8 +123,8 @@ impl Control {
                 self.messenger.notify();
                 self.input(Input::Changed).await
             }
-            Request::Chat => {
-                drop(tell.send(Line::Part(json!(self.messenger.status()))).await);
+            Request::Chat | Request::HangUp => {
+                drop(tell.send(Line::Part(self.chat(&request).await)).await);
                 Ok(())
             }
             Request::Again => self.input(Input::Again).await,
@@ -160,6 +160,18 @@ impl Control {
         };
         // Whoever asked may have gone.
         drop(tell.send(last).await);
+    }
+
+    async fn chat(&self, request: &Request) -> serde_json::Value {
+        let messenger = Arc::clone(&self.messenger);
+        match request {
+            Request::HangUp => json!(
+                tokio::task::spawn_blocking(move || messenger.hang_up())
+                    .await
+                    .is_ok_and(|ended| ended.is_ok())
+            ),
+            _ => json!(messenger.status()),
+        }
     }
 
     async fn input(&self, input: Input) -> Result<(), String> {

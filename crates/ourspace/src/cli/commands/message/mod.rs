@@ -1,23 +1,28 @@
 //! `ourspace message`: direct messages and contacts.
 
-use std::{env, process::ExitCode};
+mod format;
+
+use std::{
+    env, io,
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    api::{Addressee, settings::TOX_EXPLAINED},
-    messages::{
-        ContactState, ContactView, Delivery, MessageId, MessageView, ToxState, ToxStatus, parse_id,
-    },
+    api::{Addressee, Node, settings::TOX_EXPLAINED},
+    attach,
+    messages::{MessageId, ToxState, ToxStatus, parse_id},
 };
+use ourspace_protocol::tox::Peer;
+use serde_json::json;
 
 use super::Outcome;
 use crate::{
-    cli::{
-        context::Context,
-        format::{harmless, local_date},
-    },
+    cli::{context::Context, format::harmless},
     failure::Failure,
 };
+use format::{contact, lines, message};
 
 const EXPLANATION: &str = "note: Tox connects you to your contacts directly, so you learn each other's \
                            IP address; `ourspace run --no-tox` turns it off";
@@ -46,6 +51,52 @@ enum Action {
         who: String,
         /// The text
         text: String,
+    },
+    /// Send a photo or another file, of at most 4 GiB
+    #[command(after_help = "Examples:\n  ourspace message send-file example.org beach.jpg")]
+    SendFile {
+        /// The recipient
+        who: String,
+        /// The file
+        file: PathBuf,
+        /// Keep a photo's metadata, such as its location
+        #[arg(long)]
+        original: bool,
+    },
+    /// Download the file of a message; small ones are downloaded without this
+    #[command(
+        after_help = "Examples:\n  ourspace message download example.org 5f0c2a7be1d94c38a6b0e47d19c3f852"
+    )]
+    Download {
+        /// The contact
+        who: String,
+        /// The message
+        #[arg(value_parser = id)]
+        id: MessageId,
+        /// Cancel the download
+        #[arg(long)]
+        cancel: bool,
+    },
+    /// Save a copy of a downloaded file
+    #[command(
+        after_help = "Examples:\n  ourspace message save example.org 5f0c2a7be1d94c38a6b0e47d19c3f852"
+    )]
+    Save {
+        /// The contact
+        who: String,
+        /// The message
+        #[arg(value_parser = id)]
+        id: MessageId,
+        /// A new file, or the folder to save it in
+        #[arg(default_value = ".")]
+        path: PathBuf,
+    },
+    /// Show the current call; calls are placed and answered in the web app
+    #[command(after_help = "Examples:\n  ourspace message call --hang-up")]
+    Call {
+        /// Decline or end it
+        #[arg(long)]
+        hang_up: bool,
     },
     /// Show a conversation, oldest first
     #[command(after_help = "Examples:\n  ourspace message list example.org --mark-read")]
@@ -115,6 +166,17 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     match &arguments.action {
         Some(Action::Send { who, text }) => send(context, reader.addressee(who)?, Some(text))?,
         Some(Action::Add { who }) => send(context, reader.addressee(who)?, None)?,
+        Some(Action::SendFile {
+            who,
+            file,
+            original,
+        }) => send_file(context, reader.addressee(who)?, file, *original)?,
+        Some(Action::Download { who, id, cancel }) => {
+            let changed = context.node()?.download_file(peer(who)?, *id, !cancel)?;
+            output.done(&changed, &message(&changed))?;
+        }
+        Some(Action::Save { who, id, path }) => save(context, (peer(who)?, *id), path)?,
+        Some(Action::Call { hang_up }) => call(context, &reader, *hang_up)?,
         Some(Action::List {
             who,
             limit,
@@ -122,7 +184,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             mark_read,
         }) => {
             let peer = peer(who)?;
-            let messages = reader.snapshot()?.messages(peer, *before, *limit)?;
+            let messages = reader.snapshot()?.messages(
+                peer,
+                *before,
+                *limit,
+                &reader.daemon().chat_status(),
+            )?;
             if *mark_read && !messages.is_empty() {
                 context.node()?.mark_messages_read(peer)?;
             }
@@ -133,20 +200,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             output.answer(&messages, lines(&messages, message, "no results"))?;
         }
         Some(Action::Remove { who }) => {
-            let peer = peer(who)?;
-            context.node()?.remove_contact(peer)?;
-            output.done(
-                &reader.snapshot()?.contact(peer, &Default::default())?,
-                "removed",
-            )?;
+            context.node()?.remove_contact(peer(who)?)?;
+            changed(context, peer(who)?, "removed")?;
         }
         Some(Action::Delete { who, id, .. }) => {
-            let peer = peer(who)?;
-            context.node()?.delete_messages(peer, *id)?;
-            output.done(
-                &reader.snapshot()?.contact(peer, &Default::default())?,
-                "deleted from this device",
-            )?;
+            context.node()?.delete_messages(peer(who)?, *id)?;
+            changed(context, peer(who)?, "deleted from this device")?;
         }
         Some(Action::Status) => {
             let (status, text) = tox_status(context)?;
@@ -162,6 +221,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn changed(context: &Context, peer: Peer, text: &str) -> Result<(), Failure> {
+    let contact = context
+        .read_only_node()?
+        .snapshot()?
+        .contact(peer, &Default::default())?;
+    context.output.done(&contact, text)?;
+    Ok(())
 }
 
 /// Sends a text, or only adds the contact.
@@ -183,6 +251,60 @@ fn send(context: &Context, to: Addressee, text: Option<&str>) -> Result<(), Fail
             )?;
         }
     }
+    explain(context, &node)
+}
+
+fn send_file(context: &Context, to: Addressee, path: &Path, original: bool) -> Result<(), Failure> {
+    let (file, name) = (
+        attach::open(path)?,
+        path.file_name().unwrap_or_default().to_string_lossy(),
+    );
+    let node = context.signing_node()?;
+    let sent = node.send_file(to, &name, file, original)?;
+    context.output.done(
+        &sent,
+        &format!("queued {}; your node delivers it while it runs", sent.id),
+    )?;
+    explain(context, &node)
+}
+
+/// Never overwrites a file, and leaves none behind if it fails.
+fn save(context: &Context, (peer, id): (Peer, MessageId), path: &Path) -> Result<(), Failure> {
+    let file = context
+        .read_only_node()?
+        .snapshot()?
+        .message_file(peer, id)?;
+    let path = if path.is_dir() {
+        path.join(&file.name)
+    } else {
+        path.to_owned()
+    };
+    let write = || {
+        let mut copy = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(Path::new(".")))?;
+        io::copy(&mut file.reader(0), &mut copy)?;
+        copy.persist_noclobber(&path).map_err(|error| error.error)
+    };
+    let shown = harmless(&path.display().to_string());
+    write().map_err(|error| io::Error::other(format!("could not save {shown}: {error}")))?;
+    context.output.done(
+        &json!({ "path": path.to_string_lossy() }),
+        &format!("saved {shown}"),
+    )?;
+    Ok(())
+}
+
+fn call(context: &Context, node: &Node, hang_up: bool) -> Result<(), Failure> {
+    if hang_up {
+        node.daemon().hang_up()?;
+    }
+    let call = node.daemon().chat_status().call;
+    context
+        .output
+        .answer(&json!({ "call": call }), format::call(call.as_ref()))?;
+    Ok(())
+}
+
+fn explain(context: &Context, node: &Node) -> Result<(), Failure> {
     if !TOX_EXPLAINED.get(node.home())? {
         context.output.say(EXPLANATION);
         TOX_EXPLAINED.set(node.home(), &true)?;
@@ -214,43 +336,4 @@ pub(super) fn tox_status(context: &Context) -> Result<(ToxStatus, String), Failu
         outdated.map(|version| format!("; libtoxcore {version} lacks later security fixes")),
     );
     Ok((status, text))
-}
-
-fn lines<T>(all: &[T], line: fn(&T) -> String, empty: &str) -> String {
-    match all {
-        [] => empty.to_owned(),
-        all => all.iter().map(line).collect::<Vec<_>>().join("\n"),
-    }
-}
-
-fn message(one: &MessageView) -> String {
-    let status = match one.status {
-        _ if one.from == one.contact => format!("from {}", one.from),
-        Delivery::Waiting => format!("to {} (waiting)", one.contact),
-        Delivery::Sent => format!("to {} (sent)", one.contact),
-        Delivery::Delivered => format!("to {} (delivered)", one.contact),
-    };
-    let text: String = one
-        .text
-        .lines()
-        .map(|line| format!("\n  {}", harmless(line)))
-        .collect();
-    format!("{}  {}  {status}{text}", one.id, local_date(&one.date))
-}
-
-fn contact(one: &ContactView) -> String {
-    let state = match one.state {
-        ContactState::Incoming => "request: accept it with `ourspace message add`",
-        ContactState::Inactive | ContactState::Removed => "not a contact",
-        _ if one.online => "online",
-        _ => "offline",
-    };
-    let unread = Some(format!(", {} unread", one.unread)).filter(|_| one.unread > 0);
-    let line = format!(
-        "{}  {state}{}  {}",
-        one.id,
-        unread.unwrap_or_default(),
-        harmless(&one.display_name)
-    );
-    line.trim_end().to_owned()
 }

@@ -1,0 +1,178 @@
+//! The interface between a call and the client that has its microphone, camera and screen. Frames
+//! pass here directly, so that they never wait for the store.
+
+use std::sync::{
+    Weak,
+    atomic::{AtomicU64, Ordering},
+};
+
+use ourspace_protocol::{
+    call::{Frame, Quality, Tracks},
+    seams::{Tox, ToxCommand},
+    time::Millis,
+    tox::Peer,
+};
+use ourspace_store::CallOutcome;
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc;
+
+/// The most audio and video frames that wait for a client. Further ones are dropped.
+const AUDIO_QUEUE: usize = 25;
+const VIDEO_QUEUE: usize = 3;
+
+/// An instruction from a client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(tag = "action", rename_all = "snake_case")]
+pub enum CallAction {
+    /// Rings all connected devices of a contact.
+    Call {
+        /// The contact.
+        contact: Peer,
+        /// The tracks to send.
+        tracks: Tracks,
+    },
+    /// Answers the call that rings.
+    Answer {
+        /// The tracks to send.
+        tracks: Tracks,
+    },
+    /// Turns the microphone or the camera on or off.
+    Update {
+        /// The tracks to send.
+        tracks: Tracks,
+    },
+    /// Cancels, declines or ends the call.
+    HangUp,
+}
+
+/// An action was refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
+#[serde(rename_all = "snake_case")]
+pub enum CallError {
+    /// No device of the contact is connected.
+    #[error("this contact is not online")]
+    Offline,
+    /// There is a call already.
+    #[error("you are already in a call")]
+    Busy,
+    /// There is none, or it belongs to another client.
+    #[error("there is no such call")]
+    NoCall,
+}
+
+/// The phase of a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum CallState {
+    /// It waits for the contact.
+    Calling,
+    /// It waits for the user.
+    Ringing,
+    /// It has been answered.
+    Active,
+    /// It is over.
+    Ended,
+}
+
+/// The current or last call.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CallView {
+    /// The time at which it began to ring, in milliseconds. It identifies the call.
+    pub id: Millis,
+    /// The other side.
+    pub contact: Peer,
+    /// Their name; may be empty.
+    pub display_name: String,
+    /// Its phase.
+    pub state: CallState,
+    /// The tracks that the contact sends.
+    pub remote: Tracks,
+    /// The video that the client should send.
+    pub quality: Quality,
+    /// The reason that it ended.
+    pub outcome: Option<CallOutcome>,
+    /// The client that placed or answered it.
+    #[serde(skip)]
+    pub(super) client: Option<u64>,
+}
+
+/// A client that can place and answer calls. Its call ends when its [`CallFrames`] are dropped.
+#[derive(Clone, Debug)]
+pub struct CallClient {
+    pub(super) id: u64,
+    audio: mpsc::Sender<Frame>,
+    video: mpsc::Sender<Frame>,
+}
+
+/// The frames that a client receives.
+#[derive(Debug)]
+pub struct CallFrames {
+    audio: mpsc::Receiver<Frame>,
+    video: mpsc::Receiver<Frame>,
+}
+
+impl CallClient {
+    /// A new client.
+    #[must_use]
+    pub fn new() -> (Self, CallFrames) {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        let (audio, video) = (mpsc::channel(AUDIO_QUEUE), mpsc::channel(VIDEO_QUEUE));
+        let id = NEXT.fetch_add(1, Ordering::Relaxed);
+        (
+            Self {
+                id,
+                audio: audio.0,
+                video: video.0,
+            },
+            CallFrames {
+                audio: audio.1,
+                video: video.1,
+            },
+        )
+    }
+
+    /// Whether it has placed or answered a call.
+    #[must_use]
+    pub fn owns(&self, call: &CallView) -> bool {
+        call.client == Some(self.id)
+    }
+
+    pub(super) fn is_gone(&self) -> bool {
+        self.audio.is_closed()
+    }
+}
+
+impl CallFrames {
+    /// The next frame, audio first.
+    pub async fn next(&mut self) -> Option<Frame> {
+        tokio::select! {
+            biased;
+            frame = self.audio.recv() => frame,
+            frame = self.video.recv() => frame,
+        }
+    }
+}
+
+/// The two ends of an active call.
+#[derive(Debug)]
+pub(super) struct MediaRoute {
+    pub(super) client: CallClient,
+    pub(super) tox: Weak<dyn Tox>,
+}
+
+impl MediaRoute {
+    pub(super) fn receive(&self, frame: Frame) {
+        let queue = if frame.is_video() {
+            &self.client.video
+        } else {
+            &self.client.audio
+        };
+        drop(queue.try_send(frame));
+    }
+
+    pub(super) fn send(&self, from: &CallClient, frame: Frame) {
+        if let Some(tox) = self.tox.upgrade().filter(|_| from.id == self.client.id) {
+            tox.send(ToxCommand::Media(frame));
+        }
+    }
+}

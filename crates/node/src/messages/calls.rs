@@ -1,0 +1,288 @@
+//! Call signalling. There is one call at a time; a second caller is declined and recorded as missed.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use ourspace_e2ee::chat::Packet;
+use ourspace_protocol::{
+    call::{Quality, Tracks},
+    seams::{CallCommand, CallEvent, ToxCommand},
+    time::Millis,
+    tox::{Peer, ToxKey},
+};
+use ourspace_store::{CallOutcome, CallRecord, Delivery, MessageBody, StoreError, StoredMessage};
+
+use super::{
+    call_client::{CallAction, CallClient, CallError, CallState, CallView, MediaRoute},
+    history,
+    link::Link,
+    outbox::Here,
+};
+use crate::home::Home;
+
+const RING_TIMEOUT: Millis = 60_000;
+
+#[derive(Default)]
+pub(super) struct Calls {
+    /// The current or last call.
+    pub(super) view: Option<CallView>,
+    /// Its devices: several while it rings at the contact, and none after its end.
+    keys: BTreeSet<ToxKey>,
+    client: Option<CallClient>,
+    tracks: Tracks,
+    outgoing: bool,
+    answered: Option<Millis>,
+    /// The calls that have yet to be stored, and whether each was outgoing.
+    ended: Vec<(Peer, bool, CallRecord)>,
+}
+
+impl Calls {
+    fn state(&self) -> CallState {
+        self.view
+            .as_ref()
+            .map_or(CallState::Ended, |view| view.state)
+    }
+
+    fn update(&mut self, change: impl FnMut(&mut CallView)) {
+        self.view.iter_mut().for_each(change);
+    }
+
+    fn begin(&mut self, contact: Peer, state: CallState, keys: BTreeSet<ToxKey>, now: Millis) {
+        (self.keys, self.outgoing, self.answered) = (keys, state == CallState::Calling, None);
+        let (remote, quality) = (Tracks::default(), Quality::BEST);
+        self.view = Some(CallView {
+            id: now,
+            contact,
+            display_name: String::new(),
+            state,
+            remote,
+            quality,
+            outcome: None,
+            client: None,
+        });
+    }
+
+    fn attach(&mut self, client: CallClient, tracks: Tracks) {
+        self.update(|view| view.client = Some(client.id));
+        (self.client, self.tracks) = (Some(client), tracks);
+    }
+
+    fn send(&self, link: &Link, command: CallCommand) {
+        self.keys
+            .iter()
+            .for_each(|key| link.send(ToxCommand::Call(*key, command)));
+    }
+
+    /// Ends the call. The outcomes apply if it is calling, ringing or active.
+    fn end(&mut self, link: &Link, [calling, ringing, active]: [CallOutcome; 3], now: Millis) {
+        self.send(link, CallCommand::HangUp);
+        let Some(view) = &mut self.view else { return };
+        let outcome = match view.state {
+            CallState::Calling => calling,
+            CallState::Ringing => ringing,
+            CallState::Active => active,
+            CallState::Ended => return,
+        };
+        (view.state, view.outcome) = (CallState::Ended, Some(outcome));
+        (self.keys, self.client) = (BTreeSet::new(), None);
+        let seconds = self
+            .answered
+            .map_or(0, |start| now.saturating_sub(start) / 1_000) as u32;
+        self.ended
+            .push((view.contact, self.outgoing, CallRecord { outcome, seconds }));
+    }
+
+    pub(super) fn hang_up(&mut self, link: &Link, now: Millis) {
+        self.end(
+            link,
+            [
+                CallOutcome::Unanswered,
+                CallOutcome::Declined,
+                CallOutcome::Completed,
+            ],
+            now,
+        );
+    }
+
+    pub(super) fn act(
+        &mut self,
+        link: &Link,
+        here: Here,
+        client: CallClient,
+        action: CallAction,
+    ) -> Result<(), CallError> {
+        let owns = self
+            .client
+            .as_ref()
+            .is_some_and(|owner| owner.id == client.id);
+        match (action, self.state()) {
+            (CallAction::Call { contact, tracks }, CallState::Ended) => {
+                let keys = link
+                    .connections
+                    .keys()
+                    .filter(|key| link.peer_of(**key) == Some(contact));
+                let keys: BTreeSet<ToxKey> = keys.copied().collect();
+                if keys.is_empty() || contact == Peer::Account(here.own) {
+                    return Err(CallError::Offline);
+                }
+                self.begin(contact, CallState::Calling, keys, here.now);
+                self.attach(client, tracks);
+                self.send(link, CallCommand::Invite(tracks));
+            }
+            (CallAction::Call { .. }, _) => return Err(CallError::Busy),
+            (CallAction::Answer { tracks }, CallState::Ringing) => {
+                self.attach(client, tracks);
+                self.send(link, CallCommand::Answer(tracks));
+                self.answered = Some(here.now);
+                self.update(|view| view.state = CallState::Active);
+            }
+            (CallAction::Update { tracks }, state) if owns => {
+                self.tracks = tracks;
+                if state == CallState::Active {
+                    self.send(link, CallCommand::Update(tracks));
+                }
+            }
+            (CallAction::HangUp, state) if state != CallState::Ended => {
+                self.hang_up(link, here.now)
+            }
+            _ => return Err(CallError::NoCall),
+        }
+        Ok(())
+    }
+
+    pub(super) fn handle(&mut self, link: &Link, here: Here, key: ToxKey, event: CallEvent) {
+        use CallOutcome::{Completed, Declined, Missed};
+        match event {
+            CallEvent::Invited(tracks) => self.invited(link, here, key, tracks),
+            _ if !self.keys.contains(&key) => {}
+            CallEvent::Active(remote) => {
+                if self.state() == CallState::Calling {
+                    self.keys.remove(&key);
+                    let answered = Packet {
+                        answered: true,
+                        ..Packet::new(here.own)
+                    };
+                    self.keys
+                        .iter()
+                        .for_each(|other| link.send_packet(*other, &answered));
+                    self.send(link, CallCommand::HangUp);
+                    (self.keys, self.answered) = (BTreeSet::from([key]), Some(here.now));
+                    self.send(link, CallCommand::Update(self.tracks));
+                    self.update(|view| view.state = CallState::Active);
+                }
+                self.update(|view| view.remote = remote);
+            }
+            CallEvent::Quality(quality) => self.update(|view| view.quality = quality),
+            CallEvent::Ended => self.end(link, [Declined, Missed, Completed], here.now),
+            CallEvent::Failed => self.retain(link, |other| *other != key, here.now),
+        }
+    }
+
+    fn invited(&mut self, link: &Link, here: Here, key: ToxKey, remote: Tracks) {
+        let caller = link
+            .peer_of(key)
+            .filter(|peer| *peer != Peer::Account(here.own));
+        if let Some(caller) = caller.filter(|_| self.state() == CallState::Ended) {
+            self.begin(caller, CallState::Ringing, BTreeSet::from([key]), here.now);
+            return self.update(|view| view.remote = remote);
+        }
+        link.send(ToxCommand::Call(key, CallCommand::HangUp));
+        let missed = CallRecord {
+            outcome: CallOutcome::Missed,
+            seconds: 0,
+        };
+        self.ended
+            .extend(caller.map(|caller| (caller, false, missed)));
+    }
+
+    pub(super) fn answered_elsewhere(&mut self, link: &Link, key: ToxKey, now: Millis) {
+        if self.keys.contains(&key) {
+            self.end(link, [CallOutcome::Elsewhere; 3], now);
+        }
+    }
+
+    /// Drops devices from the call, which fails with the last one.
+    pub(super) fn retain(
+        &mut self,
+        link: &Link,
+        is_connected: impl Fn(&ToxKey) -> bool,
+        now: Millis,
+    ) {
+        match self.keys.iter().any(&is_connected) {
+            true => self.keys.retain(is_connected),
+            false => self.end(
+                link,
+                [
+                    CallOutcome::Failed,
+                    CallOutcome::Missed,
+                    CallOutcome::Failed,
+                ],
+                now,
+            ),
+        }
+    }
+
+    /// Ends a call that has rung for too long, or whose client has gone.
+    pub(super) fn expire(&mut self, link: &Link, now: Millis) {
+        let is_overdue = self.answered.is_none()
+            && self
+                .view
+                .as_ref()
+                .is_some_and(|view| view.id + RING_TIMEOUT <= now);
+        if is_overdue || self.client.as_ref().is_some_and(CallClient::is_gone) {
+            self.end(
+                link,
+                [
+                    CallOutcome::Unanswered,
+                    CallOutcome::Missed,
+                    CallOutcome::Completed,
+                ],
+                now,
+            );
+        }
+    }
+
+    pub(super) fn is_busy(&self) -> bool {
+        self.state() != CallState::Ended
+    }
+
+    pub(super) fn route(&self, link: &Link) -> Option<MediaRoute> {
+        let client = self
+            .client
+            .clone()
+            .filter(|_| self.state() == CallState::Active)?;
+        Some(MediaRoute {
+            client,
+            tox: Arc::downgrade(link.tox.as_ref()?),
+        })
+    }
+
+    /// Adds the calls that have ended to their conversations, and returns whether there were any.
+    pub(super) fn record(&mut self, home: &Home, now: Millis) -> Result<bool, StoreError> {
+        let ended = std::mem::take(&mut self.ended);
+        for (peer, outgoing, call) in &ended {
+            let text = match call.outcome {
+                CallOutcome::Missed => "Missed call",
+                CallOutcome::Completed => "Call",
+                CallOutcome::Declined => "Declined call",
+                CallOutcome::Unanswered => "Unanswered call",
+                CallOutcome::Failed => "Interrupted call",
+                CallOutcome::Elsewhere => "Call answered on another device",
+            };
+            home.store().write(|writer| {
+                let new = history::next(
+                    writer.private(),
+                    *peer,
+                    (text.to_owned(), MessageBody::Call(*call)),
+                    now,
+                )?;
+                writer.private().put_message(&StoredMessage {
+                    outgoing: *outgoing,
+                    via_tox: true,
+                    status: Delivery::Delivered,
+                    ..new
+                })
+            })?;
+        }
+        Ok(!ended.is_empty())
+    }
+}

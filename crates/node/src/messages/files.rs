@@ -1,0 +1,207 @@
+//! Puts the files of messages into the store, and reads them.
+
+use std::{
+    fs::File,
+    io::{Read, Seek},
+    path::Path,
+};
+
+use ourspace_e2ee::{
+    chat::{MAX_FILE, SMALL_FILE},
+    file::{Cipher, Decryptor, Encryptor, FileKey},
+};
+use ourspace_media::Kind;
+use ourspace_protocol::{feed::clean, tox::Peer};
+use ourspace_store::{
+    FileState, KeptFile, MessageBody, MessageFile, Private, Reader, Stage, StoreError,
+    StoredMessage,
+};
+
+use super::MessageError;
+use crate::{attach, home::Home};
+
+const MAX_NAME: usize = 255;
+/// Downloads stop starting by themselves when a contact's unread files have this many bytes.
+const MAX_UNREAD: u64 = 256 << 20;
+
+/// A stored file of a message.
+#[derive(Debug)]
+pub struct OpenFile {
+    /// Its name, which has no folders.
+    pub name: String,
+    /// Its ciphertext.
+    pub ciphertext: KeptFile,
+    /// Its key and size.
+    pub cipher: Cipher,
+}
+
+impl OpenFile {
+    /// Reads its plaintext from an offset on.
+    #[must_use]
+    pub fn reader(self, position: u64) -> Decryptor<KeptFile> {
+        Decryptor::new(self.ciphertext, self.cipher, position)
+    }
+}
+
+/// A file name that is safe to show and to save: one line, not hidden, and without folders.
+pub(crate) fn name(given: &str) -> String {
+    let last = given.rsplit(['/', '\\']).next().unwrap_or_default();
+    let line = clean::line(last, usize::MAX).unwrap_or_default();
+    clean::line(line.trim_start_matches(['.', ' ']), MAX_NAME).unwrap_or_else(|| "file".to_owned())
+}
+
+/// The text and body of a new message with a file that this device lacks.
+pub(super) fn incoming(
+    private: Private<'_>,
+    peer: Peer,
+    (given, size): (&str, u64),
+    secret: Option<FileKey>,
+) -> Result<(String, MessageBody), StoreError> {
+    let state = match size <= SMALL_FILE && private.unread_file_bytes(peer)? + size <= MAX_UNREAD {
+        true => FileState::Wanted,
+        false => FileState::Offered,
+    };
+    Ok((
+        name(given),
+        MessageBody::File(MessageFile {
+            size,
+            state,
+            secret,
+        }),
+    ))
+}
+
+/// Encrypts a file of the user's. A photo loses its metadata unless it is to be the `original`.
+pub(crate) fn stage<'h>(
+    home: &'h Home,
+    mut input: impl Read + Seek,
+    original: bool,
+) -> Result<(Stage<'h>, MessageBody), MessageError> {
+    match input.seek(std::io::SeekFrom::End(0))? {
+        0 => return Err(MessageError::EmptyFile),
+        1..=MAX_FILE => input.rewind()?,
+        _ => return Err(MessageError::FileTooLarge),
+    }
+    let (mut input, mut start) = (input.take(MAX_FILE), Vec::new());
+    input.by_ref().take(attach::HEAD).read_to_end(&mut start)?;
+    if !original && ourspace_media::sniff(&start).is_ok_and(|found| found.kind == Kind::Picture) {
+        input
+            .by_ref()
+            .take(ourspace_media::PICTURE_BYTES)
+            .read_to_end(&mut start)?;
+        start = ourspace_media::without_metadata(&start).map_err(MessageError::Photo)?;
+    }
+    let mut stage = home.store().stage()?;
+    let (secret, size) = attach::encrypt(&mut stage, &mut start.as_slice().chain(input))?;
+    Ok((stage, stored(size, secret)))
+}
+
+fn stored(size: u64, secret: FileKey) -> MessageBody {
+    MessageBody::File(MessageFile {
+        size,
+        state: FileState::Stored,
+        secret: Some(secret),
+    })
+}
+
+/// Opens the ciphertext that a message names, whatever the state of its download.
+fn ciphertext(
+    reader: &Reader<'_>,
+    message: &StoredMessage,
+) -> Result<Option<OpenFile>, StoreError> {
+    let Some(MessageFile {
+        size,
+        secret: Some(secret),
+        ..
+    }) = message.body.file()
+    else {
+        return Ok(None);
+    };
+    Ok(reader.file(secret.cid)?.map(|ciphertext| OpenFile {
+        name: message.text.clone(),
+        ciphertext,
+        cipher: Cipher {
+            key: secret.key.clone(),
+            size: *size,
+        },
+    }))
+}
+
+/// Opens a message's file, if it has been downloaded.
+pub(crate) fn open(
+    reader: &Reader<'_>,
+    message: &StoredMessage,
+) -> Result<Option<OpenFile>, StoreError> {
+    match message.body.file() {
+        Some(file) if file.state == FileState::Stored => ciphertext(reader, message),
+        _ => Ok(None),
+    }
+}
+
+/// Whether a message's file has been downloaded, and is still there: a backup can lack it.
+pub(crate) fn is_stored(private: Private<'_>, file: &MessageFile) -> Result<bool, StoreError> {
+    let secret = file
+        .secret
+        .as_ref()
+        .filter(|_| file.state == FileState::Stored);
+    secret.map_or(Ok(false), |secret| private.has_file(secret.cid))
+}
+
+/// Whether a feed has brought a message's file. The key must fit, or naming a CID would reveal
+/// whether this device has it.
+pub(super) fn is_mirrored(reader: &Reader<'_>, message: &StoredMessage) -> bool {
+    let file = ciphertext(reader, message).ok().flatten();
+    file.is_some_and(|file| {
+        let last = file.cipher.size - 1;
+        file.reader(last).read_exact(&mut [0]).is_ok()
+    })
+}
+
+/// Stores a complete download. It fails unless it encrypts to the CID that the message names.
+pub(super) fn store(
+    home: &Home,
+    message: &StoredMessage,
+    download: &Path,
+) -> Result<(), MessageError> {
+    let file = message.body.file().ok_or(MessageError::NotFound)?;
+    let key = match &file.secret {
+        Some(secret) => secret.key.clone(),
+        None => attach::rng()?.key(),
+    };
+    let mut stage = home.store().stage()?;
+    let cid = stage
+        .add(&mut Encryptor::new(File::open(download)?, key.clone()))?
+        .cid;
+    if file.secret.as_ref().is_some_and(|secret| secret.cid != cid) {
+        return Err(MessageError::NotDownloaded);
+    }
+    Ok(home.store().write(|writer| {
+        writer.keep(stage)?;
+        writer
+            .private()
+            .put_body(message.number, &stored(file.size, FileKey { cid, key }))?;
+        // The message may have been deleted meanwhile.
+        writer.release(cid)
+    })?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_lose_their_folders_and_invisible_characters() {
+        for (given, expected) in [
+            ("Grüße 1.tar.gz", "Grüße 1.tar.gz"),
+            ("../../.ssh/id", "id"),
+            ("C:\\Users\\a\\b.txt", "b.txt"),
+            ("\u{202e}. .bashrc", "bashrc"),
+            ("a\r\nb\0.txt", "a b .txt"),
+            ("..", "file"),
+            ("folder/", "file"),
+        ] {
+            assert_eq!(name(given), expected);
+        }
+        assert_eq!(name(&"ü".repeat(200)).len(), 254);
+    }
+}

@@ -1,0 +1,86 @@
+//! Messages, contacts and calls as text.
+
+use ourspace_node::messages::{
+    CallState, CallView, ContactState, ContactView, Delivery, Download, MessageView,
+};
+
+use crate::cli::format::{harmless, local_date, size};
+
+pub(super) fn lines<T>(all: &[T], line: fn(&T) -> String, empty: &str) -> String {
+    match all {
+        [] => empty.to_owned(),
+        all => all.iter().map(line).collect::<Vec<_>>().join("\n"),
+    }
+}
+
+pub(super) fn message(one: &MessageView) -> String {
+    let status = match one.status {
+        _ if one.from == one.contact => format!("from {}", one.from),
+        _ if one.call.is_some() => format!("to {}", one.contact),
+        Delivery::Declined => format!("to {} (declined)", one.contact),
+        Delivery::Waiting => format!("to {} (waiting)", one.contact),
+        Delivery::Sent => format!("to {} (sent)", one.contact),
+        Delivery::Delivered => format!("to {} (delivered)", one.contact),
+    };
+    let text: String = one
+        .text
+        .lines()
+        .map(|line| format!("\n  {}", harmless(line)))
+        .collect();
+    format!(
+        "{}  {}  {status}{text}{}",
+        one.id,
+        local_date(&one.date),
+        details(one)
+    )
+}
+
+fn details(one: &MessageView) -> String {
+    let Some(file) = one.file else {
+        let seconds = one
+            .call
+            .map(|call| call.seconds)
+            .filter(|seconds| *seconds > 0);
+        return seconds.map_or_else(String::new, |all| {
+            format!(" ({}:{:02})", all / 60, all % 60)
+        });
+    };
+    let state = match (file.transferred, file.state) {
+        (Some(bytes), _) => &format!(", {}% transferred", bytes * 100 / file.size),
+        (_, Download::Offered) => "; get it with `ourspace message download`",
+        (_, Download::Downloading) => ", waiting for the sender",
+        (_, Download::Failed) => "; the download was cancelled, or the disk is full",
+        (_, Download::Complete) => "",
+    };
+    format!(" (file, {}{state})", size(file.size))
+}
+
+pub(super) fn call(call: Option<&CallView>) -> String {
+    let Some(call) = call else {
+        return "no call".to_owned();
+    };
+    let state = match call.state {
+        CallState::Calling => "calling",
+        CallState::Ringing => "answer in the web app: incoming call from",
+        CallState::Active => "in a call with",
+        CallState::Ended => "no call; the last one was with",
+    };
+    format!("{state} {} {}", call.contact, harmless(&call.display_name))
+}
+
+pub(super) fn contact(one: &ContactView) -> String {
+    let state = match one.state {
+        ContactState::Incoming => "request: accept it with `ourspace message add`",
+        ContactState::Inactive | ContactState::Removed => "not a contact",
+        _ if one.online => "online",
+        _ => "offline",
+    };
+    let unread = Some(format!(", {} unread", one.unread)).filter(|_| one.unread > 0);
+    let line = format!(
+        "{}  {state}{}  {}",
+        one.id,
+        unread.unwrap_or_default(),
+        harmless(&one.display_name)
+    );
+    line.trim_end().to_owned()
+}

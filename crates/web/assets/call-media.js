@@ -1,0 +1,153 @@
+// Captures and plays the frames of a call: 16-bit PCM and I420, each after an 8-byte header.
+const HEADER = 8;
+const VIDEO = 2;
+/** A picture is skipped while the socket has this many bytes to send, so that audio stays on time. */
+const MAX_BACKLOG = 100_000;
+
+/**
+ * Converts RGBA pixels to a frame, with the BT.601 limited range that VP8 assumes.
+ * @param {ImageData} image
+ */
+function videoFrame({ data, width, height }) {
+  const frame = new Uint8Array(HEADER + (width * height * 3) / 2);
+  new Uint16Array(frame.buffer, 0, 4).set([VIDEO, 0, width, height]);
+  for (let from = 0, to = HEADER; from < data.length; from += 4)
+    frame[to++] = (66 * data[from] + 129 * data[from + 1] + 25 * data[from + 2] + 4224) >> 8;
+  let u = HEADER + width * height;
+  let v = u + (width * height) / 4;
+  for (let row = 0; row < height; row += 2) {
+    for (let from = row * width * 4, end = from + width * 4; from < end; from += 8) {
+      frame[u++] = (-38 * data[from] - 74 * data[from + 1] + 112 * data[from + 2] + 32896) >> 8;
+      frame[v++] = (112 * data[from] - 94 * data[from + 1] - 18 * data[from + 2] + 32896) >> 8;
+    }
+  }
+  return frame.buffer;
+}
+
+/** @param {MediaStream | undefined} stream */
+const stop = (stream) => stream?.getTracks().forEach((track) => track.stop());
+
+/** Plays a ring tone, if the browser allows sound, and returns the function that stops it. */
+export function ring() {
+  const context = new AudioContext();
+  const [tone, volume] = [new OscillatorNode(context, { frequency: 440 }), new GainNode(context, { gain: 0 })];
+  for (let second = 0; second < 70; second += 3)
+    volume.gain.setTargetAtTime(0.1, second, 0.02).setTargetAtTime(0, second + 1, 0.02);
+  tone.connect(volume).connect(context.destination);
+  tone.start();
+  return () => void context.close();
+}
+
+/** The microphone, camera, speaker and screen of one call. */
+export class Media {
+  tracks = { audio: true, video: false };
+  quality = { size: 640, fps: 20 };
+  #context = new AudioContext({ latencyHint: "interactive" });
+  #scaled = /** @type {CanvasRenderingContext2D} */ (
+    document.createElement("canvas").getContext("2d", { willReadFrequently: true, alpha: false })
+  );
+  /** @type {AudioWorkletNode | undefined} */
+  #worklet;
+  /** @type {{audio?: MediaStream, video?: MediaStream}} */
+  #streams = {};
+  /** @type {ReturnType<typeof setInterval> | undefined} */
+  #timer;
+  #isClosed = false;
+
+  /**
+   * @param {HTMLElement} panel has a video element for the user, and a canvas for the contact
+   * @param {(frame: ArrayBuffer) => void} send
+   * @param {() => number} backlog the bytes that wait to be sent
+   */
+  constructor(panel, send, backlog) {
+    this.preview = /** @type {HTMLVideoElement} */ (panel.querySelector("video"));
+    this.screen = /** @type {HTMLCanvasElement} */ (panel.querySelector("canvas"));
+    this.send = send;
+    this.backlog = backlog;
+  }
+
+  /**
+   * Opens a device. The call can end while the browser asks for permission.
+   * @param {"audio" | "video"} kind
+   * @param {MediaTrackConstraints} constraints
+   */
+  async #open(kind, constraints) {
+    const stream = await navigator.mediaDevices.getUserMedia({ [kind]: constraints });
+    stop(this.#isClosed ? stream : this.#streams[kind]);
+    return (this.#streams[kind] = stream);
+  }
+
+  async openMicrophone() {
+    const stream = await this.#open("audio", { channelCount: 1, echoCancellation: true, noiseSuppression: true });
+    await this.#context.audioWorklet.addModule(new URL("./call-audio.js", import.meta.url));
+    this.#worklet = new AudioWorkletNode(this.#context, "call", { outputChannelCount: [1] });
+    this.#worklet.port.onmessage = ({ data }) => this.#timer && this.tracks.audio && this.send(data);
+    this.#context.createMediaStreamSource(stream).connect(this.#worklet).connect(this.#context.destination);
+    await this.#context.resume();
+  }
+
+  /** @param {boolean} isOn */
+  setMicrophone(isOn) {
+    this.tracks.audio = isOn;
+  }
+
+  /** @param {boolean} isOn */
+  async setCamera(isOn) {
+    if (isOn) {
+      this.preview.srcObject = await this.#open("video", { width: 640, height: 480, frameRate: 20 });
+      this.preview.play().catch(() => {});
+    } else stop(this.#streams.video);
+    this.tracks.video = isOn;
+  }
+
+  /**
+   * Starts sending, or changes the video quality.
+   * @param {{size: number, fps: number}} quality
+   */
+  start(quality) {
+    if (this.#timer && quality.fps === this.quality.fps) return;
+    this.quality = quality;
+    clearInterval(this.#timer);
+    // A timer, unlike animation frames, keeps running in a background tab.
+    this.#timer = setInterval(() => this.#capture(), 1000 / quality.fps);
+  }
+
+  #capture() {
+    const { videoWidth, videoHeight } = this.preview;
+    if (!this.tracks.video || !videoWidth || this.backlog() > MAX_BACKLOG) return;
+    const scale = Math.min(1, this.quality.size / Math.max(videoWidth, videoHeight));
+    const [width, height] = [videoWidth, videoHeight].map((side) => 2 * Math.ceil((side * scale) / 2));
+    const { canvas } = this.#scaled;
+    if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height });
+    this.#scaled.drawImage(this.preview, 0, 0, width, height);
+    this.send(videoFrame(this.#scaled.getImageData(0, 0, width, height)));
+  }
+
+  /** @param {ArrayBuffer} frame */
+  play(frame) {
+    const [kind, , width, height] = new Uint16Array(frame, 0, 4);
+    if (kind !== VIDEO) return this.#worklet?.port.postMessage(frame, [frame]);
+    if (document.hidden) return;
+    const picture = new VideoFrame(new Uint8Array(frame, HEADER), {
+      format: "I420",
+      codedWidth: width,
+      codedHeight: height,
+      timestamp: 0,
+      colorSpace: { matrix: "smpte170m", fullRange: false, primaries: "bt709", transfer: "iec61966-2-1" },
+    });
+    if (this.screen.width !== width || this.screen.height !== height) Object.assign(this.screen, { width, height });
+    this.screen.getContext("2d", { alpha: false })?.drawImage(picture, 0, 0);
+    picture.close();
+  }
+
+  close() {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+    Object.values(this.#streams).forEach(stop);
+    this.preview.srcObject = null;
+    // Assigning the size clears the last picture.
+    this.screen.width = 0;
+    this.#context.close();
+  }
+}

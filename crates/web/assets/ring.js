@@ -1,0 +1,30 @@
+// Keeps the call socket open, also in a background tab, and loads the call panel when it is needed.
+const RETRY_MS = 3000;
+const CLOSED_FOR_GOOD = 1000;
+
+/** @type {WebSocket} */
+export let socket;
+/** @type {Promise<typeof import("./call.js")> | undefined} */
+let panel;
+const load = () => (panel ??= import("./call.js"));
+
+function connect() {
+  socket = new WebSocket(`${location.origin.replace("http", "ws")}/api/v1/call/socket`);
+  socket.binaryType = "arraybuffer";
+  socket.onmessage = ({ data }) => {
+    const update = typeof data === "string" ? JSON.parse(data) : data;
+    if (panel || update.call?.state === "ringing") load().then((call) => call.receive(update));
+  };
+  socket.onclose = ({ code }) => {
+    panel?.then((call) => call.disconnected());
+    if (code !== CLOSED_FOR_GOOD) setTimeout(connect, RETRY_MS);
+  };
+}
+connect();
+// An open socket would keep the page out of the back-forward cache. The retry reopens it.
+addEventListener("pagehide", () => socket.close(4000));
+
+document.addEventListener("click", ({ target }) => {
+  const { call: contact, video } = /** @type {HTMLElement} */ (target).dataset;
+  if (contact) load().then((call) => call.place(contact, video !== undefined));
+});

@@ -1,0 +1,168 @@
+//! The WebSocket that carries the state, the controls and the frames of calls (spec 12.8).
+
+use std::{sync::Arc, time::Duration};
+
+use axum::{
+    Extension,
+    extract::{
+        State,
+        ws::{
+            CloseFrame, Message, WebSocket, WebSocketUpgrade, close_code,
+            rejection::WebSocketUpgradeRejection,
+        },
+    },
+    http::{HeaderMap, StatusCode, header::AUTHORIZATION},
+    response::Response,
+};
+use futures::{
+    SinkExt as _, StreamExt as _,
+    stream::{SplitSink, SplitStream},
+};
+use ourspace_node::messages::{CallClient, CallError, CallFrames, Messenger};
+use ourspace_protocol::call::{Frame, MAX_FRAME};
+use serde_json::{Value, json};
+use tokio::{
+    sync::{Semaphore, mpsc},
+    task::spawn_blocking,
+    time::{sleep, timeout},
+};
+
+use super::{Access, answer::Problem, messages::needs_messages, tokens};
+use crate::state::AppState;
+
+pub(super) const SOCKET: &str = "/call/socket";
+/// An upgraded connection leaves the server's limit, so sockets have their own.
+static SOCKETS: Semaphore = Semaphore::const_new(64);
+/// How often the token is checked for revocation.
+const TOKEN_INTERVAL: Duration = Duration::from_secs(5);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// A close code and its reason.
+type Close = (u16, &'static str);
+
+const GONE: Close = (close_code::AWAY, "");
+
+pub(super) async fn socket(
+    State(app): State<Arc<AppState>>,
+    Extension(access): Extension<Access>,
+    headers: HeaderMap,
+    upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
+) -> Response {
+    let accept = || {
+        needs_messages(access)?;
+        let upgrade = upgrade.map_err(Problem::unreadable)?;
+        let full = |_| Problem::new(StatusCode::TOO_MANY_REQUESTS, "too many open call sockets");
+        let permit = SOCKETS.try_acquire().map_err(full)?;
+        let token = headers
+            .get(AUTHORIZATION)
+            .and_then(|value| value.to_str().ok())
+            .map(str::to_owned);
+        let upgrade = upgrade
+            .max_message_size(MAX_FRAME)
+            .max_frame_size(MAX_FRAME);
+        Ok(upgrade.on_upgrade(|socket| async move {
+            run(socket, &app, token).await;
+            drop(permit);
+        }))
+    };
+    accept().unwrap_or_else(Problem::response)
+}
+
+async fn run(socket: WebSocket, app: &Arc<AppState>, token: Option<String>) {
+    let ((mut output, input), (client, frames)) = (socket.split(), CallClient::new());
+    let (report, errors) = mpsc::channel(4);
+    let revoked = async {
+        while token
+            .as_ref()
+            .is_none_or(|token| tokens::is_known(app, token))
+        {
+            sleep(TOKEN_INTERVAL).await;
+        }
+    };
+    let messenger = app.node.daemon().messenger();
+    let (code, reason) = match messenger {
+        Some(messenger) => tokio::select! {
+            close = read(input, (app, messenger), &client, report) => close,
+            _ = write(&mut output, messenger, (&client, frames), errors) => GONE,
+            () = messenger.stopped() => GONE,
+            () = revoked => (close_code::POLICY, "the API token was revoked"),
+        },
+        None => (close_code::NORMAL, "this node is read-only"),
+    };
+    messenger.inspect(|messenger| messenger.wake());
+    let close = Message::Close(Some(CloseFrame {
+        code,
+        reason: reason.into(),
+    }));
+    drop(timeout(CLOSE_TIMEOUT, output.send(close)).await);
+}
+
+async fn read(
+    mut input: SplitStream<WebSocket>,
+    (app, messenger): (&Arc<AppState>, &Messenger),
+    client: &CallClient,
+    report: mpsc::Sender<CallError>,
+) -> Close {
+    loop {
+        match input.next().await {
+            Some(Ok(Message::Binary(bytes))) => match Frame::parse(&bytes) {
+                Some(frame) => messenger.send_frame(client, frame),
+                None => return (close_code::INVALID, "malformed audio or video frame"),
+            },
+            Some(Ok(Message::Text(text))) => {
+                let Ok(action) = serde_json::from_str(&text) else {
+                    return (close_code::INVALID, "malformed action");
+                };
+                let (app, client) = (Arc::clone(app), client.clone());
+                let control = move || {
+                    app.node
+                        .daemon()
+                        .messenger()?
+                        .control_call(&client, action)
+                        .err()
+                };
+                if let Ok(Some(error)) = spawn_blocking(control).await {
+                    report.send(error).await.unwrap_or(());
+                }
+            }
+            Some(Ok(Message::Ping(_) | Message::Pong(_))) => {}
+            Some(Ok(Message::Close(_))) | None => return GONE,
+            Some(Err(_)) => return (close_code::PROTOCOL, "malformed or oversized message"),
+        }
+    }
+}
+
+async fn write(
+    output: &mut SplitSink<WebSocket, Message>,
+    messenger: &Messenger,
+    (client, mut frames): (&CallClient, CallFrames),
+    mut errors: mpsc::Receiver<CallError>,
+) -> Result<(), axum::Error> {
+    let (mut changes, mut last) = (messenger.subscribe(), Value::Null);
+    changes.mark_changed();
+    loop {
+        let message = tokio::select! {
+            biased;
+            Ok(()) = changes.changed() => {
+                let call = messenger.status().call;
+                let state = json!({ "own": call.as_ref().is_some_and(|call| client.owns(call)), "call": call });
+                if std::mem::replace(&mut last, state) == last {
+                    continue;
+                }
+                Message::text(last.to_string())
+            }
+            Some(error) = errors.recv() => Message::text(json!({ "error": error, "detail": error.to_string() }).to_string()),
+            Some(frame) = frames.next() => Message::binary(frame.to_bytes()),
+        };
+        output.send(message).await?;
+    }
+}
+
+/// Its entry in the OpenAPI description.
+pub(super) fn described(problem: &Value) -> Value {
+    json!({ "get": {
+        "summary": "Open the WebSocket for placing and answering calls (section 12.8 of the specification). \
+            It needs a token that can write and has access to messages.",
+        "responses": { "101": { "description": "Switching protocols." }, "4XX": problem, "5XX": problem },
+    } })
+}
