@@ -97,9 +97,9 @@ pub struct Packet {
     /// The messages whose files the recipient should offer.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub want: Vec<MessageId>,
-    /// Whether another device has answered the call that rings at the recipient.
+    /// Whether another device has answered or declined the call that rings at the recipient.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub answered: bool,
+    pub handled: bool,
 }
 
 impl Packet {
@@ -110,7 +110,7 @@ impl Packet {
             account,
             chat: Batch::default(),
             want: Vec::new(),
-            answered: false,
+            handled: false,
         }
     }
 }

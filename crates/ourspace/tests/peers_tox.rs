@@ -168,11 +168,11 @@ fn a_large_file_waits_for_consent_and_resumes_after_kill_9() {
         .ok();
     let transferred = |node: &Node, with: &str| last(node, with)["file"]["transferred"].as_u64();
     until("progress", || {
-        transferred(&bea, &ada.account) > Some(2_000_000)
+        transferred(&ada, &bea.account) > Some(0)
+            && transferred(&bea, &ada.account) > Some(2_000_000)
     });
     let before = transferred(&bea, &ada.account);
     bea.kill();
-    assert!(transferred(&ada, &bea.account) > Some(0));
     assert_eq!(last(&bea, &ada.account)["file"]["state"], "downloading");
     bea.start();
     let mut first = None;

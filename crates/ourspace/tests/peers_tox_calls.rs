@@ -118,12 +118,14 @@ fn all_devices_ring_and_get_files_and_too_much_video_steps_down() {
     online(&[&ada, &laptop]);
 
     let [mut at_ada, mut at_laptop, mut at_bea] = [&ada, &laptop, &bea].map(CallSocket::open);
-    at_bea.act("call", &ada.account);
-    at_ada.reports("ringing");
-    at_laptop.reports("ringing");
-    at_laptop.act("answer", "");
-    at_ada.reports("elsewhere");
-    at_bea.reports("active");
+    for (action, result) in [("hang_up", "declined"), ("answer", "active")] {
+        at_bea.act("call", &ada.account);
+        at_ada.reports("ringing");
+        at_laptop.reports("ringing");
+        at_laptop.act(action, "");
+        at_ada.reports("elsewhere");
+        at_bea.reports(result);
+    }
 
     at_bea.act("update", "");
     let format = Format::Video {

@@ -105,14 +105,12 @@ impl Transfers {
                 return transfer.request(position, length);
             }
             FileCallback::Chunk(bytes) if !bytes.is_empty() => {
-                transfer.buffer.extend(bytes);
-                transfer
-                    .due
-                    .get_or_insert_with(|| Instant::now() + BLOCK_DELAY);
-                if transfer.end() < transfer.size {
-                    return;
+                self.events
+                    .extend(transfer.receive(&bytes).map(|event| (id, event)));
+                if transfer.position == transfer.size {
+                    self.all.remove(&id);
                 }
-                transfer.take()
+                return;
             }
             _ => FileEvent::Cancelled,
         };
@@ -128,9 +126,7 @@ impl Transfers {
     ) -> Vec<(TransferId, FileEvent)> {
         for (id, transfer) in &mut self.all {
             let event = match transfer.due {
-                Some(due) => {
-                    (due <= now || transfer.buffer.len() >= BLOCK).then(|| transfer.take())
-                }
+                Some(due) => (due <= now).then(|| transfer.take()),
                 None => transfer.send(friend),
             };
             self.events.extend(event.map(|event| (*id, event)));
@@ -151,6 +147,14 @@ impl Transfer {
     /// The offset after the buffer.
     fn end(&self) -> u64 {
         self.position + self.buffer.len() as u64
+    }
+
+    /// Buffers a chunk, and returns the block that it completes. One iteration of the library can
+    /// deliver more than fits into a message to the node.
+    fn receive(&mut self, chunk: &[u8]) -> Option<FileEvent> {
+        self.buffer.extend(chunk);
+        self.due.get_or_insert_with(|| Instant::now() + BLOCK_DELAY);
+        (self.buffer.len() >= BLOCK || self.end() == self.size).then(|| self.take())
     }
 
     fn take(&mut self) -> FileEvent {
@@ -202,5 +206,23 @@ impl Transfer {
         let reads = !upload.is_reading && end < self.size && end - upload.sent < READ_AHEAD as u64;
         upload.is_reading |= reads;
         reads.then_some(FileEvent::Read(end))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_burst_of_chunks_is_reported_in_small_blocks() {
+        let (mut transfer, mut end) = (Transfer::new(0, 5_000_000), 0);
+        for event in (0..5_000).filter_map(|_| transfer.receive(&[7; 1_000])) {
+            let FileEvent::Data(block) = event else {
+                unreachable!()
+            };
+            assert!(block.position == end && block.bytes.len() < BLOCK + 1_000);
+            end += block.bytes.len() as u64;
+        }
+        assert_eq!(end, 5_000_000);
     }
 }

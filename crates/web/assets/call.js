@@ -104,7 +104,7 @@ export function receive(update) {
   if (update instanceof ArrayBuffer) return media?.play(update);
   const before = call;
   if (update.error) {
-    problem = update.error === "no_call" ? problem : update.error;
+    problem = update.error === "no_call" || call?.state === "ringing" ? problem : update.error;
     if (call?.state !== "active" && call?.state !== "calling") closeMedia();
   } else if (update.call && (update.own || update.call.state === "ringing" || update.call.id === before?.id)) {
     // Another tab may have answered.
@@ -145,6 +145,10 @@ const actions = {
   "hang-up": () => send({ action: "hang_up" }),
   mute: () => changeTracks((media) => media.setMicrophone(!media.tracks.audio)),
   camera: () => changeTracks((media) => media.setCamera(!media.tracks.video)),
+  shrink() {
+    const button = find("[data-do=shrink]");
+    button.ariaPressed = String(button.ariaPressed !== "true");
+  },
   close() {
     [call, problem] = [undefined, ""];
     render();
@@ -157,11 +161,14 @@ setInterval(() => {
   find("#call-time").textContent = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 }, 500);
 
-// Leaving the page would end the call, so links open in a new tab, and the browser asks first.
+// Leaving the page would end the call, so links and forms open in a new tab, and the browser asks first.
 document.addEventListener("click", (event) => {
   const link = /** @type {HTMLElement} */ (event.target).closest("a");
   if (!media || !link || event.defaultPrevented || link.hasAttribute("download")) return;
   event.preventDefault();
   open(link.href, "_blank", "noopener");
+});
+document.addEventListener("submit", ({ target }) => {
+  /** @type {HTMLFormElement} */ (target).target = media ? "_blank" : "";
 });
 addEventListener("beforeunload", (event) => media && event.preventDefault());

@@ -249,7 +249,7 @@ function hear() {
     // What has come since the page was made is told when it begins to listen, and again after it could not.
     events = new EventSource("/live?after=" + document.body.dataset.heard + (chat ? "&messages=1" : ""));
     for (const kind of chat ? [] : ["feed", "alerts"]) events.addEventListener(kind, happened);
-    events.addEventListener("messages", () => happened().then(counted));
+    events.addEventListener("messages", () => happened().then(counted).catch(() => {}));
     events.addEventListener("alerts", counted);
     events.addEventListener("open", () => {
       away.hidden = true;

@@ -12,14 +12,15 @@ let nextTyping = 0;
  * Submits a form's data, and returns whether that worked.
  * @param {string} url
  * @param {FormData | URLSearchParams} body
+ * @param {string} subject starts the error message
  */
-async function post(url, body) {
+async function post(url, body, subject = "") {
   try {
     const response = await fetch(url, { method: "POST", headers, body });
     if (!response.ok) throw new Error(await response.text());
     return true;
   } catch (error) {
-    say(why(error));
+    say(subject + why(error));
     return false;
   }
 }
@@ -61,22 +62,28 @@ attach.addEventListener("submit", async (event) => {
   event.preventDefault();
   const [body, button] = [new FormData(attach), /** @type {HTMLButtonElement} */ (attach.querySelector("button"))];
   button.disabled = true;
-  // One request for each file leaves only those that were not sent in the field.
+  // The files that could not be sent stay in the field.
+  const failed = new DataTransfer();
   for (const file of [...(picker.files ?? [])]) {
     body.set("file", file);
-    if (!(await post(attach.action, body))) break;
-    const rest = new DataTransfer();
-    for (const other of [...(picker.files ?? [])].slice(1)) rest.items.add(other);
-    picker.files = rest.files;
+    if (!(await post(attach.action, body, `${file.name}: `))) failed.items.add(file);
   }
+  picker.files = failed.files;
   button.disabled = false;
 });
 
-document.querySelector(".chat")?.addEventListener("submit", (event) => {
+const chat = /** @type {HTMLElement} */ (document.querySelector(".chat"));
+chat.addEventListener("submit", (event) => {
   event.preventDefault();
   const bubble = /** @type {HTMLFormElement} */ (event.target);
   const { name, value } = /** @type {HTMLButtonElement} */ (/** @type {SubmitEvent} */ (event).submitter);
-  post(bubble.action, new URLSearchParams({ [name]: value }));
+  if (name !== "id" || confirm(chat.dataset.confirm)) post(bubble.action, new URLSearchParams({ [name]: value }));
+});
+
+const explained = /** @type {HTMLFormElement | null} */ (document.querySelector("#explained"));
+explained?.addEventListener("submit", async (event) => {
+  event.preventDefault();
+  if (await post(explained.action, new URLSearchParams())) explained.remove();
 });
 
 document.querySelector(".calls")?.removeAttribute("hidden");

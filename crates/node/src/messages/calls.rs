@@ -156,14 +156,7 @@ impl Calls {
             _ if !self.keys.contains(&key) => {}
             CallEvent::Active(remote) => {
                 if self.state() == CallState::Calling {
-                    self.keys.remove(&key);
-                    let answered = Packet {
-                        answered: true,
-                        ..Packet::new(here.own)
-                    };
-                    self.keys
-                        .iter()
-                        .for_each(|other| link.send_packet(*other, &answered));
+                    self.tell_others(link, here, key);
                     self.send(link, CallCommand::HangUp);
                     (self.keys, self.answered) = (BTreeSet::from([key]), Some(here.now));
                     self.send(link, CallCommand::Update(self.tracks));
@@ -172,9 +165,24 @@ impl Calls {
                 self.update(|view| view.remote = remote);
             }
             CallEvent::Quality(quality) => self.update(|view| view.quality = quality),
-            CallEvent::Ended => self.end(link, [Declined, Missed, Completed], here.now),
+            CallEvent::Ended => {
+                self.tell_others(link, here, key);
+                self.end(link, [Declined, Missed, Completed], here.now);
+            }
             CallEvent::Failed => self.retain(link, |other| *other != key, here.now),
         }
+    }
+
+    /// Takes the device that has reacted out of the call, and tells the others that ring.
+    fn tell_others(&mut self, link: &Link, here: Here, key: ToxKey) {
+        let handled = Packet {
+            handled: true,
+            ..Packet::new(here.own)
+        };
+        self.keys.remove(&key);
+        self.keys
+            .iter()
+            .for_each(|other| link.send_packet(*other, &handled));
     }
 
     fn invited(&mut self, link: &Link, here: Here, key: ToxKey, remote: Tracks) {
@@ -194,7 +202,7 @@ impl Calls {
             .extend(caller.map(|caller| (caller, false, missed)));
     }
 
-    pub(super) fn answered_elsewhere(&mut self, link: &Link, key: ToxKey, now: Millis) {
+    pub(super) fn handled_elsewhere(&mut self, link: &Link, key: ToxKey, now: Millis) {
         if self.keys.contains(&key) {
             self.end(link, [CallOutcome::Elsewhere; 3], now);
         }
@@ -266,7 +274,7 @@ impl Calls {
                 CallOutcome::Declined => "Declined call",
                 CallOutcome::Unanswered => "Unanswered call",
                 CallOutcome::Failed => "Interrupted call",
-                CallOutcome::Elsewhere => "Call answered on another device",
+                CallOutcome::Elsewhere => "Call handled on another device",
             };
             home.store().write(|writer| {
                 let new = history::next(

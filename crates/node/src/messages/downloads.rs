@@ -117,15 +117,15 @@ impl Downloads {
                     })?;
                 }
             }
-            // An OurSpace device is asked again.
-            FileEvent::Cancelled => {
-                match self.offers.remove(&transfer).map(|offer| offer.message) {
-                    Some(message) if message.peer.account().is_none() => {
-                        set_state(&self.home, message.number, FileState::Failed)?
-                    }
-                    _ => {}
+            // Another device may have what an OurSpace device has not begun to send.
+            FileEvent::Cancelled => match self.offers.remove(&transfer) {
+                Some(Offer { message, received })
+                    if received.is_some() || message.peer.account().is_none() =>
+                {
+                    set_state(&self.home, message.number, FileState::Failed)?
                 }
-            }
+                _ => {}
+            },
             FileEvent::Read(_) | FileEvent::Sent => {}
         }
         Ok(())

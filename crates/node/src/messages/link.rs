@@ -22,7 +22,7 @@ use super::{
     MessageError,
     contacts::{self, REQUEST_PREFIX},
     history,
-    messenger::{ChatStatus, ToxStatus},
+    messenger::{ChatStatus, ToxState, ToxStatus},
     outbox::Here,
 };
 use crate::{friends::FriendError, identity::Identity, read};
@@ -275,8 +275,13 @@ impl Link {
                 .map(|(peer, _)| *peer)
                 .collect()
         };
+        let mut tox = self.status.clone();
+        // The library can lose its DHT nodes and still reach contacts.
+        if !self.connections.is_empty() {
+            tox.state = ToxState::Online;
+        }
         ChatStatus {
-            tox: self.status.clone(),
+            tox,
             online: peers(false),
             typing: peers(true),
             ..ChatStatus::default()

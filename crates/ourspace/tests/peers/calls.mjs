@@ -69,6 +69,10 @@ for (let tries = 0; !(await moved()); tries++) assert.ok(tries < 300, 'the pictu
 assert.equal((await ada.seen()).received[0], muted)
 if (job.shots) await bea.screenshot({ path: join(job.shots, 'calls-video.png') })
 
+await bea.button('Small view')
+if (job.shots) await bea.screenshot({ path: join(job.shots, 'calls-small.png') })
+await bea.button('Got it')
+await bea.button('Small view')
 await ada.button('Camera')
 await bea.locator('#call canvas').waitFor({ state: 'hidden' })
 await inspect(bea, 'active')

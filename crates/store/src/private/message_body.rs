@@ -66,7 +66,7 @@ pub enum CallOutcome {
     Unanswered = 3,
     /// The connection was lost.
     Failed = 4,
-    /// Another of the user's devices answered.
+    /// Another of the user's devices answered or declined.
     Elsewhere = 5,
 }
 

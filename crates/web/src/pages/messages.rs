@@ -122,6 +122,26 @@ fn text(words: Locale, message: &MessageView) -> String {
     }
 }
 
+/// Splits a text into pieces, and says of each whether it is a web address.
+fn links(text: &str) -> Vec<(String, bool)> {
+    let mut pieces = Vec::new();
+    for word in text.split_inclusive(char::is_whitespace) {
+        let is_end = |c: char| {
+            c.is_whitespace() || ".,;:!?\"'".contains(c) || c == ')' && !word.contains('(')
+        };
+        let (url, rest) = word.split_at(word.trim_end_matches(is_end).len());
+        match url::Url::parse(url).is_ok()
+            && ["https://", "http://"]
+                .iter()
+                .any(|scheme| url.starts_with(scheme))
+        {
+            true => pieces.extend([(url.to_owned(), true), (rest.to_owned(), false)]),
+            false => pieces.push((word.to_owned(), false)),
+        }
+    }
+    pieces
+}
+
 /// The unread missed calls: the link, name and age of each.
 pub(super) fn missed_calls(view: &View<'_>) -> Result<Vec<[String; 3]>, PageError> {
     let mut all = Vec::new();
@@ -170,8 +190,8 @@ struct Conversation {
 }
 
 impl Conversation {
-    fn text(&self, message: &MessageView) -> String {
-        text(self.shell.words, message)
+    fn pieces(&self, message: &MessageView) -> Vec<(String, bool)> {
+        links(&text(self.shell.words, message))
     }
 
     /// Whether a file's name stands for an `image`, `audio` or `video` that browsers show.

@@ -139,9 +139,8 @@ impl Service<'_> {
         if connection.account.replace(packet.account).is_none() {
             self.downloads.request_soon();
         }
-        if packet.answered {
-            self.calls
-                .answered_elsewhere(&self.link, key, self.here.now);
+        if packet.handled {
+            self.calls.handled_elsewhere(&self.link, key, self.here.now);
         }
         if !packet.want.is_empty() {
             self.uploads.request(

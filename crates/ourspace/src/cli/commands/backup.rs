@@ -24,7 +24,7 @@ pub(crate) struct Arguments {
     file: PathBuf,
     #[command(flatten)]
     password: PasswordArgs,
-    /// Leave out images, audio and video
+    /// Leave out images, audio, video and the files of messages
     #[arg(long)]
     no_media: bool,
 }

@@ -82,5 +82,10 @@ pub(super) fn contact(one: &ContactView) -> String {
         unread.unwrap_or_default(),
         harmless(&one.display_name)
     );
-    line.trim_end().to_owned()
+    match one.note.as_str() {
+        note if note.is_empty() || one.state != ContactState::Incoming => {
+            line.trim_end().to_owned()
+        }
+        note => format!("{}\n  {}", line.trim_end(), harmless(note)),
+    }
 }
