@@ -72,6 +72,8 @@ def call(client: Client) -> None:
     """Sends noise, and a picture with a moving stripe."""
     states: list[int] = []
     client.on("toxav_callback_call_state", states.append)
+    # A call fails to start without a callback for frames.
+    client.on("toxav_callback_audio_receive_frame", lambda *_: None)
     # 1 Mbit/s: versions before 0.2.20 multiply the video bit rate by 1,000.
     lib.toxav_call(client.av, 0, 48, 1 if lib.tox_version_patch() < 20 else 1000, None)
     client.run(lambda: states)

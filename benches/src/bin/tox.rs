@@ -84,7 +84,7 @@ impl User {
     /// Waits until a field of the first contact has a value, and returns that contact.
     fn wait(&self, pointer: &str, value: &Value) -> Result<Value> {
         for _ in 0..1_000 {
-            let contact = self.run(&["message", "contacts"])?[0].take();
+            let contact = self.run(&["message", "contacts"])?[0].clone();
             if contact.pointer(pointer) == Some(value) {
                 return Ok(contact);
             }
@@ -224,6 +224,8 @@ fn main() -> Result<()> {
         );
     }
 
+    // The first bootstrap node still lists the bare instances, at the ports that the helpers will get.
+    let network = ToxBootstrap::start()?;
     let tox = format!("--tox-node={}", network.address());
     let user = |name: &str, tox| User::start(&program, folder.path().join(name), name, tox);
     let (ada, bea) = (user("ada", &tox)?, user("bea", &tox)?);

@@ -36,7 +36,7 @@ pub const ARGUMENT: &str = "tox-helper";
 const INTERVALS: [Duration; 4] = [
     Duration::from_millis(1),
     Duration::from_millis(5),
-    Duration::from_millis(25),
+    Duration::from_millis(40),
     Duration::from_millis(50),
 ];
 /// A conversation lasts this long after its last message.

@@ -5,12 +5,41 @@ const VIDEO = 2;
 const MAX_BACKLOG = 100_000;
 
 /**
+ * A frame with its header, and room for its planes.
+ * @param {number} width
+ * @param {number} height
+ */
+function emptyFrame(width, height) {
+  const frame = new Uint8Array(HEADER + (width * height * 3) / 2);
+  new Uint16Array(frame.buffer, 0, 4).set([VIDEO, 0, width, height]);
+  return frame;
+}
+
+/**
+ * Copies the current picture of a video, if that needs no conversion.
+ * @param {HTMLVideoElement} video
+ * @param {number} width
+ * @param {number} height
+ */
+async function copiedFrame(video, width, height) {
+  const picture = new VideoFrame(video);
+  try {
+    const { format, visibleRect: size } = picture;
+    if (format !== "I420" || size?.width !== width || size.height !== height) return undefined;
+    const frame = emptyFrame(width, height);
+    await picture.copyTo(frame.subarray(HEADER));
+    return frame.buffer;
+  } finally {
+    picture.close();
+  }
+}
+
+/**
  * Converts RGBA pixels to a frame, with the BT.601 limited range that VP8 assumes.
  * @param {ImageData} image
  */
-function videoFrame({ data, width, height }) {
-  const frame = new Uint8Array(HEADER + (width * height * 3) / 2);
-  new Uint16Array(frame.buffer, 0, 4).set([VIDEO, 0, width, height]);
+function convertedFrame({ data, width, height }) {
+  const frame = emptyFrame(width, height);
   for (let from = 0, to = HEADER; from < data.length; from += 4)
     frame[to++] = (66 * data[from] + 129 * data[from + 1] + 25 * data[from + 2] + 4224) >> 8;
   let u = HEADER + width * height;
@@ -112,15 +141,17 @@ export class Media {
     this.#timer = setInterval(() => this.#capture(), 1000 / quality.fps);
   }
 
-  #capture() {
+  async #capture() {
     const { videoWidth, videoHeight } = this.preview;
     if (!this.tracks.video || !videoWidth || this.backlog() > MAX_BACKLOG) return;
     const scale = Math.min(1, this.quality.size / Math.max(videoWidth, videoHeight));
     const [width, height] = [videoWidth, videoHeight].map((side) => 2 * Math.ceil((side * scale) / 2));
+    const copy = await copiedFrame(this.preview, width, height).catch(() => undefined);
+    if (copy) return this.send(copy);
     const { canvas } = this.#scaled;
     if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height });
     this.#scaled.drawImage(this.preview, 0, 0, width, height);
-    this.send(videoFrame(this.#scaled.getImageData(0, 0, width, height)));
+    this.send(convertedFrame(this.#scaled.getImageData(0, 0, width, height)));
   }
 
   /** @param {ArrayBuffer} frame */

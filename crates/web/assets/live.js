@@ -168,6 +168,11 @@ async function counted() {
   setBadge($("#alerts"), answer.ok ? Number(await answer.text()) : 0);
   setBadge($("#messages"), Number(answer.headers.get("X-Messages")));
 }
+// In a conversation the badges wait, so that they do not delay its messages.
+let counting;
+function countLater() {
+  counting ??= setTimeout(() => (counting = void counted().catch(() => {})), 200);
+}
 function setBadge(link, count) {
   $(".badge", link)?.remove();
   if (count === 0) return;
@@ -249,8 +254,8 @@ function hear() {
     // What has come since the page was made is told when it begins to listen, and again after it could not.
     events = new EventSource("/live?after=" + document.body.dataset.heard + (chat ? "&messages=1" : ""));
     for (const kind of chat ? [] : ["feed", "alerts"]) events.addEventListener(kind, happened);
-    events.addEventListener("messages", () => happened().then(counted).catch(() => {}));
-    events.addEventListener("alerts", counted);
+    events.addEventListener("messages", () => happened().then(countLater));
+    events.addEventListener("alerts", chat ? countLater : counted);
     events.addEventListener("open", () => {
       away.hidden = true;
       // What was done in another window is no news.

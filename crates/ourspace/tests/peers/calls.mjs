@@ -30,6 +30,10 @@ const picture = (page) =>
     return [...data]
   })
 const mean = (pixels, channel) => pixels.filter((_, at) => at % 4 === channel).reduce((sum, value) => sum + value) / (64 * 48)
+function isGreen(pixels) {
+  const [red, green, blue] = [0, 1, 2].map((channel) => mean(pixels, channel))
+  assert.ok(red < 40 && green > 100 && blue < 40, `color ${[red, green, blue]}`)
+}
 
 // A call rings on any page. It is missed, and the next one is declined.
 await ada.go(`/messages/${job.bea.account}`)
@@ -63,7 +67,7 @@ const muted = (await ada.seen()).received[0]
 // Chromium's fake camera shows a turning shape on green.
 await bea.waitForFunction(() => window.seen.received[1] > 10, null, { polling: 100 })
 const first = await picture(bea)
-assert.ok(mean(first, 1) > 100 && mean(first, 0) < 40 && mean(first, 2) < 40, `color ${[0, 1, 2].map((at) => mean(first, at))}`)
+isGreen(first)
 const moved = async () => (await picture(bea)).filter((value, at) => Math.abs(value - first[at]) > 40).length > 20
 for (let tries = 0; !(await moved()); tries++) assert.ok(tries < 300, 'the picture stands still')
 assert.equal((await ada.seen()).received[0], muted)
@@ -77,8 +81,15 @@ await ada.button('Camera')
 await bea.locator('#call canvas').waitFor({ state: 'hidden' })
 await inspect(bea, 'active')
 const stopped = (await bea.seen()).received[1]
+// A camera of another size is scaled and converted.
+await ada.evaluate(() => {
+  const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices)
+  navigator.mediaDevices.getUserMedia = (wanted) => open(wanted.video ? { video: { width: 800, height: 450 } } : wanted)
+})
 await ada.button('Camera')
 await bea.waitForFunction((count) => window.seen.received[1] > count + 5, stopped, { polling: 100 })
+assert.equal(await bea.locator('#call canvas').evaluate((canvas) => (canvas.width / canvas.height).toFixed(1)), '1.8')
+isGreen(await picture(bea))
 await bea.button('Mute')
 await hears(ada, (await ada.seen()).speaker.length + 2)
 await bea.button('Hang up')
