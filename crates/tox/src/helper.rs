@@ -32,11 +32,10 @@ use crate::{
 pub const ARGUMENT: &str = "tox-helper";
 
 /// The library has no socket to wait on, so these polling intervals bound the latency: while a
-/// file moves, in a conversation or call, with a contact online, and otherwise.
-const INTERVALS: [Duration; 4] = [
+/// file moves, in a conversation or call, and otherwise.
+const INTERVALS: [Duration; 3] = [
     Duration::from_millis(1),
     Duration::from_millis(5),
-    Duration::from_millis(40),
     Duration::from_millis(50),
 ];
 /// A conversation lasts this long after its last message.
@@ -223,12 +222,11 @@ impl<'a> Helper<'a> {
             // A full disk must not end conversations.
             drop(self.save());
         }
-        let [transfer, active, connected, idle] = INTERVALS;
+        let [transfer, active, idle] = INTERVALS;
         Ok(match self.contacts.values().any(Contact::is_online) {
             true if now < self.timers.transfer_until => transfer,
             true if now < self.timers.active_until || self.calls.is_active() => active,
-            true => connected,
-            false => idle,
+            _ => idle,
         })
     }
 

@@ -12,7 +12,8 @@ const LEVELS: [Quality; 4] = [
 ];
 /// The load is judged once in this time.
 const WINDOW: Duration = Duration::from_secs(2);
-/// Encoding delays audio. Above this share of the time, the quality falls.
+/// Encoding delays audio. Above this share of the time, a window counts as overloaded, and the
+/// quality falls from the second one in a row.
 const OVERLOADED: f64 = 0.6;
 /// After this many windows below this share, it rises.
 const CALM_WINDOWS: u32 = 5;
@@ -21,6 +22,7 @@ const CALM: f64 = 0.25;
 pub(crate) struct Governor {
     level: usize,
     calm_windows: u32,
+    was_overloaded: bool,
     start: Instant,
     load: Load,
 }
@@ -38,6 +40,7 @@ impl Governor {
         Self {
             level: 0,
             calm_windows: 0,
+            was_overloaded: false,
             start,
             load: Load::default(),
         }
@@ -63,9 +66,10 @@ impl Governor {
         let (load, before) = (std::mem::take(&mut self.load), self.level);
         let share = load.encoding.div_duration_f64(elapsed);
         self.start = end;
-        if load.has_loss || share > OVERLOADED || load.dropped * 4 > load.sent {
+        let is_overloaded = load.has_loss || share > OVERLOADED || load.dropped * 4 > load.sent;
+        if std::mem::replace(&mut self.was_overloaded, is_overloaded) && is_overloaded {
             (self.level, self.calm_windows) = ((before + 1).min(LEVELS.len() - 1), 0);
-        } else if share > CALM {
+        } else if is_overloaded || share > CALM {
             self.calm_windows = 0;
         } else if self.calm_windows + 1 < CALM_WINDOWS {
             self.calm_windows += 1;
@@ -100,8 +104,8 @@ mod tests {
         assert_eq!(run(&mut governor, 20, 40), [0; 0]);
         assert_eq!(run(&mut governor, 30, 10), [320, 480, 640]);
         governor.lost_packets();
-        assert_eq!(run(&mut governor, 4, 10), [480]);
+        assert_eq!(run(&mut governor, 2, 10), [0; 0]);
         (0..6).for_each(|_| governor.dropped());
-        assert_eq!(run(&mut governor, 4, 10), [320]);
+        assert_eq!(run(&mut governor, 4, 10), [480]);
     }
 }
