@@ -56,6 +56,7 @@ fn main() -> Result<()> {
         dns: Arc::new(Resolver::Server(dns.address)),
         web: http,
         local: true,
+        tor_only: false,
         runtime: runtime.handle().clone(),
         stop: CancellationToken::new(),
     };

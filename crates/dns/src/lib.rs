@@ -1,7 +1,9 @@
 //! DNS adapter: TXT records for names, through hickory.
 //!
 //! Nothing is cached, so that a record is seen as soon as the resolver has it. DNSSEC is left to
-//! that resolver.
+//! that resolver. [`Doh`] asks over HTTPS instead.
+
+mod doh;
 
 use std::{
     net::{IpAddr, SocketAddr},
@@ -14,7 +16,12 @@ use hickory_resolver::{
     net::{NetError, runtime::TokioRuntimeProvider},
     proto::rr::RData,
 };
-use ourspace_protocol::seams::{BoxFuture, Dns, DnsError};
+use ourspace_protocol::{
+    onion::is_onion_host,
+    seams::{BoxFuture, Dns, DnsError},
+};
+
+pub use doh::{DOH_SERVERS, Doh, doh_texts};
 
 /// Timeout of one query to one name server. It is repeated once.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -88,7 +95,7 @@ fn text(record: &RData) -> Option<String> {
 fn absolute(host: &str) -> Result<String, DnsError> {
     let host = host.trim_end_matches('.').to_ascii_lowercase();
     // RFC 7686: these names must never reach DNS.
-    match host.ends_with(".onion") {
+    match is_onion_host(&host) {
         true => Err(DnsError("onion addresses are not in DNS".to_owned())),
         false => Ok(host + "."),
     }

@@ -288,13 +288,18 @@ pub(crate) fn encrypt(
 
 /// A generator that the operating system has seeded.
 pub(crate) fn rng() -> Result<Rng, StoreError> {
+    random_seed().map(Rng::new)
+}
+
+/// Random bytes from the operating system.
+pub(crate) fn random_seed() -> Result<[u8; 32], StoreError> {
     let mut seed = [0; 32];
     getrandom::fill(&mut seed).map_err(|error| StoreError::File {
         doing: "read",
         path: "the system's random number generator".into(),
         source: io::Error::other(error.to_string()),
     })?;
-    Ok(Rng::new(seed))
+    Ok(seed)
 }
 
 fn description(alt: &str) -> Result<String, AttachError> {

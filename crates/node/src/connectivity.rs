@@ -1,9 +1,9 @@
 //! The connectivity report behind `doctor`, the Network page and the API.
 
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{account::Account, link::Link, time::Millis};
 use serde::{Deserialize, Serialize};
 
-use crate::{discovery::Search, follows::FollowedView};
+use crate::{discovery::Search, follows::FollowedView, tor::TorView};
 
 /// How a running node reaches others and is reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +19,9 @@ pub struct Connectivity {
     pub ipfs: Dht,
     /// BitTorrent's Mainline DHT.
     pub mainline: Dht,
+    /// Tor.
+    #[serde(default)]
+    pub tor: TorView,
     /// Everybody that it contacts with its current options.
     pub third_parties: Vec<ThirdParty>,
     /// Followed accounts that are being searched for.
@@ -36,6 +39,8 @@ pub enum Reach {
     Offline,
     /// It listens on loopback only.
     Local,
+    /// Through Tor alone.
+    Tor,
     /// Anybody can dial it.
     Direct,
     /// Through a public relay, then by hole punching.
@@ -108,6 +113,12 @@ pub enum Party {
     Router,
     /// Web hosts of followed feeds and link previews.
     WebHosts,
+    /// Tor relays.
+    Tor,
+    /// Tor exits, and whoever a Tor-only node reaches through them.
+    TorExits,
+    /// DNS over HTTPS resolvers.
+    DohResolvers,
 }
 
 /// A link to give to a friend.
@@ -128,8 +139,16 @@ impl Invite {
         Self {
             link,
             reach,
-            works_outside_lan: matches!(reach, Reach::Direct | Reach::Relayed),
+            works_outside_lan: matches!(reach, Reach::Direct | Reach::Relayed | Reach::Tor),
         }
+    }
+
+    /// Whether the link has an onion address.
+    #[must_use]
+    pub fn has_onion(&self) -> bool {
+        self.link
+            .parse()
+            .is_ok_and(|link: Link| link.onion().is_some())
     }
 }
 

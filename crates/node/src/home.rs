@@ -5,6 +5,7 @@
 //! keys/account.json the account key under a password; absent where the wallet is elsewhere
 //! keys/device.json  the device key, readable by its owner only
 //! keys/successor.json  who may continue the account (no secret)
+//! tor/              Tor's guards, service keys and directory cache, once Tor has run
 //! ```
 
 use std::{
@@ -21,6 +22,9 @@ use crate::reservation::Reservations;
 
 /// The setting that says whose home it is; it is written last when a home is made.
 const ACCOUNT: &str = "node.account";
+
+/// The setting that makes everything go through Tor. Nothing ever clears it.
+pub(crate) const TOR_ONLY: &str = "tor.only";
 
 /// The file by which a home is known.
 pub(crate) const DATABASE: &str = "store.db";
@@ -171,6 +175,14 @@ impl Home {
         let account = self.store.read()?.setting(ACCOUNT)?;
         let account = account.ok_or_else(|| HomeError::NoAccount(self.path().to_owned()))?;
         Ok(*self.account.get_or_init(|| account))
+    }
+
+    /// Whether it sends nothing outside Tor.
+    ///
+    /// # Errors
+    /// [`StoreError`]. Callers must then not use the network.
+    pub fn is_tor_only(&self) -> Result<bool, StoreError> {
+        Ok(self.store.read()?.setting(TOR_ONLY)?.unwrap_or(false))
     }
 
     /// The account's key store.

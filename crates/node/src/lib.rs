@@ -56,6 +56,7 @@ pub mod site;
 pub mod sources;
 pub mod status;
 mod successors;
+pub mod tor;
 pub mod verify;
 pub mod view;
 pub mod warning;

@@ -22,6 +22,8 @@ pub struct Services {
     pub web: Arc<dyn Web>,
     /// Whether the adapters reach only this computer. Websites may then be on it.
     pub local: bool,
+    /// Whether the adapters connect through Tor, which takes longer.
+    pub tor_only: bool,
     /// The multi-threaded runtime that drives the adapters.
     pub runtime: Handle,
     /// Ends all waiting at shutdown.

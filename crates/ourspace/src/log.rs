@@ -13,6 +13,13 @@ use tracing_subscriber::{
 /// The environment variable with a level: off, error, warn, info, debug or trace.
 const VARIABLE: &str = "OURSPACE_LOG";
 
+/// Begins it only if `OURSPACE_LOG` is set: the Tor helper reports its problems as a status.
+pub(crate) fn begin_if_requested() {
+    if env::var_os(VARIABLE).is_some() {
+        begin();
+    }
+}
+
 /// Begins it. Nothing is written to a file, and nothing secret is noted by anybody.
 pub(crate) fn begin() {
     let level = env::var(VARIABLE).ok().and_then(|name| name.parse().ok());

@@ -4,6 +4,7 @@
 //! cli      argument parsing, commands, prompts and output
 //! daemon   the running node: wiring, bootstrap, control socket, web servers and shutdown
 //! clock    the system clock
+//! egress   the choice between a direct connection and Tor
 //! failure  error messages and exit codes
 //! log      logging to standard error
 //! net      socket creation
@@ -15,6 +16,7 @@
 mod cli;
 mod clock;
 mod daemon;
+mod egress;
 mod failure;
 mod log;
 mod net;
@@ -43,6 +45,10 @@ fn main() -> ExitCode {
             }
             _ => ExitCode::SUCCESS,
         };
+    }
+    if env::args_os().skip(1).eq([ourspace_tor::helper::ARGUMENT]) {
+        log::begin_if_requested();
+        return ourspace_tor::helper::run().map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
     }
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,

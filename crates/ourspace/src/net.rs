@@ -11,7 +11,10 @@ use std::{
 };
 
 use ourspace_dns::Resolver;
-use ourspace_protocol::seams::{self, BoxFuture, Dial, Stream};
+use ourspace_protocol::{
+    onion::is_onion_host,
+    seams::{self, BoxFuture, Dial, Stream},
+};
 use tokio::{
     net::{TcpStream, UnixListener},
     task::JoinSet,
@@ -46,6 +49,11 @@ pub(crate) fn name_server() -> io::Result<Option<SocketAddr>> {
             address.map(Some).map_err(|_| io::Error::other(malformed))
         }
     }
+}
+
+/// Whether `OURSPACE_LOCAL` keeps commands on this computer.
+pub(crate) fn is_local_mode() -> bool {
+    std::env::var_os("OURSPACE_LOCAL").is_some_and(|value| !value.is_empty() && value != "0")
 }
 
 /// The sockets of this machine's own network.
@@ -142,7 +150,7 @@ async fn look_up(to: Dial<'_>) -> io::Result<Vec<SocketAddr>> {
     }
     let name = to.host.trim_end_matches('.').to_ascii_lowercase();
     // To ask for an onion's address would tell the name server of it (RFC 7686).
-    if name.is_empty() || name == "onion" || name.ends_with(".onion") {
+    if name.is_empty() || is_onion_host(&name) {
         return Err(not_found(to.host));
     }
     if let Some(server) = name_server()?.filter(|_| !is_here(to.host)) {

@@ -3,7 +3,10 @@
 use std::net::{IpAddr, SocketAddr};
 
 use libp2p::{Multiaddr, PeerId, multiaddr::Protocol};
-use ourspace_protocol::seams::is_public;
+use ourspace_protocol::{
+    onion::{Onion, OnionError, PEER_PORT, is_onion_host},
+    seams::is_public,
+};
 
 use crate::error::NodeError;
 
@@ -14,6 +17,11 @@ pub(crate) fn parse(address: &str) -> Result<Multiaddr, NodeError> {
         .parse()
         .map_err(|error: libp2p::multiaddr::Error| wrong(error.to_string()))?;
     match parsed.iter().next() {
+        Some(Protocol::Onion(..)) => Err(wrong(OnionError::Version2.to_string())),
+        Some(Protocol::Onion3(host)) => match Onion::from_bytes(host.hash()) {
+            Ok(_) => Ok(parsed),
+            Err(error) => Err(wrong(error.to_string())),
+        },
         Some(
             Protocol::Ip4(_)
             | Protocol::Ip6(_)
@@ -44,6 +52,9 @@ pub fn check_address(address: &str) -> Result<(), NodeError> {
         return Err(wrong("it is too long"));
     }
     let parsed = parse(address)?;
+    if host_name(&parsed).is_some_and(|name| is_onion_host(&name)) {
+        return Err(wrong("an onion address is written /onion3/ADDRESS:PORT"));
+    }
     // Behind a relay's address stands that of who is reached through it.
     let own = |part: &Protocol<'_>| !matches!(part, Protocol::P2pCircuit);
     let ports = parsed.iter().take_while(own).filter(is_port).count();
@@ -56,7 +67,10 @@ pub fn check_address(address: &str) -> Result<(), NodeError> {
 }
 
 fn is_port(part: &Protocol<'_>) -> bool {
-    matches!(part, Protocol::Tcp(1..) | Protocol::Udp(1..))
+    matches!(
+        part,
+        Protocol::Tcp(1..) | Protocol::Udp(1..) | Protocol::Onion3(_)
+    )
 }
 
 /// Expands an external address as a user gives it: `IP`, `HOST`, either with `:PORT`, or a
@@ -156,6 +170,49 @@ pub(crate) fn peer(address: &Multiaddr) -> Option<PeerId> {
 /// Whether an address leads through a relay.
 pub(crate) fn is_relayed(address: &Multiaddr) -> bool {
     address.iter().any(|part| part == Protocol::P2pCircuit)
+}
+
+/// The remote address of connections to the onion service, whose origin is unknown.
+pub(crate) fn anonymous() -> Multiaddr {
+    Protocol::Unix("tor".into()).into()
+}
+
+/// Whether it leads to an onion service, or is [`anonymous`].
+pub(crate) fn is_onion(address: &Multiaddr) -> bool {
+    match address.iter().next() {
+        Some(Protocol::Onion3(_)) => true,
+        Some(Protocol::Unix(name)) => name == "tor",
+        _ => false,
+    }
+}
+
+/// The onion service that an address leads to without a relay.
+pub(crate) fn onion(address: &Multiaddr) -> Option<Onion> {
+    match address.iter().next().filter(|_| !is_relayed(address))? {
+        Protocol::Onion3(host) => Onion::from_bytes(host.hash()).ok(),
+        _ => None,
+    }
+}
+
+/// The onion service that a multiaddr leads to, if it does.
+#[must_use]
+pub fn onion_of_address(address: &str) -> Option<Onion> {
+    onion(&address.parse().ok()?)
+}
+
+/// The address of the node behind an onion service.
+pub(crate) fn of_onion(onion: Onion) -> Multiaddr {
+    Protocol::Onion3((onion.to_bytes(), PEER_PORT).into()).into()
+}
+
+/// Replaces QUIC with TCP on the same port, where OurSpace and Kubo also listen.
+pub(crate) fn over_tcp(address: &Multiaddr) -> Multiaddr {
+    let parts = address.iter().filter_map(|part| match part {
+        Protocol::Udp(port) => Some(Protocol::Tcp(port)),
+        Protocol::QuicV1 => None,
+        other => Some(other),
+    });
+    parts.collect()
 }
 
 /// The name that an address starts with.

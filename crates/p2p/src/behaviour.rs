@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use libp2p::{
-    PeerId,
+    Multiaddr, PeerId,
     autonat::v2::server as autonat_server,
     connection_limits::{self, ConnectionLimits},
     dcutr, identify,
@@ -21,6 +21,7 @@ use crate::{
     config::{Config, Ipfs, Switches},
     dht,
     dht::{Guarded, RowStore},
+    identify_filter::Identify,
     peer_protocol, ranges,
     relay_client::RelayClient,
     relay_server::RelayServer,
@@ -51,12 +52,23 @@ const OWN_DIALS: u32 = 64;
 /// Connections to one peer.
 pub(crate) const OF_A_PEER: u32 = 8;
 
+/// How a node's connections leave its process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Sockets {
+    /// They do not: it has in-memory addresses only.
+    None,
+    /// Through its own sockets, and perhaps Tor.
+    Own,
+    /// Through Tor alone.
+    TorOnly,
+}
+
 /// All of them.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
     limits: Limits,
     pub(crate) ping: ping::Behaviour,
-    pub(crate) identify: identify::Behaviour,
+    pub(crate) identify: Identify,
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
     pub(crate) upnp: Toggle<upnp::tokio::Behaviour>,
     pub(crate) reach: Reach,
@@ -77,11 +89,11 @@ pub(crate) struct Limits {
 #[derive(NetworkBehaviour)]
 pub(crate) struct Reach {
     pub(crate) addresses: AddressBook,
-    pub(crate) autonat: autonat::Client,
-    pub(crate) autonat_server: autonat_server::Behaviour,
+    pub(crate) autonat: Toggle<autonat::Client>,
+    pub(crate) autonat_server: Toggle<autonat_server::Behaviour>,
     pub(crate) relay_client: RelayClient,
     pub(crate) relay: Toggle<RelayServer>,
-    pub(crate) dcutr: dcutr::Behaviour,
+    pub(crate) dcutr: Toggle<dcutr::Behaviour>,
     pub(crate) ranges: ranges::Behaviour,
 }
 
@@ -94,10 +106,11 @@ impl Behaviour {
         key: &Keypair,
         relay_client: relay::client::Behaviour,
         config: &Config,
-        real: bool,
+        sockets: Sockets,
     ) -> Result<Self, NodeError> {
         let own = key.public().to_peer_id();
         let Switches { mdns, upnp, .. } = config.switches;
+        let (real, tor_only) = (sockets == Sockets::Own, sockets == Sockets::TorOnly);
         let mdns = (mdns && real)
             .then(|| mdns::tokio::Behaviour::new(mdns::Config::default(), own))
             .transpose()
@@ -110,14 +123,17 @@ impl Behaviour {
         Ok(Self {
             limits: Limits {
                 connections: connection_limits::Behaviour::new(limits(config.budget.connections)),
-                memory: real.then(memory).into(),
+                memory: (sockets != Sockets::None).then(memory).into(),
             },
             ping: ping::Behaviour::new(ping::Config::new().with_interval(PING)),
-            identify: identify::Behaviour::new(identify),
+            identify: Identify {
+                inner: identify::Behaviour::new(identify),
+                onion_only: tor_only,
+            },
             mdns: mdns.into(),
             upnp: (upnp && real).then(upnp::tokio::Behaviour::default).into(),
-            reach: Reach::new(own, relay_client, config),
-            rows: rows(own, config),
+            reach: Reach::new(own, relay_client, config, tor_only),
+            rows: rows(own, config, tor_only),
             ipfs: dht::ipfs::join(own, config.switches.ipfs).into(),
             peer_protocol: peer_protocol::Behaviour::default(),
             bitswap: bitswap::Behaviour::new(config.blocks.clone(), bitswap_limits(config)),
@@ -131,7 +147,18 @@ impl Behaviour {
 }
 
 impl Reach {
-    fn new(own: PeerId, relay_client: relay::client::Behaviour, config: &Config) -> Self {
+    /// Has AutoNAT probe an address, and says whether any server can.
+    pub(crate) fn probe(&mut self, address: &Multiaddr) -> bool {
+        let autonat = self.autonat.as_mut();
+        autonat.is_some_and(|autonat| autonat.probe(address))
+    }
+
+    fn new(
+        own: PeerId,
+        relay_client: relay::client::Behaviour,
+        config: &Config,
+        tor_only: bool,
+    ) -> Self {
         let relay = config.switches.relay.then(|| {
             let limits = relay::Config {
                 max_circuit_bytes: RELAYED_BYTES,
@@ -144,12 +171,12 @@ impl Reach {
             RelayServer::new(own, limits)
         });
         Self {
-            autonat: autonat::Client::new(),
-            autonat_server: autonat_server::Behaviour::default(),
+            autonat: (!tor_only).then(autonat::Client::new).into(),
+            autonat_server: (!tor_only).then(autonat_server::Behaviour::default).into(),
             relay_client: RelayClient::new(relay_client),
             relay: relay.into(),
             addresses: AddressBook::default(),
-            dcutr: dcutr::Behaviour::new(own),
+            dcutr: (!tor_only).then(|| dcutr::Behaviour::new(own)).into(),
             ranges: ranges::behaviour(),
         }
     }
@@ -182,14 +209,17 @@ fn bitswap_limits(config: &Config) -> bitswap::Limits {
     limits
 }
 
-fn rows(own: PeerId, config: &Config) -> Guarded {
+fn rows(own: PeerId, config: &Config, tor_only: bool) -> Guarded {
     let store = RowStore::new(
         own,
         config.budget.rows,
         config.shelf.clone(),
         config.clock.clone(),
     );
-    let settings = dht::config(dht::NAME, config.budget.replicas);
+    let mut settings = dht::config(dht::NAME, config.budget.replicas);
+    if tor_only {
+        dht::allow_for_tor(&mut settings);
+    }
     let mut kademlia = kad::Behaviour::with_config(own, store, settings);
     kademlia.set_mode(Some(kad::Mode::Server));
     Guarded::new(kademlia, &own)

@@ -9,9 +9,11 @@ use ourspace_protocol::{
     heads::Heads,
     link::{self, Address},
     message::Mail,
+    onion::Onion,
     record::SignedRecord,
     seams::{
-        BoxFuture, Candidate, Lookup, Mailer, Member, Presence, Push, Resolver, Session, Transport,
+        BoxFuture, Candidate, Lookup, Mailer, Member, Presence, Push, Resolver, Session, Stream,
+        Transport,
     },
     verify::Verified,
 };
@@ -28,6 +30,7 @@ use crate::{
     internet::{Connectivity, Searched},
     ranges,
     status::Status,
+    tor_transport::Inbound,
 };
 
 /// Found records that wait for whoever asked.
@@ -74,6 +77,16 @@ pub(crate) enum Command {
     LimitedMirrors(Account, oneshot::Sender<Vec<PeerId>>),
     Range(PeerId, ranges::Request, oneshot::Sender<ranges::Response>),
     Post(Post),
+    Tor(TorCommand),
+}
+
+/// What a node is asked to do with Tor.
+#[derive(Debug)]
+pub(crate) enum TorCommand {
+    SetOnion(Option<Onion>),
+    Accept(Inbound),
+    /// Connects to the node behind an onion service, and says whether that worked.
+    Connect(Onion, Option<oneshot::Sender<bool>>),
 }
 
 /// What a node is asked to do for notices.
@@ -186,6 +199,25 @@ impl Node {
     /// [`NodeError::Address`], [`NodeError::Stopped`].
     pub async fn dial(&self, address: String) -> Result<(), NodeError> {
         self.call(|tell| Command::Dial(address, tell)).await?
+    }
+
+    /// Listens on and advertises an onion address, and dials those of others. `None` ends that.
+    /// It has no effect without [`Internet::tor`](crate::Internet::tor).
+    pub async fn set_onion(&self, onion: Option<Onion>) {
+        self.quietly(Command::Tor(TorCommand::SetOnion(onion)))
+            .await;
+    }
+
+    /// Takes a stream that came to the peer port of the onion service.
+    pub async fn accept_onion(&self, stream: Box<dyn Stream>) {
+        self.quietly(Command::Tor(TorCommand::Accept(Inbound(stream))))
+            .await;
+    }
+
+    /// Connects to the node behind an onion service, unless it is connected, and says whether it is.
+    pub async fn connect_onion(&self, onion: Onion) -> bool {
+        let connected = self.call(|tell| Command::Tor(TorCommand::Connect(onion, Some(tell))));
+        connected.await.unwrap_or(false)
     }
 
     /// Ends the connections to a peer. Nothing is held against it: it may come back.
@@ -407,6 +439,8 @@ impl Resolver for ByNode {
         // Once is enough, for both ways.
         if self.way == Way::Swarm {
             begin.extend(nodes(locations).into_iter().map(Command::Meet));
+            let onions = Onion::among(locations).into_iter().take(link::PEERS);
+            begin.extend(onions.map(|onion| Command::Tor(TorCommand::Connect(onion, None))));
         }
         Box::new(Pending {
             begin: Some((self.node.clone(), begin)),

@@ -1,6 +1,8 @@
 //! How a node joins the public internet, and what it reports about that.
 
-use ourspace_protocol::time::Millis;
+use std::{fmt, sync::Arc};
+
+use ourspace_protocol::{seams::Net, time::Millis};
 
 /// The standard bootstrap peers of the public IPFS DHT, as Kubo 0.40 lists them.
 pub const IPFS_BOOTSTRAP: [&str; 7] = [
@@ -27,6 +29,28 @@ pub struct Internet {
     pub external_addresses: Vec<String>,
     /// Listen addresses that are skipped if they cannot be opened: not every system has IPv6.
     pub optional_listen: Vec<String>,
+    /// The way to Tor.
+    pub tor: Option<TorOptions>,
+}
+
+/// How a node uses Tor.
+#[derive(Clone)]
+pub struct TorOptions {
+    /// Dials through Tor.
+    pub net: Arc<dyn Net>,
+    /// Whether onion addresses are dialled from the start, and not only while the node has one
+    /// ([`Node::set_onion`](crate::Node::set_onion)).
+    pub on: bool,
+    /// Whether everything goes through Tor. The node then opens no socket of its own, whatever its
+    /// other options say, and reaches public TCP addresses through exits.
+    pub only: bool,
+}
+
+impl fmt::Debug for TorOptions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut options = f.debug_struct("TorOptions");
+        options.field("only", &self.only).finish_non_exhaustive()
+    }
 }
 
 /// How the node can be reached, beside the addresses in [`Status`](crate::Status).
@@ -36,6 +60,8 @@ pub struct Connectivity {
     pub probes_failed: bool,
     /// Why the last relay refused or dropped this node.
     pub relay_error: Option<String>,
+    /// Whether a relay holds a reservation for this node.
+    pub has_relay: bool,
     /// Configured external addresses at which probes do not reach the node.
     pub failed_external: Vec<String>,
     /// Membership in the IPFS DHT.

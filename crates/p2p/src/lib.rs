@@ -10,8 +10,8 @@
 //! | interface | `config`, `handle`, `status`, `internet`, `error` |
 //! | event loop (bootstrap, gossip, providers, reconnect backoff) | `task`, `behaviour` |
 //! | protocols | `dht`, `peer_protocol`, `bitswap`, `ranges`, `range_session` |
-//! | transports | `transport`, `dns`, `lingering`, `latency`, `metering` |
-//! | addresses | `address`, `address_book`, `dial_filter` |
+//! | transports | `transport`, `tor_transport`, `dns`, `lingering`, `latency`, `metering` |
+//! | addresses | `address`, `address_book`, `dial_filter`, `identify_filter` |
 //! | NAT traversal | `autonat`, `relay_client`, `relay_server`, `circuits` |
 //! | rate limiting | `inbound_limit`, `ip_rate_limit`, `request_rate_limit`, `token_bucket` |
 
@@ -27,6 +27,7 @@ mod dial_filter;
 mod dns;
 mod error;
 mod handle;
+mod identify_filter;
 mod inbound_limit;
 mod internet;
 mod ip_rate_limit;
@@ -42,14 +43,17 @@ mod request_rate_limit;
 mod status;
 mod task;
 mod token_bucket;
+mod tor_transport;
 mod transport;
 
-pub use address::{check_address, external_addresses};
+pub use address::{check_address, external_addresses, onion_of_address};
 pub use config::{Budget, Clock, Config, Ipfs, Switches};
 pub use dns::dnsaddr_record;
 pub use error::NodeError;
 pub use handle::{Event, Node, Stored};
-pub use internet::{Connectivity, IPFS_BOOTSTRAP, Internet, IpfsState, IpfsStatus, Searched};
+pub use internet::{
+    Connectivity, IPFS_BOOTSTRAP, Internet, IpfsState, IpfsStatus, Searched, TorOptions,
+};
 pub use latency::{Slow, SlowStream};
 pub use metering::{Counted, Meter};
 pub use peer_protocol::frames;

@@ -245,8 +245,8 @@ mod tests {
         let own = key.public().to_peer_id();
         let listen: libp2p::Multiaddr = listen.parse().unwrap();
         let kinds = Kinds::of(std::slice::from_ref(&listen));
-        let built =
-            transport::build(&key, kinds, Duration::ZERO, std::sync::Arc::new(|| 0)).unwrap();
+        let config = crate::Config::alone([0; 32], std::sync::Arc::new(|| 0));
+        let built = transport::build(&key, kinds, &config, None).unwrap();
         let mut settings = kad::Config::default();
         settings.set_record_filtering(kad::StoreInserts::FilterBoth);
         let mut dht = kad::Behaviour::with_config(own, MemoryStore::new(own), settings);

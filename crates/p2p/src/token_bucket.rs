@@ -9,22 +9,29 @@ use ourspace_protocol::{
     time::Millis,
 };
 
+use crate::address::is_onion;
+
 /// Senders that are remembered.
 pub(crate) const SENDERS: usize = 4_096;
 
 /// The first bits of an address in the open internet: /16 of IPv4, /32 of IPv6, which few people
-/// have many of. In private networks, a host.
+/// have many of. In private networks, a host. All onion peers count as one, because onion
+/// addresses cost nothing and inbound ones are anonymous.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Part {
     V4([u8; 2]),
     V6([u8; 4]),
     Host(IpAddr),
+    Onion,
 }
 
 impl Part {
     /// Of an address. Others than those of the internet have none, nor has this machine: whoever
     /// is on it can do worse than flood.
     pub(crate) fn of(address: &Multiaddr) -> Option<Self> {
+        if is_onion(address) {
+            return Some(Self::Onion);
+        }
         let ip = address.iter().find_map(|part| match part {
             Protocol::Ip4(ip) => Some(IpAddr::V4(ip)),
             Protocol::Ip6(ip) => Some(IpAddr::V6(ip)),

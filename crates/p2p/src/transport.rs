@@ -1,11 +1,11 @@
-//! The one place of this room that opens sockets: TCP, QUIC, relayed and in-memory
-//! connections, all encrypted and all of them between known keys.
+//! The transport stack, and the only place in this crate that opens sockets: TCP, QUIC, Tor,
+//! relayed and in-memory connections, all encrypted and authenticated.
 
 use std::time::Duration;
 
-use futures::future::Either;
+use futures::{AsyncRead, AsyncWrite};
 use libp2p::{
-    Multiaddr, PeerId, Transport as _,
+    Multiaddr, PeerId, Transport,
     core::{
         muxing::{StreamMuxer, StreamMuxerBox},
         transport::{Boxed, MemoryTransport, OptionalTransport},
@@ -20,13 +20,15 @@ use socket2::{SockRef, TcpKeepalive};
 use crate::{
     NodeError,
     bitswap::muxer,
-    config::Clock,
+    config::Config,
     dial_filter::{DialFilter, Neighbours},
     dns::Dns,
     inbound_limit::InboundLimit,
+    internet::TorOptions,
     latency::Slow,
     lingering::Lingering,
     metering::Meter,
+    tor_transport::{TorControl, TorTransport},
 };
 
 /// A silent connection says so often that it is there: routers forget it else.
@@ -38,6 +40,8 @@ const SILENCE: Duration = Duration::from_secs(30);
 /// How long a handshake may take, from the first packet. Whoever tries another node's address
 /// for it has ten seconds to tell: a router that drops packets must be found out within them.
 const HANDSHAKE: Duration = Duration::from_secs(8);
+/// The same through Tor, which may have to bootstrap first and then build several circuits.
+const TOR_HANDSHAKE: Duration = Duration::from_secs(90);
 
 /// All transports, the part of the relay that goes with them, and what relays and connections
 /// over memory carry.
@@ -47,6 +51,7 @@ pub(crate) struct Built {
     pub(crate) relayed: Meter,
     pub(crate) memory: Meter,
     pub(crate) neighbours: Neighbours,
+    pub(crate) tor: TorControl,
 }
 
 /// Which kinds of addresses a node listens on: it opens no other sockets.
@@ -77,60 +82,82 @@ impl Kinds {
     }
 }
 
-/// Builds them.
+type Stack = Boxed<(PeerId, StreamMuxerBox)>;
+
+/// Builds the stack. In Tor-only mode it has neither a socket transport nor a DNS resolver.
 ///
 /// # Errors
 /// [`NodeError::Key`] when the key cannot be used for noise.
 pub(crate) fn build(
     key: &Keypair,
     kinds: Kinds,
-    memory_delay: Duration,
-    clock: Clock,
+    config: &Config,
+    tor: Option<&TorOptions>,
 ) -> Result<Built, NodeError> {
     let noise = noise::Config::new(key).map_err(|error| NodeError::Key(error.to_string()))?;
     let (relay, relay_behaviour) = relay::client::new(key.public().to_peer_id());
-    let relayed = Meter::default();
+    let (relayed, memory, neighbours) = (Meter::default(), Meter::default(), Neighbours::default());
     let meter = relayed.clone();
     let relay = relay.map(move |connection, _| meter.count(connection));
-    let memory = Meter::default();
-    let meter = memory.clone();
-    let counted = move |connection, _| meter.count(connection);
-    let streams = optional(
-        kinds
-            .tcp
-            .then(|| tcp::tokio::Transport::new(tcp::Config::default().nodelay(true)))
-            .map(|streams| streams.map(|stream, _| watched(stream))),
-    )
-    .or_transport(optional(kinds.memory.then(|| {
-        Slow::new(MemoryTransport::default(), memory_delay).map(counted)
-    })))
-    .or_transport(relay)
-    .upgrade(Version::V1Lazy)
-    .authenticate(noise)
-    .multiplex(muxer())
-    .timeout(HANDSHAKE);
-    let datagrams = optional(kinds.quic.then(|| {
+    let (tor, control) = tor.map(TorTransport::new).unzip();
+    let (tor, control) = (optional(tor), control.unwrap_or_default());
+    let all = if control.only {
+        let all = upgraded(tor.or_transport(relay), noise, TOR_HANDSHAKE);
+        DialFilter::new(all, neighbours.clone()).boxed()
+    } else {
+        let meter = memory.clone();
+        let counted = move |connection, _| meter.count(connection);
+        let in_memory = || Slow::new(MemoryTransport::default(), config.memory_delay).map(counted);
+        let tcp = || {
+            let tcp = tcp::tokio::Transport::new(tcp::Config::default().nodelay(true));
+            tcp.map(|stream, _| watched(stream))
+        };
+        let streams = optional(kinds.tcp.then(tcp))
+            .or_transport(optional(kinds.memory.then(in_memory)))
+            .or_transport(relay);
+        let streams = upgraded(streams, noise.clone(), HANDSHAKE);
+        let direct = either(datagrams(key, kinds), streams);
+        let all = either(direct, upgraded(tor, noise, TOR_HANDSHAKE));
+        let all = DialFilter::new(all, neighbours.clone()).boxed();
+        Dns::new(all, neighbours.clone()).boxed()
+    };
+    Ok(Built {
+        transport: InboundLimit::new(all, config.clock.clone()).boxed(),
+        neighbours,
+        relay: relay_behaviour,
+        relayed,
+        memory,
+        tor: control,
+    })
+}
+
+/// Adds encryption and multiplexing to a transport of byte streams.
+fn upgraded<T>(transport: T, noise: noise::Config, timeout: Duration) -> Stack
+where
+    T: Transport + Send + Unpin + 'static,
+    T::Output: AsyncRead + AsyncWrite + Send + Unpin,
+    T::Error: Send + Sync,
+    T::Dial: Send,
+    T::ListenerUpgrade: Send,
+{
+    let secured = transport.upgrade(Version::V1Lazy).authenticate(noise);
+    let muxed = secured.multiplex(muxer()).timeout(timeout);
+    muxed.map(|(peer, muxer), _| (peer, boxed(muxer))).boxed()
+}
+
+fn datagrams(key: &Keypair, kinds: Kinds) -> Stack {
+    let quic = optional(kinds.quic.then(|| {
         let mut config = quic::Config::new(key);
         config.keep_alive_interval = KEEP_ALIVE;
         config.max_idle_timeout = u32::try_from(SILENCE.as_millis()).unwrap_or(u32::MAX);
         quic::tokio::Transport::new(config)
     }));
-    let all = datagrams
-        .or_transport(streams)
-        .map(|output, _| match output {
-            Either::Left((peer, connection)) => (peer, boxed(connection)),
-            Either::Right((peer, connection)) => (peer, boxed(connection)),
-        });
-    let neighbours = Neighbours::default();
-    let all = DialFilter::new(all, neighbours.clone()).boxed();
-    let all = Dns::new(all, neighbours.clone());
-    Ok(Built {
-        transport: InboundLimit::new(all, clock).boxed(),
-        neighbours,
-        relay: relay_behaviour,
-        relayed,
-        memory,
-    })
+    quic.map(|(peer, muxer), _| (peer, boxed(muxer))).boxed()
+}
+
+fn either(first: Stack, second: Stack) -> Stack {
+    let both = first.or_transport(second);
+    both.map(|output, _| output.into_inner()).boxed()
 }
 
 /// Has the kernel find out when the other side is gone without a word: else that takes a quarter of an

@@ -27,6 +27,7 @@ pub mod machine;
 pub mod message;
 pub mod name;
 pub mod notice;
+pub mod onion;
 pub mod payment;
 pub mod record;
 pub mod seams;

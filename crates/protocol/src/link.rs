@@ -2,13 +2,13 @@
 //! nodes to begin with.
 //!
 //! `ourspace:0xADDRESS`, and after `?peer=`, with `&peer=` between them, up to four addresses
-//! of nodes (spec 8.6). A link comes from anybody: nothing of it is believed, and it is read
-//! strictly, so that it leads nowhere but to IP addresses with a port and a peer id.
+//! of nodes, then optionally `onion=HOST` (spec 8.6). Links are untrusted and parsed strictly, so
+//! that they lead only to IP addresses with a port and a peer id, or to an onion service.
 
 use core::net::IpAddr;
 use std::{fmt, str::FromStr};
 
-use crate::account::Account;
+use crate::{account::Account, onion::Onion};
 
 /// Nodes in a link, at most.
 pub const PEERS: usize = 4;
@@ -23,6 +23,7 @@ pub struct Link {
     /// Whose.
     pub account: Account,
     peers: Vec<Address>,
+    onion: Option<Onion>,
 }
 
 /// Why a text is no link.
@@ -36,8 +37,8 @@ pub enum LinkError {
     Account,
     /// One of the nodes.
     #[error(
-        "a peer address in the link is invalid: expected /ip4/…/tcp/…/p2p/… or \
-         /ip4/…/udp/…/quic-v1/p2p/…"
+        "a peer address in the link is invalid: expected /ip4/…/tcp/…/p2p/…, \
+         /ip4/…/udp/…/quic-v1/p2p/… or an onion address of 56 characters"
     )]
     Peer,
     /// Too much of it.
@@ -117,6 +118,7 @@ impl Link {
         let mut link = Self {
             account,
             peers: Vec::new(),
+            onion: None,
         };
         for peer in peers.into_iter().filter_map(|peer| peer.parse().ok()) {
             if link.peers.len() == PEERS {
@@ -128,6 +130,20 @@ impl Link {
             }
         }
         link
+    }
+
+    /// Adds the onion service of the account's node, and drops the last peers if they no longer fit.
+    #[must_use]
+    pub fn with_onion(mut self, onion: Onion) -> Self {
+        self.onion = Some(onion);
+        while self.to_string().len() > BYTES && self.peers.pop().is_some() {}
+        self
+    }
+
+    /// The onion service of the account's node.
+    #[must_use]
+    pub fn onion(&self) -> Option<Onion> {
+        self.onion
     }
 
     /// The nodes.
@@ -163,15 +179,27 @@ impl FromStr for Link {
             return Err(LinkError::Account);
         }
         let account = account.parse().map_err(|_| LinkError::Account)?;
-        let mut peers = Vec::new();
+        let (mut peers, mut onion) = (Vec::new(), None);
         for part in query.into_iter().flat_map(|query| query.split('&')) {
+            if onion.is_some() {
+                return Err(LinkError::Form);
+            }
+            if let Some(host) = part.strip_prefix("onion=") {
+                let exact = |parsed: &Onion| parsed.to_string() == host;
+                onion = Some(host.parse().ok().filter(exact).ok_or(LinkError::Peer)?);
+                continue;
+            }
             let peer = part.strip_prefix("peer=").ok_or(LinkError::Form)?;
             if peers.len() == PEERS {
                 return Err(LinkError::Long);
             }
             peers.push(peer.parse()?);
         }
-        Ok(Self { account, peers })
+        Ok(Self {
+            account,
+            peers,
+            onion,
+        })
     }
 }
 
@@ -181,6 +209,10 @@ impl fmt::Display for Link {
         for (at, peer) in self.peers.iter().enumerate() {
             let before = if at == 0 { '?' } else { '&' };
             write!(f, "{before}peer={}", peer.text)?;
+        }
+        if let Some(onion) = self.onion {
+            let before = if self.peers.is_empty() { '?' } else { '&' };
+            write!(f, "{before}onion={onion}")?;
         }
         Ok(())
     }

@@ -2,10 +2,14 @@
 //! they cannot disagree.
 
 use ourspace_node::{
-    connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
+    connectivity::{Connectivity, Dht, DhtState, Invite, Party, Reach, ThirdParty},
     discovery::{Method, Outcome, Search},
+    tor::TorView,
 };
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{
+    seams::{TorProblem, TorState, TorStatus},
+    time::Millis,
+};
 use serde::Serialize;
 
 use crate::i18n::Locale;
@@ -39,6 +43,9 @@ impl Explain {
     #[must_use]
     pub fn findings(self, report: &Connectivity, now: Millis) -> Vec<Finding> {
         let mut all = self.status(report);
+        if report.tor.url.is_some() {
+            all.extend(self.tor(&report.tor));
+        }
         let pending = report.searches.iter().filter(|search| search.pending);
         all.extend(pending.take(PENDING).map(|search| {
             let mut attempts = search.attempts.iter();
@@ -69,7 +76,7 @@ impl Explain {
 
     /// Reachability and the two DHTs.
     pub(crate) fn status(self, report: &Connectivity) -> Vec<Finding> {
-        if report.reach == Reach::Offline {
+        if matches!(report.reach, Reach::Offline | Reach::Tor) {
             return Vec::new();
         }
         let mut all = vec![self.reach(report)];
@@ -109,6 +116,7 @@ impl Explain {
             Reach::Unknown | Reach::Unreachable if no_internet => "reach-no-internet",
             Reach::Offline => "network-off",
             Reach::Local => "reach-local",
+            Reach::Tor => "tor-only",
             Reach::Direct => "reach-direct",
             Reach::Relayed => "reach-relayed",
             Reach::Ipv6Only => "reach-ipv6",
@@ -138,6 +146,59 @@ impl Explain {
         Finding { what, ok, text }
     }
 
+    /// Tor's status, the feed's onion address, and what Tor-only mode means.
+    #[must_use]
+    pub fn tor(self, view: &TorView) -> Vec<Finding> {
+        let (words, status) = (self.0, &view.status);
+        let finding = |ok, text| Finding {
+            what: "tor",
+            ok,
+            text,
+        };
+        let mut all = vec![match status.state {
+            TorState::Off if view.enabled => finding(true, words.t("tor-with-node")),
+            _ => finding(status.problem.is_none(), self.tor_status(status)),
+        }];
+        all.extend(
+            view.url
+                .iter()
+                .map(|url| finding(true, words.x("tor-address", url))),
+        );
+        if view.only {
+            all.push(finding(true, words.t("tor-only")));
+        }
+        if view.only && status.is_ready() {
+            all.push(match (view.waiting, view.relayed) {
+                (true, _) => finding(false, words.t("tor-waiting")),
+                (false, true) => finding(true, words.t("tor-relayed")),
+                (false, false) => finding(true, words.t("tor-no-relay")),
+            });
+        }
+        all
+    }
+
+    /// How far Tor has come, or what is wrong and what to do.
+    #[must_use]
+    pub fn tor_status(self, status: &TorStatus) -> String {
+        let detail = status.detail.as_deref().unwrap_or_default();
+        let key = match (status.problem, status.state) {
+            (Some(TorProblem::Network), _) => "tor-no-network",
+            (Some(TorProblem::Clock), _) => "tor-clock",
+            (Some(TorProblem::Permissions), _) => "tor-permissions",
+            (Some(TorProblem::Config), _) => "tor-config",
+            (Some(TorProblem::Local), _) => "tor-local",
+            (Some(TorProblem::Stopped), _) => "tor-stopped",
+            (Some(TorProblem::Other), _) | (None, TorState::Failed) => "tor-failed",
+            (None, TorState::Off) => "tor-is-off",
+            (None, TorState::Connecting) => {
+                return self.0.x("tor-connecting", &status.progress.to_string());
+            }
+            (None, TorState::Publishing) => "tor-publishing",
+            (None, TorState::Online) => "tor-online",
+        };
+        self.0.x(key, detail)
+    }
+
     /// One sentence for each kind of third party, with what it learns.
     pub(crate) fn third_parties(self, report: &Connectivity) -> Vec<String> {
         let sentence = |party: &ThirdParty| {
@@ -151,6 +212,9 @@ impl Explain {
                 Party::LocalNetwork => "party-local-network",
                 Party::Router => "party-router",
                 Party::WebHosts => "party-web-hosts",
+                Party::Tor => "party-tor",
+                Party::TorExits => "party-tor-exits",
+                Party::DohResolvers => "party-doh",
             };
             self.0.x(key, &party.hosts.join(", "))
         };
@@ -166,6 +230,7 @@ impl Explain {
                 Method::Peers => "search-peers",
                 Method::Ipfs => "search-ipfs",
                 Method::Mainline => "search-mainline",
+                Method::Tor => "search-tor",
             });
             let outcome = words.t(match attempt.outcome {
                 Outcome::Searching => "search-running",
@@ -205,14 +270,19 @@ impl Explain {
 
     /// Whether an invite works outside the local network.
     #[must_use]
-    pub fn invite(self, reach: Reach) -> String {
-        self.0.t(match reach {
+    pub fn invite(self, invite: &Invite) -> String {
+        let text = self.0.t(match invite.reach {
+            Reach::Tor => "invite-tor",
             Reach::Direct => "invite-direct",
             Reach::Relayed => "invite-relayed",
             Reach::Ipv6Only => "invite-ipv6",
             Reach::Unknown | Reach::Unreachable => "invite-lan",
             Reach::Local => "invite-local",
             Reach::Offline => "invite-offline",
-        })
+        });
+        match invite.has_onion() && invite.reach != Reach::Tor {
+            true => format!("{text} {}", self.0.t("invite-onion")),
+            false => text,
+        }
     }
 }

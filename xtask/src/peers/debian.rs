@@ -35,7 +35,9 @@ const fn program(name: &'static str, least: &'static str, program: &'static str)
 const PACKAGES: &[Package] = &[
     program("age", "1.1", "age"),
     program("chromium", "130", "chromium"),
+    program("curl", "7.74", "curl"),
     program("dnsmasq-base", "2.85", "dnsmasq"),
+    program("faketime", "0.9", "faketime"),
     program("firefox-esr", "128", "firefox-esr"),
     program("gpodder", "3.11", "gpo"),
     program("iproute2", "6", "ip"),
@@ -50,6 +52,7 @@ const PACKAGES: &[Package] = &[
     program("python3", "3.11", "python3"),
     program("strace", "6", "strace"),
     program("tmux", "3", "tmux"),
+    program("tor", "0.4.8", "tor"),
     // These depend on libtoxcore2.
     program("toxcore-utils", "0.2.18", "tox-bootstrapd"),
     program("toxic", "0.11", "toxic"),

@@ -17,6 +17,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-chain", &["ourspace-protocol"]),
     ("ourspace-dns", &["ourspace-protocol"]),
     ("ourspace-torrent", &["ourspace-protocol"]),
+    ("ourspace-tor", &["ourspace-protocol"]),
     ("ourspace-tox", &["ourspace-protocol"]),
     (
         "ourspace-node",

@@ -13,7 +13,7 @@ mod head;
 mod origin;
 mod pool;
 
-use std::{io, sync::Arc};
+use std::{io, sync::Arc, time::Duration};
 
 use hyper::{
     Method, Request, Response,
@@ -21,7 +21,7 @@ use hyper::{
     header,
 };
 use jiff::Timestamp;
-use ourspace_protocol::seams::Net;
+use ourspace_protocol::{onion::is_onion_host, seams::Net};
 use tokio::time::{self, Instant};
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use url::Url;
@@ -44,6 +44,9 @@ const REDIRECTS: usize = 20;
 /// Connections to one host at once.
 const CONNECTIONS: usize = 4;
 
+/// Extra time for a response through Tor, which builds circuits first.
+const TOR_TIMEOUT: Duration = Duration::from_secs(45);
+
 /// How this program shows itself.
 const USER_AGENT: &str = concat!("OurSpace/", env!("CARGO_PKG_VERSION"));
 
@@ -52,6 +55,8 @@ const USER_AGENT: &str = concat!("OurSpace/", env!("CARGO_PKG_VERSION"));
 pub struct Client {
     connector: Connector,
     pool: Arc<Pool>,
+    /// Whether all connections go through Tor, and not only those to onion services.
+    tor_only: bool,
 }
 
 /// An answer: its head is here, its body comes.
@@ -73,6 +78,7 @@ impl Client {
         Ok(Self {
             connector: Connector::new(net, more)?,
             pool: Pool::new(CONNECTIONS, true),
+            tor_only: false,
         })
     }
 
@@ -82,6 +88,12 @@ impl Client {
     pub fn without_backoff(self) -> Self {
         let pool = Pool::new(CONNECTIONS, false);
         Self { pool, ..self }
+    }
+
+    /// Says whether all connections go through Tor, which takes longer to connect.
+    #[must_use]
+    pub fn through_tor(self, tor_only: bool) -> Self {
+        Self { tor_only, ..self }
     }
 
     /// Asks (GET). Any status is an answer, but for the redirects that were followed.
@@ -164,10 +176,16 @@ impl Client {
         };
         // The host may have asked to be left alone while we stood in the line.
         self.pool.seats(origin, Instant::now()).map_err(later)?;
-        let asked = time::timeout(ask.limits.head, self.talk(ask, json, url, origin)).await;
+        let limit = match self.tor_only || is_onion_host(&origin.host) {
+            true => ask.limits.head + TOR_TIMEOUT,
+            false => ask.limits.head,
+        };
+        let asked = time::timeout(limit, self.talk(ask, json, url, origin)).await;
         let answered = asked.unwrap_or_else(|_| Err(HttpError::Slow(host())));
         let (response, connection) = answered.inspect_err(|error| {
-            if error.may_pass() {
+            let ours = matches!(error, HttpError::Connect { source, .. }
+                if source.kind() == io::ErrorKind::NetworkDown);
+            if error.may_pass() && !ours {
                 self.pool.note(origin, Deed::Failed, Instant::now());
             }
         })?;

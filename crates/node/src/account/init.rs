@@ -287,6 +287,7 @@ fn establish(
     let published = home.store().write(|writer| {
         put_account(writer, identity.account)?;
         put_origin(writer, origin)?;
+        crate::tor::ensure_secret(writer)?;
         writer.put_grant(&identity.grant)?;
         forget(writer, identity.device.address())?;
         publish_as(writer, identity, When::at(now), None, |_| {

@@ -85,6 +85,9 @@ pub trait Daemon: Send + Sync + 'static {
         Box::pin(async { Ok(None) })
     }
 
+    /// Starts or stops Tor.
+    fn set_tor(&self, _on: bool) {}
+
     /// The port of the public web server, while it runs.
     fn public_port(&self) -> Option<u16> {
         None

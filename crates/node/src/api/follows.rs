@@ -5,6 +5,7 @@ use ourspace_protocol::{
     feed::{clean, model::Followee},
     link::Address,
     name::Name,
+    onion::Onion,
 };
 use ourspace_store::StoreError;
 
@@ -137,10 +138,13 @@ impl Node {
             FollowTarget::Name(name, peers) => self.follow_name(name, peers, options),
             FollowTarget::Invite(link) => {
                 self.daemon().dial(link.peers().to_vec());
-                if link.account != self.account() || link.peers().is_empty() {
-                    return self.writable(|node| node.follow_account(link.account, options));
+                let mut options = options.clone();
+                options.locations.extend(link.onion().map(Onion::url));
+                let is_bare = link.peers().is_empty() && link.onion().is_none();
+                if link.account != self.account() || is_bare {
+                    return self.writable(|node| node.follow_account(link.account, &options));
                 }
-                self.daemon().find(link.account, Vec::new());
+                self.daemon().find(link.account, options.locations);
                 Ok(Followed::new(link.account, None, false))
             }
         }

@@ -28,6 +28,7 @@ mod snapshot;
 mod target;
 mod timelines;
 mod tokens;
+mod tor;
 mod views;
 
 pub use composer::Composer;

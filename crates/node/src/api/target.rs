@@ -7,6 +7,7 @@ use ourspace_protocol::{
     feed::model::Target,
     link::{Address, Link, LinkError},
     name::Name,
+    onion::{Onion, OnionError},
     payment::{PaymentRequest, RequestError},
 };
 
@@ -20,7 +21,8 @@ pub enum FollowTarget {
     /// A domain or ENS name, with the peers of an invite link that has it in place of the address.
     /// A domain that names no account stands for its website.
     Name(Name, Vec<Address>),
-    /// The URL of a website or its feed. Without a scheme, `https://` is assumed.
+    /// The URL of a website or its feed. Without a scheme, `https://` is assumed, or `http://`
+    /// for an onion service.
     WebFeed(String),
 }
 
@@ -64,6 +66,9 @@ pub enum TargetError {
     /// A malformed invite link.
     #[error(transparent)]
     Link(#[from] LinkError),
+    /// A malformed onion address.
+    #[error(transparent)]
+    Onion(#[from] OnionError),
 }
 
 impl FromStr for FollowTarget {
@@ -86,8 +91,13 @@ impl FromStr for FollowTarget {
         if Link::is_meant(text) {
             return invite(text);
         }
+        let onion = Onion::of_url(text)?;
         if text.contains("://") {
             return Ok(Self::WebFeed(text.to_owned()));
+        }
+        // Onion services are encrypted already, and few have a certificate.
+        if onion.is_some() {
+            return Ok(Self::WebFeed(format!("http://{text}")));
         }
         if let Ok(name) = text.parse() {
             return Ok(Self::Name(name, Vec::new()));

@@ -1,7 +1,7 @@
 //! Where the feed lies as well: web hosts and nodes that every record names, for those who find the record and
 //! nobody who has the rest.
 
-use ourspace_protocol::{feed::set::Changes, limits, time::Millis};
+use ourspace_protocol::{feed::set::Changes, limits, onion::Onion, time::Millis};
 
 use crate::{
     home::Home,
@@ -24,6 +24,14 @@ pub fn lies_at(home: &Home, now: Millis, places: &[String]) -> Result<Published,
             "a signed record can list at most {} locations of up to {} bytes each",
             limits::LOCATIONS,
             limits::LOCATION_BYTES
+        )));
+    }
+    let is_onion = |place: &&String| matches!(Onion::of_url(place), Ok(Some(_)));
+    if let Some(place) = places.iter().find(|place| !is_onion(place))
+        && home.is_tor_only()?
+    {
+        return Err(PublishError::AccountOptions(format!(
+            "a Tor-only account publishes only onion addresses as locations, not {place}"
         )));
     }
     let own = home.account().map_err(IdentityError::from)?;

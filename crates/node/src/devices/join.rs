@@ -4,14 +4,41 @@ use ourspace_protocol::{account::Account, grant::SignedGrant, time::Millis, veri
 use ourspace_store::StoreError;
 use ourspace_wallet::{
     device,
-    join::{Request, decode_answer},
+    join::{Request, decode_answer, encode_answer},
 };
 
 use super::DevicesError;
 use crate::{
     account::{self, InitError, JOINING, Leftover, Origin, device_key, forget, put_origin},
     home::{Home, HomeError, put_account},
+    tor,
 };
+
+/// Ends the confirmation codes of a Tor-only home, so that its account's new devices are Tor-only
+/// too. Older programs refuse such a code.
+const TOR_ONLY_SUFFIX: &str = ".tor";
+
+/// The confirmation code that gives `grant` to its device.
+///
+/// # Errors
+/// [`DevicesError`] of the store.
+pub fn confirmation_code(home: &Home, grant: &SignedGrant) -> Result<String, DevicesError> {
+    let suffix = if home.is_tor_only()? {
+        TOR_ONLY_SUFFIX
+    } else {
+        ""
+    };
+    Ok(encode_answer(grant) + suffix)
+}
+
+/// Splits off [`TOR_ONLY_SUFFIX`], which a line break may have divided.
+fn without_suffix(answer: &str) -> (&str, bool) {
+    let is_suffix = |end: &str| end.split_whitespace().collect::<String>() == TOR_ONLY_SUFFIX;
+    match answer.rfind('.').map(|at| answer.split_at(at)) {
+        Some((code, end)) if is_suffix(end) => (code, true),
+        _ => (answer, false),
+    }
+}
 
 /// What a taken answer did.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +96,7 @@ pub fn join(
     now: Millis,
 ) -> Result<Joined, DevicesError> {
     let device = device::load(&home.device_path()).map_err(InitError::from)?;
+    let (answer, tor_only) = without_suffix(answer);
     let grant = decode_answer(answer, &device.address())?;
     let granted = grant.get().grant.clone();
     let (expected, new) = match home.account() {
@@ -100,6 +128,10 @@ pub fn join(
         put_account(writer, granted.account)?;
         if new {
             put_origin(writer, Origin::Joined)?;
+            tor::ensure_secret(writer)?;
+        }
+        if new && tor_only {
+            tor::put_only(writer)?;
         }
         if outdated {
             // The permission has come before the feed that it is for.

@@ -28,7 +28,7 @@ use crate::{
     identity::{Identity, IdentityError},
 };
 
-pub use join::{Joined, ask_no_more, ask_to_join, join};
+pub use join::{Joined, ask_no_more, ask_to_join, confirmation_code, join};
 pub use revoke::{Keep, Revocation, draft_revocation, may_revoke, revoke};
 
 /// Why devices could not be changed; nothing was.

@@ -47,6 +47,8 @@ pub enum Method {
     Ipfs,
     /// BitTorrent's Mainline DHT.
     Mainline,
+    /// The account's onion addresses.
+    Tor,
 }
 
 /// What came of a search.
@@ -94,6 +96,11 @@ pub struct Search {
 pub trait Directory: Send + Sync {
     /// Which one it is.
     fn method(&self) -> Method;
+
+    /// Whether it can search for this at all. It is asked often, and may block.
+    fn covers(&self, _account: Option<Account>, _requested: bool) -> bool {
+        true
+    }
 
     /// Looks for the nodes of an account, or for any nodes, and connects to them.
     fn search(&self, account: Option<Account>) -> BoxFuture<'_, Outcome>;
@@ -258,12 +265,18 @@ impl Discovery {
         while let Some(presence) = connected().await {
             let requests = std::mem::take(&mut self.state().requests);
             let this = self.clone();
-            let update = tokio::task::spawn_blocking(move || this.update(presence));
-            let busy = update.await.unwrap_or(false);
-            for directory in &directories {
-                for target in self.due(directory.method(), &requests) {
-                    running.spawn(self.clone().search(Arc::clone(directory), target));
+            let directories = directories.clone();
+            let update = tokio::task::spawn_blocking(move || {
+                let (busy, mut due) = (this.update(presence), Vec::new());
+                for directory in &directories {
+                    let targets = this.due(&**directory, &requests).into_iter();
+                    due.extend(targets.map(|target| (Arc::clone(directory), target)));
                 }
+                (busy, due)
+            });
+            let (busy, due) = update.await.unwrap_or_default();
+            for (directory, target) in due {
+                running.spawn(self.clone().search(directory, target));
             }
             tokio::select! {
                 () = stop.cancelled() => return,
@@ -300,13 +313,21 @@ impl Discovery {
     }
 
     /// The searches to start in one directory.
-    fn due(&self, method: Method, requests: &BTreeMap<Account, (Millis, bool)>) -> Vec<Target> {
+    fn due(
+        &self,
+        directory: &dyn Directory,
+        requests: &BTreeMap<Account, (Millis, bool)>,
+    ) -> Vec<Target> {
+        let (method, mut requests) = (directory.method(), requests.clone());
+        requests.retain(|account, _| directory.covers(Some(*account), true));
+        let mut needs = self.state().needs.clone();
+        needs.retain(|target, _| directory.covers(*target, false));
         let (now, mut guard) = ((self.0.clock)(), self.state());
         let state = &mut *guard;
         let schedule = state.schedules.entry(method).or_default();
-        schedule.update(&state.needs, now);
+        schedule.update(&needs, now);
         for (account, (at, retry)) in requests {
-            schedule.request(*account, *at, *retry);
+            schedule.request(account, at, retry);
         }
         let due: Vec<Target> = std::iter::from_fn(|| schedule.start(now)).collect();
         for account in due.iter().flatten() {

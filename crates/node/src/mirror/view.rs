@@ -1,6 +1,6 @@
 //! What is mirrored, as it is shown.
 
-use ourspace_protocol::{account::Account, feed::state::FeedState as _};
+use ourspace_protocol::{account::Account, feed::state::FeedState as _, onion::Onion};
 use ourspace_store::{Tree, TreeState};
 use serde::Serialize;
 
@@ -99,16 +99,21 @@ pub fn mirrors(home: &Home) -> Result<MirrorsView, ReadError> {
         let is_whole = |tree: &Tree| tree.state == TreeState::Whole;
         let (heads, wanted) = (reader.heads(account)?, wanted_in(&reader, account)?);
         let media = reader.media(account)?;
+        let mirrored = reader.root(account)?.is_some();
+        // An invite link's onion address is only one way among others, and many have Tor off.
+        let is_onion = |url: &String| Onion::of_url(url) != Ok(None);
+        let named = named.remove(&account);
+        let named = named.filter(|named| !mirrored || !named.urls.iter().all(is_onion));
         accounts.push(MirrorView {
             account,
             display_name: reader.feed(account)?.profile()?.display_name.value,
-            mirrored: reader.root(account)?.is_some(),
+            mirrored,
             posts: reader.counts(account)?.posts,
             served: reader.is_open(own, account)?,
             state: StateView {
                 settled: !trees.is_empty() && trees.iter().all(is_whole),
                 behind: heads.newest().is_some_and(|newest| wanted.contains(newest)),
-                trouble: named.remove(&account).and_then(|named| named.trouble),
+                trouble: named.and_then(|named| named.trouble),
             },
             pinned: follow.pinned,
             text_only: follow.text_only,

@@ -20,6 +20,7 @@ use crate::{
 
 /// Timeout for a website. Many domains have none, and some of those drop connections silently.
 const WEB_TIMEOUT: Duration = Duration::from_secs(5);
+const TOR_WEB_TIMEOUT: Duration = Duration::from_secs(20);
 /// The largest home page.
 const PAGE_BYTES: u64 = 4 << 20;
 /// Where an exported site has its signed record (spec, chapter 7).
@@ -137,8 +138,12 @@ async fn fetch(online: Online<'_>, name: &Name, path: &str) -> Result<Option<Vec
         limit: PAGE_BYTES,
         private: online.services.local,
     };
-    let fetched =
-        tokio::time::timeout(WEB_TIMEOUT, online.services.web.fetch(ask, &mut body)).await;
+    let timeout = if online.services.tor_only {
+        TOR_WEB_TIMEOUT
+    } else {
+        WEB_TIMEOUT
+    };
+    let fetched = tokio::time::timeout(timeout, online.services.web.fetch(ask, &mut body)).await;
     let answer = fetched.map_err(|_| format!("https://{name}/ did not answer in time"))?;
     let answer = answer.map_err(|error| error.text)?;
     let at_home = Url::parse(&answer.url).is_ok_and(|url| {

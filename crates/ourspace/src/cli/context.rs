@@ -18,7 +18,12 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 
-use crate::{cli::output::Output, daemon::control::Remote, failure::Failure, net};
+use crate::{
+    cli::output::Output,
+    daemon::{control::Remote, services::doh_servers},
+    failure::Failure,
+    net,
+};
 
 /// The environment variable that may say where the home is.
 const VARIABLE: &str = "OURSPACE_HOME";
@@ -66,6 +71,7 @@ impl Context {
             (None, None) => default_home()?,
         };
         net::name_server().map_err(|error| Failure::usage(error.to_string()))?;
+        doh_servers()?;
         Ok(Self {
             daemon: Arc::new(Remote::new(home.clone())),
             home,

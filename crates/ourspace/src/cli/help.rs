@@ -26,7 +26,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
     ),
     (
         "Network",
-        &["status", "doctor", "peers", "resolve", "publish"],
+        &["status", "doctor", "peers", "tor", "resolve", "publish"],
     ),
     (
         "Account and data",

@@ -10,6 +10,7 @@ use ourspace_node::api::{TargetError, Who};
 use ourspace_protocol::{
     account::Account,
     feed::{check::forms, clean},
+    onion::Onion,
     time::{MAX_MILLIS, Millis, parse_rfc3339},
 };
 
@@ -94,6 +95,10 @@ pub(crate) fn port(text: &str) -> Result<u16, String> {
 
 /// The URL of a web host.
 pub(crate) fn web_url(text: &str) -> Result<String, String> {
+    let onion = Onion::of_url(text).map_err(|error| error.to_string())?;
+    if onion.is_some() && !text.contains("://") {
+        return Ok(format!("http://{text}"));
+    }
     let rest = ["https://", "http://"]
         .iter()
         .find_map(|scheme| text.strip_prefix(scheme));

@@ -15,7 +15,7 @@ use ourspace_node::{
     webfeeds::{Linked, card},
 };
 use ourspace_protocol::{
-    account::Account, dag::Cid, link::Address, seams::BoxFuture, time::Millis,
+    account::Account, dag::Cid, link::Address, onion::Onion, seams::BoxFuture, time::Millis,
 };
 use ourspace_store::NetworkStore;
 use tokio::time::timeout;
@@ -30,6 +30,8 @@ use crate::{
 
 /// Timeout for opening a media stream from a provider, and for fetching a link preview.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
+/// Timeout for fetching a link preview through Tor.
+const TOR_FETCH_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// The `Daemon` implementation for a node that runs in this process.
 pub(crate) struct InProcess {
@@ -123,8 +125,13 @@ impl Daemon for InProcess {
 
     fn link_preview<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Linked>> {
         Box::pin(async {
+            let through_tor = self.services.tor_only || Onion::of_url(url) != Ok(None);
             let card = timeout(
-                FETCH_TIMEOUT,
+                if through_tor {
+                    TOR_FETCH_TIMEOUT
+                } else {
+                    FETCH_TIMEOUT
+                },
                 card(&*self.services.web, url, self.services.local),
             )
             .await;
@@ -166,6 +173,9 @@ impl Daemon for InProcess {
 
     fn start_demo(&self) -> BoxFuture<'_, Result<Vec<Account>, String>> {
         Box::pin(async {
+            if self.services.tor_only {
+                return Err("the demo is not available in Tor-only mode".to_owned());
+            }
             let _alone = self.inviting.lock().await;
             if let Some(there) = self.demo_accounts().as_mut().and_then(DemoAccounts::who) {
                 return Ok(there);
@@ -189,7 +199,17 @@ impl Daemon for InProcess {
     }
 
     fn set_public_server(&self, on: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
+        if on && self.services.tor_only {
+            let why = "in Tor-only mode, your public page is at your onion address only";
+            return Box::pin(async { Err(why.to_owned()) });
+        }
         Box::pin(self.share.set(on))
+    }
+
+    fn set_tor(&self, on: bool) {
+        if let Err(failure) = self.control.uplink.tor.set(on) {
+            tracing::warn!(error = failure.text(), "could not start Tor");
+        }
     }
 
     fn public_port(&self) -> Option<u16> {

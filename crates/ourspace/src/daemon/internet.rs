@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use ourspace_node::{
+    Home,
     connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
     discovery::{Directory, Discovery, Method, Outcome},
 };
@@ -17,7 +18,9 @@ use tokio_util::sync::CancellationToken;
 use crate::daemon::{
     bootstrap::{Bootstrap, MainlineOptions},
     invite_link::relayed,
+    services::doh_servers,
     status::NetworkView,
+    tor::{OnionDirectory, TorSwitch},
 };
 
 /// The network options of `run`.
@@ -35,6 +38,21 @@ pub(crate) struct NetworkOptions {
     pub(crate) meeting: MainlineOptions,
     /// IPFS bootstrap peers and external addresses.
     pub(crate) internet: Internet,
+    /// Runs Tor even if the home's settings do not ask for it.
+    pub(crate) tor: bool,
+}
+
+impl NetworkOptions {
+    /// Adds the Tor transport. In a Tor-only home, it turns off everything else.
+    pub(crate) fn with_tor(&self, tor: &TorSwitch) -> Self {
+        let mut options = self.clone();
+        if tor.egress.tor_only {
+            (options.switches, options.internet) = (Switches::OFF, Internet::default());
+            options.meeting.on = false;
+        }
+        options.internet.tor = Some(tor.egress.for_peers(tor.address().is_some()));
+        options
+    }
 }
 
 /// Provider records in the IPFS DHT as a directory.
@@ -64,12 +82,14 @@ pub(crate) struct Uplink {
     pub(crate) meeting: Bootstrap,
     pub(crate) discovery: Discovery,
     pub(crate) options: Arc<NetworkOptions>,
+    pub(crate) tor: TorSwitch,
 }
 
 impl Uplink {
     /// Runs peer discovery until it is told to stop.
-    pub(crate) async fn discover(self, stop: CancellationToken) {
-        let mut directories: Vec<Arc<dyn Directory>> = Vec::new();
+    pub(crate) async fn discover(self, home: Arc<Home>, stop: CancellationToken) {
+        let onions = OnionDirectory::new(home, self.node.clone(), self.tor.egress.tor.clone());
+        let mut directories: Vec<Arc<dyn Directory>> = vec![Arc::new(onions)];
         let connectivity = self.node.connectivity().await;
         if connectivity.is_ok_and(|known| known.ipfs.state != IpfsState::Off) {
             directories.push(Arc::new(IpfsDirectory(self.node.clone())));
@@ -104,8 +124,12 @@ impl Uplink {
             errors: network.ipfs.errors,
             announced: network.ipfs.announced,
         };
+        let mut tor = self.tor.view();
+        tor.waiting = tor.only && !status.peers.iter().any(|peer| peer.speaks);
+        tor.relayed = tor.only && network.has_relay;
         let connectivity = Connectivity {
             reach: match self.options.local {
+                _ if tor.only => Reach::Tor,
                 true => Reach::Local,
                 false => reach(&status, network.probes_failed),
             },
@@ -113,6 +137,7 @@ impl Uplink {
             failed_external_addresses: network.failed_external,
             third_parties: self.third_parties(&status, ipfs.state),
             ipfs,
+            tor,
             mainline: self.meeting.status(),
             searches: self.discovery.searches(),
             media_waiting: self.discovery.media_waiting(),
@@ -124,6 +149,15 @@ impl Uplink {
         let options = &self.options;
         if options.local {
             return Vec::new();
+        }
+        if self.tor.egress.tor_only {
+            let resolvers = hosts(doh_servers().unwrap_or_default().iter());
+            let all = [
+                (Party::Tor, Vec::new()),
+                (Party::TorExits, Vec::new()),
+                (Party::DohResolvers, resolvers),
+            ];
+            return all.map(|(kind, hosts)| ThirdParty { kind, hosts }).into();
         }
         let (named, fallback) = (
             &options.internet.ipfs_peers,
@@ -147,6 +181,7 @@ impl Uplink {
             (Party::LocalNetwork, options.switches.mdns, Vec::new()),
             (Party::Router, options.switches.upnp, Vec::new()),
             (Party::WebHosts, true, Vec::new()),
+            (Party::Tor, self.tor.address().is_some(), Vec::new()),
         ];
         let contacted = all.into_iter().filter(|(_, contacted, _)| *contacted);
         contacted
@@ -155,7 +190,7 @@ impl Uplink {
     }
 }
 
-/// The different hosts that multiaddrs start with.
+/// The different hosts of multiaddrs or URLs.
 fn hosts<'a>(addresses: impl Iterator<Item = &'a String>) -> Vec<String> {
     let hosts: BTreeSet<&str> = addresses.filter_map(|one| one.split('/').nth(2)).collect();
     hosts.into_iter().map(str::to_owned).collect()

@@ -8,6 +8,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use ourspace_protocol::{
     account::Account,
     link::{Address, Link},
+    onion::Onion,
     seams::is_public,
 };
 
@@ -15,8 +16,18 @@ use crate::daemon::status::NetworkView;
 
 /// The link to an account by a node: first where others have reached it, then through relays,
 /// then in the local network, last through relays there. On this machine alone only where nothing
-/// else is listened at.
+/// else is listened at. It ends with the onion address while Tor is on.
 pub(crate) fn of(account: Account, node: &NetworkView) -> Link {
+    let url = node.connectivity.tor.url.as_deref();
+    let link = without_onion(account, node);
+    match url.and_then(|url| Onion::of_url(url).ok()?) {
+        Some(onion) => link.with_onion(onion),
+        None => link,
+    }
+}
+
+/// The same link in the form that release 0.1.0 reads.
+pub(crate) fn without_onion(account: Account, node: &NetworkView) -> Link {
     let mut all: Vec<(u8, Address)> = Vec::new();
     for text in node.confirmed.iter().chain(&node.listen) {
         let Ok(address) = text.parse::<Address>() else {

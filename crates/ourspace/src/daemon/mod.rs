@@ -14,5 +14,6 @@ pub(crate) mod resolve;
 pub(crate) mod services;
 pub(crate) mod shutdown;
 pub(crate) mod status;
+pub(crate) mod tor;
 pub(crate) mod web_server;
 pub(crate) mod wiring;

@@ -8,12 +8,12 @@ use ourspace_node::{
     Home,
     network::{Input, ResolverKind, resolve},
 };
-use ourspace_p2p::{Config, Node, Switches, Task};
+use ourspace_p2p::{Config, Internet, Node, Switches, Task};
 use ourspace_protocol::{
     account::Account,
     announcement::Announcement,
     heads::Heads,
-    seams::{BoxFuture, Candidate, Lookup, Resolver},
+    seams::{BoxFuture, Candidate, Lookup, Resolver, TorState},
 };
 use ourspace_store::{NetworkStore, StoreError};
 use tokio::{
@@ -28,6 +28,7 @@ use crate::{
         status::WayView,
         wiring::{REMEMBERED, web},
     },
+    egress::Egress,
     failure::Failure,
 };
 
@@ -135,7 +136,12 @@ impl Visitor {
     ///
     /// # Errors
     /// [`Failure`] when no socket can be opened.
-    pub(crate) async fn enter(home: &Path, named: &[String], local: bool) -> Result<Self, Failure> {
+    pub(crate) async fn enter(
+        home: &Path,
+        named: &[String],
+        egress: &Egress,
+    ) -> Result<Self, Failure> {
+        let local = egress.local;
         let mut seed = [0; 32];
         getrandom::fill(&mut seed).map_err(|error| Failure::refused(error.to_string()))?;
         let mut peers = named.to_vec();
@@ -156,13 +162,20 @@ impl Visitor {
             },
             ..Config::alone(seed, Arc::new(now))
         };
-        let (node, mut events, task) = Task::new(&config)?;
-        let (_, sites) = web(local)?;
+        let internet = Internet {
+            tor: Some(egress.for_peers(egress.tor.status().state != TorState::Off)),
+            ..Internet::default()
+        };
+        let (node, mut events, task) = Task::with_internet(&config, &internet)?;
+        let (_, sites) = web(egress)?;
         let stop = CancellationToken::new();
         let running = tokio::spawn(task.run(stop.clone()));
         // It follows nobody, so there is nothing that it could tell.
         tokio::spawn(async move { while events.recv().await.is_some() {} });
-        meet(&node).await;
+        // Through Tor, nobody is met by chance.
+        if !egress.tor_only || !config.peers.is_empty() {
+            meet(&node).await;
+        }
         let ways: Vec<Arc<dyn Resolver>> =
             vec![Arc::new(node.swarm()), Arc::new(node.dht()), sites];
         Ok(Self {

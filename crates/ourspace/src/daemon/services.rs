@@ -2,45 +2,67 @@
 
 use std::{env, fs, sync::Arc};
 
-use ourspace_dns::Resolver;
+use ourspace_dns::{DOH_SERVERS, Doh, Resolver};
 use ourspace_http::client::{Client, certificates};
 use ourspace_node::services::Services;
-use ourspace_protocol::seams;
+use ourspace_protocol::{onion::Onion, seams::Dns};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
+    egress::{Egress, Purpose},
     failure::Failure,
-    net::{self, Net, ThisMachine},
+    net,
 };
 
 /// The HTTP client. It also trusts the certificate authorities in `SSL_CERT_FILE`.
-pub(crate) fn http_client(local: bool) -> Result<Client, Failure> {
-    let net: Arc<dyn seams::Net> = match local {
-        true => Arc::new(ThisMachine),
-        false => Arc::new(Net),
-    };
+pub(crate) fn http_client(egress: &Egress, purpose: Purpose) -> Result<Client, Failure> {
     let pem = env::var_os("SSL_CERT_FILE").and_then(|path| fs::read(path).ok());
-    Ok(Client::new(net, &certificates(&pem.unwrap_or_default()))?)
+    let client = Client::new(egress.net(purpose), &certificates(&pem.unwrap_or_default()))?;
+    Ok(client.through_tor(egress.tor_only))
 }
 
-/// The adapters. If `local`, they reach only this computer.
+/// The DNS over HTTPS resolvers of a Tor-only home: the one in `OURSPACE_DOH`, or the built-in ones.
+pub(crate) fn doh_servers() -> Result<Vec<String>, Failure> {
+    let url = env::var_os("OURSPACE_DOH").unwrap_or_default();
+    let url = url.to_string_lossy();
+    let is_onion = |url: &str| matches!(Onion::of_url(url), Ok(Some(_)));
+    match url.trim() {
+        "" => Ok(DOH_SERVERS.map(str::to_owned).into()),
+        url if url.starts_with("https://") || url.starts_with("http://") && is_onion(url) => {
+            Ok(vec![url.to_owned()])
+        }
+        _ => Err(Failure::usage(
+            "OURSPACE_DOH must be an https:// URL or the URL of an onion service",
+        )),
+    }
+}
+
+/// The adapters.
 pub(crate) fn services(
-    local: bool,
+    egress: &Egress,
     runtime: Handle,
     stop: CancellationToken,
 ) -> Result<Services, Failure> {
-    let client = Arc::new(http_client(local)?.without_backoff());
-    let dns = match net::name_server()? {
-        Some(server) if !local || server.ip().is_loopback() => Resolver::Server(server),
-        _ if local => Resolver::Off("the node is in --local mode"),
-        _ => Resolver::System,
+    let Egress {
+        local, tor_only, ..
+    } = *egress;
+    let client = Arc::new(http_client(egress, Purpose::Services)?.without_backoff());
+    let dns: Arc<dyn Dns> = match net::name_server()? {
+        _ if tor_only => Arc::new(Doh {
+            web: client.clone(),
+            servers: doh_servers()?,
+        }),
+        Some(server) if !local || server.ip().is_loopback() => Arc::new(Resolver::Server(server)),
+        _ if local => Arc::new(Resolver::Off("the node is in --local mode")),
+        _ => Arc::new(Resolver::System),
     };
     Ok(Services {
         ethereum: Arc::new(ourspace_chain::Client::new(client.clone())),
-        dns: Arc::new(dns),
+        dns,
         web: client,
         local,
+        tor_only,
         runtime,
         stop,
     })

@@ -27,6 +27,7 @@ use crate::{
         port::Port,
         public_server::PublicServer,
         services::services,
+        tor::TorService,
         wiring,
     },
     failure::Failure,
@@ -78,12 +79,12 @@ impl WebServer {
     }
 
     /// Shows the app of a home, answers the commands of its person, and serves its feed at another
-    /// port. `local` keeps all of it within this machine. Gives the address of the feed.
+    /// port. Gives the address of the feed.
     pub(crate) async fn open(
         &mut self,
         home: Arc<Home>,
         node: Option<&wiring::Running>,
-        (port, local): (Port, bool),
+        port: Port,
         tox: Option<ToxOptions>,
     ) -> Result<String, Failure> {
         // Where the account was just made, browsers that are in stay in.
@@ -96,29 +97,7 @@ impl WebServer {
         let (messenger, inputs) = Messenger::new();
         let messenger = Arc::new(messenger);
         let daemon: Arc<dyn Daemon> = match node {
-            Some(node) => {
-                let control = Control {
-                    home: Arc::clone(&home),
-                    node: node.node.clone(),
-                    inputs: node.inputs.clone(),
-                    ways: node.parts.ways.clone(),
-                    uplink: node.uplink.clone(),
-                    served: Arc::clone(&node.served),
-                    transfers: Arc::clone(&node.transfers),
-                    messenger: Arc::clone(&messenger),
-                };
-                control::serve(control.clone())?;
-                let share = PublicServer::new(Arc::clone(&site), local, self.stop.clone());
-                Arc::new(InProcess {
-                    share,
-                    player: Player::new(&node.parts),
-                    services: services(local, Handle::current(), self.stop.clone())?,
-                    control,
-                    happened: node.happened.clone(),
-                    demo_accounts: Mutex::default(),
-                    inviting: tokio::sync::Mutex::default(),
-                })
-            }
+            Some(node) => Arc::new(self.daemon(node, &site, &messenger)?),
             None => Arc::new(Offline),
         };
         let listener = port.listen(Ipv4Addr::LOCALHOST).await?;
@@ -130,13 +109,52 @@ impl WebServer {
         let background = Node::new(Arc::clone(&home), Arc::clone(&daemon))?;
         let checks = background.run_background_checks(self.stop.clone());
         self.tasks.push(tokio::spawn(checks));
-        if node.is_some() {
+        if let Some(running) = node {
+            let tox = tox.filter(|_| !running.uplink.tor.egress.tor_only);
             let node = Node::new(Arc::clone(&home), Arc::clone(&daemon))?;
             let service = messages::run(node, (messenger, inputs), tox, self.stop.clone());
             self.tasks.push(tokio::spawn(service));
         }
         self.router.serve_app(site, Node::new(home, daemon)?);
         Ok(format!("http://{address}/"))
+    }
+
+    /// Starts the control socket and the onion service of a running node.
+    fn daemon(
+        &mut self,
+        node: &wiring::Running,
+        site: &Arc<Site>,
+        messenger: &Arc<Messenger>,
+    ) -> Result<InProcess, Failure> {
+        let control = Control {
+            home: Arc::clone(site.home()),
+            node: node.node.clone(),
+            inputs: node.inputs.clone(),
+            ways: node.parts.ways.clone(),
+            uplink: node.uplink.clone(),
+            served: Arc::clone(&node.served),
+            transfers: Arc::clone(&node.transfers),
+            messenger: Arc::clone(messenger),
+        };
+        control::serve(control.clone())?;
+        let tor = TorService {
+            switch: node.uplink.tor.clone(),
+            site: Arc::clone(site),
+            node: node.node.clone(),
+            inputs: node.inputs.clone(),
+        };
+        self.tasks.push(tokio::spawn(tor.run(self.stop.clone())));
+        let egress = &node.uplink.tor.egress;
+        let share = PublicServer::new(Arc::clone(site), egress.local, self.stop.clone());
+        Ok(InProcess {
+            share,
+            player: Player::new(&node.parts),
+            services: services(egress, Handle::current(), self.stop.clone())?,
+            control,
+            happened: node.happened.clone(),
+            demo_accounts: Mutex::default(),
+            inviting: tokio::sync::Mutex::default(),
+        })
     }
 
     /// Waits until nothing is answered any more, after it was told to stop.

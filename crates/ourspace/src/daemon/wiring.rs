@@ -28,7 +28,9 @@ use crate::{
         internet::{NetworkOptions, Uplink},
         invite_link::worth_dialling,
         services, shutdown,
+        tor::TorSwitch,
     },
+    egress::{Egress, Purpose},
     failure::Failure,
 };
 
@@ -66,12 +68,14 @@ pub(crate) struct Running {
 /// # Errors
 /// [`Failure`].
 pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Running, Failure> {
+    let tor = TorSwitch::new(Arc::clone(home), options.local, options.tor)?;
+    let options = &options.with_tor(&tor);
     let memory = Arc::new(NetworkStore::open(home.path())?);
     let served = Arc::new(Served::new(Arc::clone(home))?);
     let config = config(options, &memory, &served)?;
     let (node, events, task) = listen(options, &memory, config)?;
     let transfers = Arc::new(Transfers::default());
-    let parts = parts(home, &node, options.local, &transfers)?;
+    let parts = parts(home, &node, &tor.egress, &transfers)?;
     let (runtime, inputs, happened) = Runtime::new(parts.clone())?;
     let mailer = Arc::new(node.clone());
     let (notice_service, letters) = NoticeService::new(
@@ -81,7 +85,7 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
         Arc::new(now),
         happened.clone(),
     );
-    let uplink = uplink(home, &node, options, (&memory, &inputs))?;
+    let uplink = uplink(home, &node, options, (&memory, &inputs), tor)?;
     let stop = CancellationToken::new();
     let tasks = vec![
         tokio::spawn(task.run(stop.clone())),
@@ -93,7 +97,7 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
         tokio::spawn(run(runtime, stop.clone())),
         tokio::spawn(notice_service.run(stop.clone())),
         tokio::spawn(uplink.meeting.clone().run(Arc::clone(home), stop.clone())),
-        tokio::spawn(uplink.clone().discover(stop.clone())),
+        tokio::spawn(uplink.clone().discover(Arc::clone(home), stop.clone())),
         tokio::spawn(dial_linked(node.clone(), memory.take_linked(REMEMBERED)?)),
         tokio::spawn(go_on_remembering(
             node.clone(),
@@ -121,6 +125,7 @@ fn uplink(
     node: &Node,
     options: &NetworkOptions,
     (memory, inputs): (&Arc<NetworkStore>, &mpsc::Sender<Input>),
+    tor: TorSwitch,
 ) -> Result<Uplink, Failure> {
     let (own, memory) = (home.account()?, Arc::clone(memory));
     Ok(Uplink {
@@ -128,6 +133,7 @@ fn uplink(
         meeting: Bootstrap::new(node.clone(), own, &options.meeting, memory)?,
         discovery: Discovery::new(Arc::clone(home), inputs.clone(), Arc::new(now))?,
         options: Arc::new(options.clone()),
+        tor,
     })
 }
 
@@ -159,10 +165,10 @@ fn config(
 fn parts(
     home: &Arc<Home>,
     node: &Node,
-    local: bool,
+    egress: &Egress,
     transfers: &Arc<Transfers>,
 ) -> Result<Adapters, Failure> {
-    let (client, sites) = web(local)?;
+    let (client, sites) = web(egress)?;
     let node_blocks = transfers.over(Arc::new(node.clone()));
     let (runtime, asked) = (Handle::current(), node.clone());
     let mirrors = move |account| {
@@ -191,9 +197,9 @@ fn parts(
 }
 
 /// What asks web hosts, and feeds on them.
-pub(crate) fn web(local: bool) -> Result<(Client, Arc<Sites>), Failure> {
-    let client = services::http_client(local)?;
-    let sites = match local {
+pub(crate) fn web(egress: &Egress) -> Result<(Client, Arc<Sites>), Failure> {
+    let client = services::http_client(egress, Purpose::Feeds)?;
+    let sites = match egress.local {
         true => Sites::new(client.clone(), &[]).in_private_networks(),
         false => Sites::new(client.clone(), &[]),
     };
@@ -292,13 +298,16 @@ const OPENING: Duration = Duration::from_secs(3);
 impl Running {
     /// Where other nodes reach this one: addresses of other machines' networks first.
     pub(crate) async fn listening(&self) -> Vec<String> {
-        let mut listen = Vec::new();
+        let (mut listen, tor) = (Vec::new(), &self.uplink.tor);
         let open = async {
             // Each address of the machine is told by itself: when nothing has come since the last
             // look, that is all.
             while let Ok(status) = self.node.status().await {
                 let before = std::mem::replace(&mut listen, status.listen);
-                if before == listen && is_whole(&listen) {
+                let has_onion = listen.iter().any(|one| one.starts_with("/onion3/"));
+                let has_all = (tor.egress.tor_only || is_whole(&listen))
+                    && has_onion == tor.address().is_some();
+                if before == listen && has_all {
                     break;
                 }
                 tokio::time::sleep(Duration::from_millis(5)).await;
@@ -307,7 +316,8 @@ impl Running {
         if tokio::time::timeout(OPENING, open).await.is_err() {
             tracing::warn!(?listen, "some sockets are not open yet");
         }
-        listen.sort_by_key(|one| one.starts_with("/ip4/127.") || one.starts_with("/ip6/::1/"));
+        let is_loopback = |one: &str| one.starts_with("/ip4/127.") || one.starts_with("/ip6/::1/");
+        listen.sort_by_key(|one| (one.starts_with("/onion3/"), is_loopback(one)));
         listen
     }
 

@@ -34,7 +34,7 @@ use self::{
     dial_back::DialBacks,
     dial_request::{DialRequests, Said},
 };
-use crate::{dial_filter, dial_filter::is_relayed};
+use crate::{address::is_onion, dial_filter, dial_filter::is_relayed};
 
 /// It is looked so often which addresses are to be tried.
 const LOOK: Duration = Duration::from_secs(5);
@@ -137,6 +137,9 @@ impl NetworkBehaviour for Client {
         let now = Instant::now();
         self.listening.on_swarm_event(&event);
         match event {
+            // An onion service cannot be probed.
+            FromSwarm::ExternalAddrConfirmed(new) if is_onion(new.addr) => {}
+            FromSwarm::NewExternalAddrCandidate(new) if is_onion(new.addr) => {}
             FromSwarm::NewExternalAddrCandidate(new) if self.is_able(new.addr) => {
                 self.candidates.seen(new.addr, now);
             }

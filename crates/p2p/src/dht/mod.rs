@@ -57,6 +57,12 @@ pub(crate) fn config(name: StreamProtocol, replicas: NonZeroUsize) -> kad::Confi
     config
 }
 
+/// Triples the timeouts, since every step of a query through Tor may need a new circuit.
+pub(crate) fn allow_for_tor(config: &mut kad::Config) {
+    config.set_query_timeout(QUERY * 3);
+    config.set_substreams_timeout(ANSWER * 3);
+}
+
 /// Whether an address leads to nobody but this machine.
 pub(crate) fn is_here(address: &Multiaddr) -> bool {
     address.iter().any(|part| match part {

@@ -60,7 +60,7 @@ impl Task {
 
     fn add_probed(&mut self, address: &Multiaddr) {
         self.add_external(address);
-        self.swarm.behaviour_mut().reach.autonat.probe(address);
+        self.swarm.behaviour_mut().reach.probe(address);
     }
 
     /// Starts a lookup of the configured names, if one is due.

@@ -17,7 +17,7 @@ use ourspace_protocol::time::Millis;
 
 use super::{Task, observed::Observed};
 use crate::{
-    address::{is_outside, is_supported},
+    address::{is_onion, is_outside, is_supported},
     dial_filter,
     dial_filter::is_relayed,
 };
@@ -29,6 +29,7 @@ const GRACE: Millis = 5_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Quality {
     Direct,
+    Onion,
     Relayed,
     Limited,
 }
@@ -81,6 +82,7 @@ impl Task {
         let since = self.now();
         let circuits = self.swarm.behaviour().bitswap.circuits();
         let quality = match (endpoint.is_relayed(), circuits.is_limited(peer, endpoint)) {
+            (false, _) if is_onion(endpoint.get_remote_address()) => Quality::Onion,
             (false, _) => Quality::Direct,
             (true, false) => Quality::Relayed,
             (true, true) => Quality::Limited,
@@ -106,7 +108,7 @@ impl Task {
         if unsolicited {
             self.confirm_own_addresses(remote);
         }
-        if quality != Quality::Direct {
+        if quality > Quality::Onion {
             self.check_public_address(since, true);
         }
     }
@@ -123,7 +125,7 @@ impl Task {
         let mut others = links
             .iter()
             .filter(|(other, one)| **other != id && one.peer == peer);
-        if quality == Quality::Direct || others.any(|(_, other)| other.quality <= quality) {
+        if quality <= Quality::Onion || others.any(|(_, other)| other.quality <= quality) {
             return;
         }
         let circuits = self.swarm.behaviour().bitswap.circuits().clone();
@@ -152,7 +154,7 @@ impl Task {
     pub(super) fn reopen_circuits(&mut self, now: Millis) {
         let links = self.desk.reach.links.all.values();
         let (direct, relayed): (Vec<&Link>, Vec<&Link>) =
-            links.partition(|link| link.quality == Quality::Direct);
+            links.partition(|link| link.quality <= Quality::Onion);
         let peers = relayed.iter().map(|link| link.peer);
         let peers: BTreeSet<PeerId> = peers
             .filter(|peer| self.peers.speaks(peer) && direct.iter().all(|one| one.peer != *peer))

@@ -12,6 +12,7 @@ mod links;
 mod maintenance;
 mod notices;
 mod observed;
+mod onion;
 mod peers;
 mod provide;
 mod queries;
@@ -22,6 +23,7 @@ mod regions;
 mod relays;
 mod report;
 mod routes;
+mod setup;
 mod subscriptions;
 mod swarm;
 
@@ -30,9 +32,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use libp2p::{
-    Multiaddr, PeerId, Swarm, core::upgrade::Version, identity::Keypair, multiaddr::Protocol,
-};
+use libp2p::{Multiaddr, PeerId, Swarm, multiaddr::Protocol};
 use ourspace_protocol::{
     account::Account,
     announcement::Announcement,
@@ -45,7 +45,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::{
     gossip::{Do, Gossip},
-    ipfs::{Bootstrap, Waiter},
+    ipfs::Waiter,
     peers::Peers,
     queries::Queries,
     ranges::Ranges,
@@ -55,24 +55,14 @@ use self::{
 use crate::{
     NodeError,
     address::parse,
-    behaviour,
     behaviour::Behaviour,
-    config::{Clock, Config},
-    handle::{Command, Event, Node, Way},
-    internet::Internet,
+    config::Clock,
+    handle::{Command, Event, Way},
     metering::Meter,
-    transport,
-    transport::Kinds,
 };
 
-/// Commands that wait.
-const COMMANDS: usize = 256;
-/// Events that wait for the rest of the program.
-const EVENTS: usize = 1_024;
 /// Peers that are asked at once in the swarm of an account.
 const ASKED: usize = 4;
-/// A connection that nobody speaks on is ended after this.
-const IDLE: Duration = Duration::from_secs(60);
 /// The shortest pause, and how long it may be put off by what happens meanwhile.
 const LEAST: Duration = Duration::from_millis(1);
 const OVERDUE: Duration = Duration::from_millis(10);
@@ -111,23 +101,6 @@ struct Desk {
     memory: Meter,
 }
 
-impl Desk {
-    fn new(config: &Config, reach: Reach, memory: Meter) -> Self {
-        Self {
-            counts: BTreeMap::new(),
-            behind: Vec::new(),
-            reach,
-            house_at: 0,
-            sessions: BTreeMap::new(),
-            early: BTreeSet::new(),
-            ranges: Ranges::new(config.blocks.clone()),
-            unasked: Vec::new(),
-            leases: conn_limit::Leases::beside(config.budget.connections as usize),
-            memory,
-        }
-    }
-}
-
 impl std::fmt::Debug for Task {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Task")
@@ -137,74 +110,6 @@ impl std::fmt::Debug for Task {
 }
 
 impl Task {
-    /// Makes a node: sockets are opened, nothing is said yet. The first part is the handle,
-    /// the second one what it tells by itself.
-    ///
-    /// # Errors
-    /// [`NodeError`] when an address is malformed or cannot be listened on.
-    pub fn new(config: &Config) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
-        Self::with_internet(config, &Internet::default())
-    }
-
-    /// The same, for a node that joins IPFS or has more addresses.
-    ///
-    /// # Errors
-    /// As [`Task::new`].
-    pub fn with_internet(
-        config: &Config,
-        internet: &Internet,
-    ) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
-        let key = key(&config.seed)?;
-        let own = key.public().to_peer_id();
-        let listen = addresses(&config.listen)?;
-        let kinds = Kinds::of(&listen);
-        let built = transport::build(&key, kinds, config.memory_delay, config.clock.clone())?;
-        let behaviour = Behaviour::new(&key, built.relay, config, kinds.is_real())?;
-        let mut swarm = Swarm::new(built.transport, behaviour, own, swarm_config());
-        for address in listen {
-            let listened = swarm.listen_on(address.clone());
-            listened.map_err(|error| NodeError::listen(address, &error))?;
-        }
-        for address in addresses(&internet.optional_listen)? {
-            if let Err(error) = swarm.listen_on(address.clone()) {
-                tracing::debug!("{}", NodeError::listen(address, &error));
-            }
-        }
-        let external = addresses(&internet.external_addresses)?;
-        let reach = Reach::new(built.relayed, built.neighbours, external);
-        let (commands, come) = mpsc::channel(COMMANDS);
-        let (events, told) = mpsc::channel(EVENTS);
-        let mut rng = behaviour::rng(&own);
-        let mut task = Self {
-            swarm,
-            commands: come,
-            events,
-            clock: config.clock.clone(),
-            upkeep: Upkeep::new(behaviour::rng(&own)),
-            queries: {
-                rng.roll();
-                Queries::new(config.budget.replicas.get(), rng.clone())
-            },
-            gossip: {
-                rng.roll();
-                Gossip::new(rng.clone())
-            },
-            ipfs: {
-                rng.roll();
-                ipfs::Side::new(config, bootstrap(internet)?, rng.clone())
-            },
-            peers: Peers::default(),
-            desk: Desk::new(config, reach, built.memory),
-        };
-        for address in addresses(&config.peers)? {
-            let now = task.now();
-            task.desk.reach.again.name(&address, now);
-            task.begin_with(address);
-        }
-        let bitswap = task.swarm.behaviour().bitswap.handle();
-        Ok((Node::new(commands, bitswap, &own), told, task))
-    }
-
     /// Its peer id.
     #[must_use]
     pub fn peer(&self) -> String {
@@ -316,6 +221,7 @@ impl Task {
             }
             Command::Range(peer, request, tell) => self.request_range(peer, request, tell),
             Command::Post(post) => self.post(post),
+            Command::Tor(command) => self.tor_command(command),
         }
     }
 
@@ -425,7 +331,7 @@ impl Task {
     }
 
     fn dial(&mut self, address: &str) -> Result<(), NodeError> {
-        let address = parse(address)?;
+        let address = self.desk.reach.onions.dialable(parse(address)?);
         self.desk.reach.again.dialled(&address);
         self.begin_with(address);
         Ok(())
@@ -456,31 +362,4 @@ impl Task {
             tracing::debug!(%error, "could not dial peer");
         }
     }
-}
-
-fn swarm_config() -> libp2p::swarm::Config {
-    libp2p::swarm::Config::with_tokio_executor()
-        .with_idle_connection_timeout(IDLE)
-        // The name of a stream's protocol and the first message on it go out together
-        // (decision 0020): a question takes one round trip, not two.
-        .with_substream_upgrade_protocol_override(Version::V1Lazy)
-        .with_max_negotiating_inbound_streams(64)
-}
-
-fn bootstrap(internet: &Internet) -> Result<Bootstrap, NodeError> {
-    // What was remembered helps, and is not needed.
-    let remembered = internet.remembered_ipfs_peers.iter();
-    Ok(Bootstrap::new(
-        addresses(&internet.ipfs_peers)?,
-        remembered.filter_map(|text| parse(text).ok()).collect(),
-        addresses(&internet.fallback_ipfs_peers)?,
-    ))
-}
-
-fn key(seed: &[u8; 32]) -> Result<Keypair, NodeError> {
-    Keypair::ed25519_from_bytes(*seed).map_err(|error| NodeError::Key(error.to_string()))
-}
-
-fn addresses(all: &[String]) -> Result<Vec<Multiaddr>, NodeError> {
-    all.iter().map(|address| parse(address)).collect()
 }

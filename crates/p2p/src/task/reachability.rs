@@ -16,11 +16,14 @@ use super::{
     Task,
     external::External,
     links::Links,
+    onion::Onions,
     reconnect::Reconnect,
     relays::{Relays, Wanted},
 };
 use crate::{
-    address::{host_name, is_ipv6, is_outside, is_quic, is_supported, port, without_peer},
+    address::{
+        host_name, is_ipv6, is_onion, is_outside, is_quic, is_supported, port, without_peer,
+    },
     autonat::Tried,
     dial_filter,
     dial_filter::{Neighbours, is_relayed},
@@ -50,6 +53,7 @@ pub(super) struct Reach {
     pub(super) relayed: Meter,
     /// Who is in the same private networks.
     pub(super) neighbours: Neighbours,
+    pub(super) onions: Onions,
 }
 
 #[derive(Debug, Default)]
@@ -60,8 +64,14 @@ struct Roles {
 }
 
 impl Reach {
-    pub(super) fn new(relayed: Meter, neighbours: Neighbours, configured: Vec<Multiaddr>) -> Self {
+    pub(super) fn new(
+        relayed: Meter,
+        neighbours: Neighbours,
+        configured: Vec<Multiaddr>,
+        onions: Onions,
+    ) -> Self {
         Self {
+            onions,
             relayed,
             neighbours,
             external: External::new(configured),
@@ -125,7 +135,7 @@ impl Task {
         if !listens || !plausible || self.confirmed().any(|known| *known == address) {
             return;
         }
-        if self.swarm.behaviour_mut().reach.autonat.probe(&address) {
+        if self.swarm.behaviour_mut().reach.probe(&address) {
             return;
         }
         let observed = &mut self.desk.reach.external.observed;
@@ -134,7 +144,7 @@ impl Task {
         }
         observed.push(address.clone());
         self.add_external(&address);
-        self.swarm.behaviour_mut().reach.autonat.probe(&address);
+        self.swarm.behaviour_mut().reach.probe(&address);
     }
 
     /// The addresses by which others reach this node are not what they were.
@@ -183,10 +193,10 @@ impl Task {
         Wanted { ourspace, total }
     }
 
-    /// Addresses without a relay at which others reach this node.
+    /// Addresses without a relay or Tor at which others reach this node.
     pub(super) fn confirmed(&self) -> impl Iterator<Item = &Multiaddr> {
         let all = self.swarm.external_addresses();
-        all.filter(|address| !is_relayed(address) && self.is_wide(address))
+        all.filter(|address| !is_relayed(address) && !is_onion(address) && self.is_wide(address))
     }
 
     /// Whether an address is one for everybody. That a neighbour reaches this node in the network at

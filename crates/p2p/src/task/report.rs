@@ -5,7 +5,7 @@ use ourspace_protocol::seams::{Mirrors, Presence};
 
 use super::Task;
 use crate::{
-    address::{is_ipv6, is_outside},
+    address::{is_ipv6, is_onion, is_outside},
     dial_filter,
     dial_filter::is_relayed,
     internet::Connectivity,
@@ -24,7 +24,9 @@ impl Task {
         let external = self.swarm.external_addresses();
         let relayed = external.filter(|one| is_relayed(one) && !listening.contains(one));
         listening.extend(relayed.collect::<Vec<_>>());
-        listening.sort_by_key(|address| (is_relayed(address), is_ipv6(address)));
+        let has_ip = |address: &Multiaddr| !is_onion(address) || is_relayed(address);
+        listening.retain(|address| !(self.desk.reach.onions.transport.only && has_ip(address)));
+        listening.sort_by_key(|one| (is_onion(one), is_relayed(one), is_ipv6(one)));
         let listen = listening.into_iter().map(with_id).collect();
         let confirmed = self.confirmed().map(with_id).collect();
         let (bytes_in, bytes_out) = self.desk.reach.relayed.read();
@@ -76,6 +78,7 @@ impl Task {
         Connectivity {
             probes_failed: self.desk.reach.probes_failed,
             relay_error: self.desk.reach.relays.error.clone(),
+            has_relay: self.swarm.listeners().any(is_relayed),
             failed_external: self.failed_configured_addresses(),
             ipfs: self.ipfs.status(),
         }

@@ -8,8 +8,8 @@ use libp2p::{Multiaddr, PeerId, identify, kad::store::RecordStore, swarm::Connec
 
 use super::{Task, relays::HOP};
 use crate::{
-    address::{is_ipv6, is_outside, is_supported},
-    dht, dial_filter,
+    address::{host_name, is_ipv6, is_outside, is_supported, onion},
+    dht,
     dial_filter::is_relayed,
     peer_protocol,
 };
@@ -21,6 +21,7 @@ impl Task {
     /// A peer has said which addresses and protocols it has.
     pub(super) fn identified(&mut self, peer: PeerId, link: ConnectionId, info: &identify::Info) {
         let now = self.now();
+        let usable = self.usable_addresses(peer, &info.listen_addrs);
         let (mut new_relay, mut dialled) = (false, None);
         let mut away = false;
         if let Some(known) = self.peers.get_mut(&peer) {
@@ -29,7 +30,7 @@ impl Task {
             }
             let relays = info.protocols.contains(&HOP);
             // Links carry IP addresses only, so a relay that was dialled by name needs one.
-            if relays && dial_filter::ip(&known.address).is_none() {
+            if relays && host_name(&known.address).is_some() {
                 let mut listed = info.listen_addrs.iter();
                 let public =
                     |one: &&Multiaddr| is_outside(one) && is_supported(one) && !is_relayed(one);
@@ -54,9 +55,9 @@ impl Task {
         self.observed_at(peer, link, &info.observed_addr);
         self.upgrade_link(link, &info.listen_addrs);
         if info.protocols.contains(&peer_protocol::NAME) {
-            let public = info.listen_addrs.iter();
-            let public = public.filter(|one| is_outside(one) && is_supported(one));
-            let public: Vec<Multiaddr> = public.cloned().collect();
+            let is_public =
+                |one: &&Multiaddr| is_outside(one) && is_supported(one) || onion(one).is_some();
+            let public: Vec<Multiaddr> = usable.iter().filter(is_public).cloned().collect();
             if !public.is_empty() {
                 self.swarm
                     .behaviour_mut()
@@ -68,7 +69,7 @@ impl Task {
         if new_relay {
             self.keep_reach(now);
         }
-        let told = worth_telling(&info.listen_addrs, away);
+        let told = worth_telling(&usable, away);
         // A router may lead to it where it does not know of that itself.
         let dialled = dialled.filter(|address| !is_relayed(address));
         if info.protocols.contains(&dht::NAME) {
@@ -118,7 +119,8 @@ fn worth_telling(named: &[Multiaddr], away: bool) -> Vec<Multiaddr> {
     let open = direct.iter().any(|one| is_outside(one) && !is_ipv6(one));
     let relayed = relayed.into_iter().filter(|_| !open);
     // IPv6 interfaces have many addresses, which must not crowd out the relays.
-    let (six, four): (Vec<_>, Vec<_>) = direct.into_iter().partition(is_ipv6);
+    let (six, mut four): (Vec<_>, Vec<_>) = direct.into_iter().partition(is_ipv6);
+    four.sort_by_key(|one| onion(one).is_none());
     let six = six.into_iter().filter(is_outside).take(2);
     four.into_iter()
         .chain(six)

@@ -30,6 +30,7 @@ impl Task {
             } => {
                 let now = self.now();
                 self.linked(peer_id, connection_id, &endpoint);
+                self.onion_connected(peer_id, connection_id, &endpoint);
                 self.ipfs.searches.dial_ended(connection_id, now);
                 if self.peers.is_silenced(&peer_id, now) {
                     self.swarm.behaviour_mut().peer_protocol.hang_up(peer_id);
@@ -65,6 +66,7 @@ impl Task {
                 tracing::trace!(?peer_id, why, "dial failed");
                 self.ipfs.bootstrap.dial_failed(connection_id, &why, now);
                 self.ipfs.searches.dial_ended(connection_id, now);
+                self.desk.reach.onions.dial_ended(connection_id, false);
             }
             event => self.address_event(event),
         }

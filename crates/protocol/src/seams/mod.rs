@@ -14,6 +14,7 @@ mod push;
 mod reach;
 mod resolver;
 mod signer;
+mod tor;
 mod tox;
 mod transport;
 mod web;
@@ -33,6 +34,7 @@ pub use push::Push;
 pub use reach::is_public;
 pub use resolver::{Candidate, Lookup, Resolver};
 pub use signer::{Signer, SignerError};
+pub use tor::{TorProblem, TorState, TorStatus};
 pub use tox::{
     CallCommand, CallEvent, FileBlock, FileCommand, FileEvent, FileOffer, Tox, ToxCommand,
     ToxContact, ToxEvent, TransferId,

@@ -123,6 +123,16 @@ impl Writer<'_> {
         Ok(())
     }
 
+    /// Sets when a web feed is fetched next, if it is still followed.
+    ///
+    /// # Errors
+    /// As [`put_web_feed`](Self::put_web_feed).
+    pub fn reschedule_web_feed(&self, url: &str, next: Millis) -> Result<(), StoreError> {
+        let update = "UPDATE web_feed SET next = ?2 WHERE url = ?1";
+        self.conn.execute(update, params![url, instant(next)?])?;
+        Ok(())
+    }
+
     /// Whether an account is made up for a web feed.
     ///
     /// # Errors

@@ -11,6 +11,7 @@ mod link;
 mod nat;
 mod probe;
 mod space;
+mod tor;
 
 use std::{
     ffi::OsStr,
@@ -26,6 +27,7 @@ pub use self::{
     link::{Traffic, Weather},
     nat::Nat,
     probe::{Enters, Pinged, Probed},
+    tor::{StockTor, TorNetwork},
 };
 use self::{link::Link, space::Space};
 

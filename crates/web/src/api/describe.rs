@@ -44,6 +44,7 @@ const SCHEMAS: &[(&str, &str)] = schemas![
     "payments",
     "profile",
     "thread",
+    "tor",
     "warning",
     "api",
 ];

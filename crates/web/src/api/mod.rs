@@ -18,6 +18,7 @@ mod personal;
 mod read;
 mod social;
 mod tokens;
+mod tor;
 mod uploads;
 mod write;
 
@@ -117,6 +118,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(names::ROUTES)
         .chain(friends::ROUTES)
         .chain(messages::ROUTES)
+        .chain(tor::ROUTES)
 }
 
 /// The API of a home.

@@ -21,6 +21,7 @@ use ourspace_node::{
     api::settings::RESTORED,
     attach::{AttachError, Attacher},
     compose::{ProfileEdit, edit_profile},
+    tor,
 };
 use ourspace_protocol::{account::Account, grant::Grant, time::Millis};
 use ourspace_wallet::{Mnemonic, SecretKey, successor::Successor};
@@ -72,6 +73,7 @@ pub(super) struct Asked {
 pub(super) struct Newcomer {
     pub(super) name: String,
     picture: Option<File>,
+    pub(super) tor_only: bool,
 }
 
 impl Newcomer {
@@ -88,6 +90,7 @@ impl Newcomer {
         Ok(Self {
             name: form.text("name").trim().to_owned(),
             picture,
+            tor_only: wants_tor_only(form),
         })
     }
 
@@ -115,6 +118,11 @@ impl Newcomer {
             tracing::warn!(%error, "could not save the profile");
         }
     }
+}
+
+/// Whether a form's Tor-only box is ticked. A form that is shown again must keep it.
+pub(super) fn wants_tor_only(form: &Form) -> bool {
+    !form.text("tor_only").is_empty()
 }
 
 /// Notes that the account has been elsewhere before, so that its posts may still come.
@@ -182,6 +190,7 @@ impl Beginning {
         (person, password): (&Newcomer, &str),
     ) -> Result<(), InitError> {
         let home = self.begin()?;
+        tor::restrict(&home, person.tor_only)?;
         account::set_aside(&home)?;
         let prepared = account::prepare(&home, key, successor, self.now())?;
         let returns = successor.is_none();

@@ -14,7 +14,7 @@ use ourspace_protocol::{
 };
 use ourspace_wallet::{
     fingerprint::fingerprint,
-    join::{self, REQUEST_PREFIX, Request},
+    join::{REQUEST_PREFIX, Request},
     keystore,
 };
 use serde::Deserialize;
@@ -237,7 +237,9 @@ pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> R
                 .map(|device| device.device);
             let others = granted.iter().map(Verified::get);
             let others = others.filter(|grant| Some(grant.grant.device) != this);
-            let answers: Vec<Answer> = others.map(answer).collect::<Result<_, _>>()?;
+            let answers: Vec<Answer> = others
+                .map(|grant| answer(request.home(), grant))
+                .collect::<Result<_, _>>()?;
             if answers.is_empty() {
                 return Ok(go("/devices"));
             }
@@ -266,8 +268,8 @@ fn done(
     Ok(vec![devices::grant(home, draft, consent)?])
 }
 
-fn answer(grant: &SignedGrant) -> Result<Answer, PageError> {
-    let text = join::encode_answer(grant);
+fn answer(home: &Home, grant: &SignedGrant) -> Result<Answer, PageError> {
+    let text = devices::confirmation_code(home, grant)?;
     Ok(Answer {
         fingerprint: fingerprint(&grant.grant.device),
         qr: Qr::of(&text).map_err(PageError::failed)?.svg(),

@@ -33,7 +33,7 @@ pub(super) async fn invite(request: PageRequest) -> Response {
             html(&Page {
                 shell: request.shell(&view, "people", request.words.t("invite"))?,
                 name: snapshot.name_of(request.own())?.map(|name| name.display()),
-                scope: Explain(request.words).invite(invite.reach),
+                scope: Explain(request.words).invite(&invite),
                 code: Qr::of(&invite.link).map_err(PageError::failed)?.svg(),
                 invite,
             })

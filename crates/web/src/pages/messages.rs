@@ -62,6 +62,7 @@ impl From<MessageError> for PageError {
 struct Tox {
     status: ToxStatus,
     explained: bool,
+    tor_only: bool,
 }
 
 /// A contact with its name and picture.
@@ -254,6 +255,7 @@ async fn list(request: PageRequest, Query(Fields { q, .. }): Query<Fields>) -> R
                 tox: Tox {
                     status: status.tox,
                     explained: snapshot.setting(&TOX_EXPLAINED)?,
+                    tor_only: snapshot.is_tor_only()?,
                 },
                 sections: [
                     (words.t("contact-requests"), requests),
@@ -293,6 +295,7 @@ async fn conversation(
                 tox: Tox {
                     status: status.tox,
                     explained: snapshot.setting(&TOX_EXPLAINED)?,
+                    tor_only: snapshot.is_tor_only()?,
                 },
                 messages: messages.into_iter().map(with_age).collect(),
                 row,

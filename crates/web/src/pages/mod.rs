@@ -149,6 +149,7 @@ fn connecting() -> Router<Arc<AppState>> {
         .route("/link.svg", get(people::qr))
         .route("/follows/retry", post(people::retry))
         .route("/network", get(network::network))
+        .route("/network/tor", post(network::tor))
         .route("/network/public", post(network::share))
 }
 

@@ -9,9 +9,11 @@ use askama::Template;
 use axum::{Form, response::Response};
 use ourspace_node::{
     api::{NetworkView, settings::PUBLIC_SERVER},
+    connectivity::Connectivity,
     mirror,
     network::{NEWS, Transfer},
     notices,
+    tor::TorView,
 };
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
@@ -35,9 +37,7 @@ struct Page {
     network: Option<NetworkView>,
     /// Connected OurSpace nodes; the other peers are IPFS nodes.
     peers: usize,
-    /// Reachability and the DHTs, as `doctor` reports them.
-    status: Vec<Finding>,
-    third_parties: Vec<String>,
+    report: Report,
     /// Connected nodes that follow somebody whom this home follows, or the person of it.
     friends: usize,
     /// People who are known to keep the own posts.
@@ -49,12 +49,35 @@ struct Page {
     shared: Option<Vec<String>>,
 }
 
+/// The connectivity report, in the words that `doctor` uses.
+struct Report {
+    /// Reachability and the DHTs.
+    status: Vec<Finding>,
+    third_parties: Vec<String>,
+    tor: TorView,
+    tor_findings: Vec<Finding>,
+}
+
+impl Report {
+    fn new(request: &PageRequest, connectivity: &Connectivity) -> Result<Self, PageError> {
+        let (explain, mut tor) = (Explain(request.words), request.node().tor(connectivity)?);
+        // The page shows the address by itself, with a button.
+        let url = tor.url.take();
+        Ok(Self {
+            status: explain.status(connectivity),
+            third_parties: explain.third_parties(connectivity),
+            tor_findings: explain.tor(&tor),
+            tor: TorView { url, ..tor },
+        })
+    }
+}
+
 /// Followers that are counted.
 const FOLLOWERS: usize = 2_000;
 /// The page that checks the feed in anybody's browser.
 const READER: &str = ".well-known/ourspace/reader/";
 
-/// Whether everybody shall read.
+/// The position of a switch.
 #[derive(Debug, Deserialize)]
 pub(super) struct Sharing {
     on: Option<String>,
@@ -69,6 +92,17 @@ pub(super) async fn share(request: PageRequest, Form(wish): Form<Sharing>) -> Re
             shared.map_err(PageError::refused)?;
             PUBLIC_SERVER.set(request.home(), &on)?;
             Ok(go("/network"))
+        })
+        .await
+}
+
+/// Turns Tor on or off.
+pub(super) async fn tor(request: PageRequest, Form(switch): Form<Sharing>) -> Response {
+    request
+        .answer(move |request| {
+            let switched = request.node().set_tor(switch.on.is_some());
+            switched.map_err(PageError::refused)?;
+            Ok(go("/network#tor"))
         })
         .await
 }
@@ -194,8 +228,7 @@ pub(super) async fn network(request: PageRequest) -> Response {
             html(&Page {
                 shell: request.shell(&view, "network", request.words.t("network"))?,
                 peers: peers.clone().filter(|peer| peer.ourspace).count(),
-                status: Explain(request.words).status(&connectivity),
-                third_parties: Explain(request.words).third_parties(&connectivity),
+                report: Report::new(request, &connectivity)?,
                 friends: peers.filter(|peer| peer.overlap > 0).count(),
                 network,
                 kept_by: keep.len(),

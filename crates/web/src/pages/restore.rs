@@ -21,7 +21,7 @@ use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore};
 use serde::Deserialize;
 
 use super::{
-    beginning::{Beginning, Newcomer, note_return, page, refused, told},
+    beginning::{Beginning, Newcomer, note_return, page, refused, told, wants_tor_only},
     error::PageError,
     files,
     request::{SWAPS, broken, go, lead},
@@ -43,6 +43,7 @@ struct Return {
     way: &'static str,
     /// The words as they were typed: one of them may be wrong.
     list: String,
+    tor_only: bool,
 }
 
 #[derive(Template)]
@@ -87,6 +88,7 @@ impl Return {
             error,
             way,
             list: String::new(),
+            tor_only: false,
         }
     }
 }
@@ -107,7 +109,9 @@ async fn take(
     if let Ok(form) = &form {
         form.text("list").clone_into(&mut list);
     }
+    let tor_only = form.as_ref().is_ok_and(wants_tor_only);
     let again = |why| Return {
+        tor_only,
         list,
         ..Return::new(&headers, way, Some(why))
     };

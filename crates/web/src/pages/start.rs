@@ -19,7 +19,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
-    beginning::{Beginning, Draft, Newcomer, page, refused, told},
+    beginning::{Beginning, Draft, Newcomer, page, refused, told, wants_tor_only},
     files, guard, open,
     request::go,
     restore, wallet,
@@ -48,6 +48,7 @@ struct Welcome {
     name: String,
     /// Somebody has begun to make this a further device of an account.
     joining: bool,
+    tor_only: bool,
 }
 
 #[derive(Template)]
@@ -69,6 +70,7 @@ impl Welcome {
             error: None,
             name: String::new(),
             joining: false,
+            tor_only: false,
         }
     }
 }
@@ -126,14 +128,17 @@ async fn make_words(
     body: Multipart,
 ) -> Response {
     let words = Locale::wanted(&headers);
+    let form = beginning.read(body).await;
+    let tor_only = form.as_ref().is_ok_and(wants_tor_only);
     let wrong = |name: &str, why| {
         refused(&Welcome {
             error: Some(why),
             name: name.to_owned(),
+            tor_only,
             ..Welcome::new(&headers)
         })
     };
-    let mut form = match beginning.read(body).await {
+    let mut form = match form {
         Ok(form) => form,
         Err(error) => return wrong("", told(error, words)),
     };
@@ -200,7 +205,7 @@ async fn make(
             again: Some("/words".to_owned()),
         });
     };
-    let making = Arc::clone(&beginning);
+    let (making, tor_only) = (Arc::clone(&beginning), draft.person.tor_only);
     let step = move || {
         let key = draft.own.account_key().map_err(|error| error.to_string())?;
         let successor = draft.successor.account_key();
@@ -210,6 +215,7 @@ async fn make(
         made.map_err(|error| error.to_string())
     };
     let again = |why| Welcome {
+        tor_only,
         error: Some(why),
         ..Welcome::new(&headers)
     };

@@ -73,6 +73,17 @@ impl Tab {
     }
 }
 
+/// Which first steps are offered.
+#[derive(PartialEq, Eq)]
+enum Start {
+    /// None, because somebody is followed.
+    None,
+    /// Finding people, or the demo.
+    Demo,
+    /// Finding people. The demo would need connections outside Tor.
+    TorOnly,
+}
+
 #[derive(Template)]
 #[template(path = "timeline.html")]
 struct Page {
@@ -85,8 +96,8 @@ struct Page {
     notes: bool,
     /// The post that one was at when one left.
     left: Option<String>,
-    alone: bool,
-    /// Whether example neighbours are there.
+    start: Start,
+    /// Whether the demo accounts are followed.
     neighbours: bool,
     /// What to say where there is no post: the keys of a title and a text.
     empty: (&'static str, &'static str),
@@ -150,7 +161,11 @@ pub(super) async fn timeline(request: PageRequest, Query(place): Query<Where>) -
                 newest,
                 notes: place.before.is_none() && place.list.is_none(),
                 left: left.map(|(account, id)| format!("/?from={account}/{id}")),
-                alone: snapshot.follows()?.is_empty(),
+                start: match snapshot.follows()?.is_empty() {
+                    false => Start::None,
+                    true if snapshot.is_tor_only()? => Start::TorOnly,
+                    true => Start::Demo,
+                },
                 neighbours,
                 empty: match (neighbours, returned) {
                     (true, _) => ("look-coming", "look-coming-text"),

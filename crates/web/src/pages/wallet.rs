@@ -11,6 +11,7 @@ use axum::{
     response::Response,
 };
 use ourspace_node::account::{self, InitError};
+use ourspace_node::tor;
 use ourspace_protocol::{account::Account, eip712::TypedData as _};
 use ourspace_wallet::{
     Mnemonic, elsewhere::ElsewhereError, mnemonic::Length, successor::Successor,
@@ -19,7 +20,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{
-    beginning::{Asked, Beginning, Newcomer, page, refused, told},
+    beginning::{Asked, Beginning, Newcomer, page, refused, told, wants_tor_only},
     upload::Form,
 };
 use crate::{assets, i18n::Locale};
@@ -31,6 +32,7 @@ struct Connect {
     assets: String,
     error: Option<String>,
     name: String,
+    tor_only: bool,
 }
 
 impl Connect {
@@ -40,6 +42,7 @@ impl Connect {
             assets: assets::folder(),
             error,
             name,
+            tor_only: false,
         }
     }
 }
@@ -72,8 +75,15 @@ pub(super) async fn choose(
     body: Multipart,
 ) -> Response {
     let words = Locale::wanted(&headers);
-    let wrong = |why, name| refused(&Connect::new(&headers, Some(why), name));
-    let form = match beginning.read(body).await {
+    let form = beginning.read(body).await;
+    let tor_only = form.as_ref().is_ok_and(wants_tor_only);
+    let wrong = |why, name| {
+        refused(&Connect {
+            tor_only,
+            ..Connect::new(&headers, Some(why), name)
+        })
+    };
+    let form = match form {
         Ok(form) => form,
         Err(error) => return wrong(told(error, words), String::new()),
     };
@@ -110,6 +120,7 @@ fn draft(
     let person = Newcomer::of(&mut form).map_err(|error| told(error, words))?;
     let asked = || -> Result<Asked, InitError> {
         let home = beginning.begin()?;
+        tor::restrict(&home, person.tor_only)?;
         account::set_aside(&home)?;
         let grant = account::draft_elsewhere(&home, wallet, Some(successor), beginning.now())?;
         Ok(Asked {

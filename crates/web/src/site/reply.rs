@@ -29,9 +29,10 @@ const OTHER_FILES: &str = "default-src 'none'; sandbox";
 const LASTING: &str = "public, max-age=31536000, immutable";
 
 /// Every answer has these.
-const ALWAYS: [(HeaderName, &str); 4] = [
+const ALWAYS: [(HeaderName, &str); 5] = [
     (X_CONTENT_TYPE_OPTIONS, "nosniff"),
     (REFERRER_POLICY, "no-referrer"),
+    (HeaderName::from_static("x-dns-prefetch-control"), "off"),
     (
         HeaderName::from_static("cross-origin-opener-policy"),
         "same-origin",

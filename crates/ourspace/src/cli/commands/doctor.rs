@@ -7,7 +7,7 @@ use std::{
 };
 
 use clap::Args;
-use ourspace_node::{account, connectivity::DhtState, status, verify};
+use ourspace_node::{account, connectivity::DhtState, status, tor::TorView, verify};
 use ourspace_web::{Explain, Finding};
 
 use super::Outcome;
@@ -37,14 +37,18 @@ pub(crate) fn run(context: &Context) -> Outcome {
     let mut findings = match Client::connect(&context.home)? {
         None => {
             // Where there is no home, that is what is said.
-            context.open_reader()?;
-            vec![Finding {
+            let tor = TorView::stored(&context.open_reader()?)?;
+            let mut findings = vec![Finding {
                 what: "node",
                 ok: false,
                 text: "the node is not running, so nothing is synced or served: start it with \
                        `ourspace`"
                     .to_owned(),
-            }]
+            }];
+            if tor.enabled {
+                findings.extend(Explain::english().tor(&tor));
+            }
+            findings
         }
         Some(mut node) => {
             let network = serde_json::from_value(node.one(&Request::Network)?)?;
@@ -141,7 +145,9 @@ fn device(context: &Context) -> Option<Finding> {
 
 fn look(network: &NetworkView, now: u64) -> Vec<Finding> {
     let shared = Explain::english().findings(&network.connectivity, now);
-    let mut findings = vec![ports(network), peers(network)];
+    let mut findings = vec![ports(network)];
+    // A Tor-only node that is waiting says so among the shared findings.
+    findings.extend(Some(peers(network)).filter(|_| !network.connectivity.tor.waiting));
     findings.extend(shared);
     findings.push(clock(network));
     findings

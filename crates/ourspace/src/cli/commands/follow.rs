@@ -6,9 +6,10 @@ use clap::Args;
 use ourspace_node::{
     api::{FollowOptions, FollowTarget, Followed, FollowsError, TargetError},
     connectivity::{Dht, DhtState},
+    tor::TorView,
     warning::Warning,
 };
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, onion::Onion};
 use ourspace_store::NetworkStore;
 use serde::Serialize;
 
@@ -16,7 +17,7 @@ use super::Outcome;
 use crate::{
     cli::{context::Context, parse},
     daemon::{
-        control::{Client, Request},
+        control::{self, Client, Request},
         status::NetworkView,
     },
     failure::Failure,
@@ -41,6 +42,7 @@ Examples:
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --at https://example.org/feed/
   ourspace follow example.org
   ourspace follow https://example.org/podcast.xml
+  ourspace follow http://ADDRESS.onion/
   ourspace follow 'ourspace:0x52908400098527886E0F7030069857D2E4169EE7?peer=/ip4/…'
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --peer /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
 pub(crate) struct Arguments {
@@ -184,11 +186,32 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         node: daemon.is_some(),
         warnings,
     };
+    if let Some(note) = tor_note(
+        &target,
+        &node.tor(&control::network(&context.home)?.connectivity)?,
+    ) {
+        text.push_str(note);
+    }
     if quiet && !web {
         text.push_str("\nthis is a quiet follow, so new posts can take up to 25 minutes to arrive");
     }
     context.output.done(&answer, &text)?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// What to add about a target that can be reached only through Tor, while that is off.
+fn tor_note(target: &FollowTarget, tor: &TorView) -> Option<&'static str> {
+    match target {
+        _ if tor.enabled || tor.url.is_some() => None,
+        FollowTarget::WebFeed(url) if Onion::of_url(url) != Ok(None) => {
+            Some("\nonion addresses need Tor: turn it on with `ourspace tor on`")
+        }
+        FollowTarget::Invite(link) if link.peers().is_empty() && link.onion().is_some() => Some(
+            "\ntheir node is on Tor only, so their posts arrive once you both reach a public \
+             OurSpace node; to connect directly, run `ourspace tor on`",
+        ),
+        _ => None,
+    }
 }
 
 fn report(context: &Context, warnings: &[Warning], lookup_error: Option<String>) {

@@ -23,19 +23,25 @@ pub(crate) struct Arguments {
     /// Save the invite link as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE")]
     qr: Option<PathBuf>,
+    /// Leave out your onion address, for a friend whose OurSpace is too old to read it
+    #[arg(long)]
+    no_onion: bool,
 }
 
 /// Shows the link, and whether it works outside the local network.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let network = control::network(&context.home)?;
-    let link = invite_link::of(node.account(), &network).to_string();
+    let link = match arguments.no_onion {
+        true => invite_link::without_onion(node.account(), &network).to_string(),
+        false => invite_link::of(node.account(), &network).to_string(),
+    };
     let invite = node.named_invite(Invite::new(link, network.connectivity.reach))?;
-    let (link, reach) = (&invite.invite.link, invite.invite.reach);
+    let link = &invite.invite.link;
     let picture = qr::show(link, arguments.qr.as_deref())?;
     let mut text = format!(
         "{picture}{link}\n{}",
-        ourspace_web::Explain::english().invite(reach)
+        ourspace_web::Explain::english().invite(&invite.invite)
     );
     if let Some(name) = &invite.name {
         push(

@@ -47,6 +47,7 @@ mod show;
 mod status;
 mod thread;
 mod timeline;
+mod tor;
 mod unfollow;
 mod verify;
 mod whoami;
@@ -141,6 +142,8 @@ pub(crate) enum Command {
     Publish(publish::Arguments),
     /// List connected peers, or connect to one
     Peers(peers::Arguments),
+    /// Show Tor's status, or turn it on or off
+    Tor(tor::Arguments),
     /// Show or change storage for mirrored feeds
     Mirror(mirror::Arguments),
     /// Block an account or file and delete its data
@@ -253,6 +256,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Resolve(arguments) => resolve::run(&arguments, context),
         Command::Publish(arguments) => publish::run(&arguments, context),
         Command::Peers(arguments) => peers::run(&arguments, context),
+        Command::Tor(arguments) => tor::run(&arguments, context),
         Command::Mirror(arguments) => mirror::run(&arguments, context),
         Command::Purge(arguments) => purge::run(&arguments, context),
         Command::Demo(arguments) => demo::run(&arguments, context),

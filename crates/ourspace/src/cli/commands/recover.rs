@@ -72,6 +72,9 @@ pub(crate) struct Arguments {
     /// Where to save the succession statement
     #[arg(long, value_name = "FILE", default_value = "succession.cbor")]
     statement: PathBuf,
+    /// Send nothing outside Tor from this data directory, ever
+    #[arg(long)]
+    tor_only: bool,
     /// Don't prompt; print the new successor phrase once to standard output
     #[arg(long)]
     yes: bool,
@@ -132,7 +135,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let recovering = Recovering {
         arguments,
         context,
-        home: &account::begin(&context.home)?,
+        home: &init::begin(context, arguments.tor_only)?,
         asks,
         now,
     };

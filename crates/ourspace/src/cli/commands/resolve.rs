@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_node::api::Who;
 use ourspace_protocol::account::Account;
+use ourspace_web::Explain;
 use serde::Serialize;
 
 use super::Outcome;
@@ -14,6 +15,7 @@ use crate::{
         control::{Client, Request},
         resolve::{Resolution, Visitor},
         status::{RecordView, WayView},
+        tor::CommandEgress,
     },
     failure::Failure,
 };
@@ -82,6 +84,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         .filter_map(|step| Some((step.record.as_ref()?, step)));
     let newest = newest.max_by_key(|(record, _)| record.timestamp);
     let Some((record, step)) = newest else {
+        let tor = |why: &&str| why.contains("Tor") || why.contains("onion");
+        if let Some(why) = steps
+            .iter()
+            .filter_map(|step| step.why.as_deref())
+            .find(tor)
+        {
+            let why = format::harmless(why);
+            return Err(Failure::refused(format!("could not find {account}: {why}")));
+        }
         return Err(Failure::refused(format!(
             "could not find {account}; the account may be new, or its node and its followers \
              may be offline: try again later"
@@ -104,12 +115,13 @@ fn visit(
     take: &mut dyn FnMut(WayView),
 ) -> Result<(), Failure> {
     let home = context.open_reader()?;
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()?;
-    runtime.block_on(async {
-        let visitor = Visitor::enter(&context.home, &arguments.peers, arguments.local).await?;
+    let ways = CommandEgress::new(&context.home, arguments.local, None)?;
+    let tor = ways.egress.tor.status();
+    if ways.egress.tor_only && !tor.is_ready() {
+        return Err(Failure::refused(Explain::english().tor_status(&tor)));
+    }
+    ways.runtime.block_on(async {
+        let visitor = Visitor::enter(&context.home, &arguments.peers, &ways.egress).await?;
         let wanted = (account, arguments.locations.clone());
         let mut looking = Resolution::begin(&home, &visitor.ways, wanted)?;
         while let Some(step) = looking.next().await {

@@ -12,7 +12,7 @@ use ourspace_node::{
     running::Running as Claim,
 };
 use ourspace_p2p::{IPFS_BOOTSTRAP, Internet, Ipfs, NodeError, Switches, external_addresses};
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, onion::Onion};
 use ourspace_store::StoreError;
 use ourspace_tox::BootstrapNode;
 use serde::Serialize;
@@ -26,6 +26,7 @@ use crate::{
         bootstrap::MainlineOptions,
         internet::NetworkOptions,
         port::Port,
+        tor::TorSwitch,
         web_server::{WebServer, new_key},
         wiring,
     },
@@ -87,6 +88,23 @@ impl Arguments {
         }))
     }
 
+    /// Refuses the options that ask for connections outside Tor.
+    fn check_tor_only(&self) -> Result<(), Failure> {
+        let network = &self.network;
+        let direct = [
+            ("--tox-node", self.tox_nodes.len()),
+            ("--external-address", network.external_addresses.len()),
+            ("--ipfs-peer", network.ipfs.ipfs_peers.len()),
+            ("--dht-node", network.meeting.dht_nodes.len()),
+        ];
+        match direct.iter().find(|(_, given)| *given > 0) {
+            Some((option, _)) => Err(Failure::usage(format!(
+                "{option} cannot be used, because this data directory is Tor-only"
+            ))),
+            None => Ok(()),
+        }
+    }
+
     fn app_port(&self) -> Port {
         Port {
             requested: self.port,
@@ -113,6 +131,10 @@ pub(crate) struct Network {
     #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer)]
     #[arg(help_heading = "Network options")]
     peers: Vec<String>,
+    /// Also serve your feed at an onion address, and connect to those of others, during this run
+    /// (`ourspace tor on` makes it permanent)
+    #[arg(long, help_heading = "Network options")]
+    tor: bool,
     /// Only listen on this computer (loopback), and don't search for peers
     #[arg(long, help_heading = "Network options")]
     local: bool,
@@ -235,6 +257,7 @@ impl Network {
             peers: self.peers.clone(),
             switches,
             meeting: self.meeting.options(self.local),
+            tor: self.tor,
         })
     }
 }
@@ -248,6 +271,9 @@ struct Answer<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     account: Option<Account>,
     listen: Vec<String>,
+    /// The feed's URL in Tor.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    onion: Option<String>,
     /// The app; the address lets a browser in.
     app: &'a str,
 }
@@ -320,6 +346,9 @@ async fn serve(
         pages.ended().await;
         return Ok(ExitCode::SUCCESS);
     };
+    if home.is_tor_only()? {
+        arguments.check_tor_only()?;
+    }
     let node = match running {
         Some(_) => Some(wiring::start(&home, options)?),
         None => None,
@@ -328,7 +357,7 @@ async fn serve(
         .open(
             Arc::clone(&home),
             node.as_ref(),
-            (arguments.feed_port(), arguments.network.local),
+            arguments.feed_port(),
             arguments.tox()?,
         )
         .await?;
@@ -340,13 +369,19 @@ async fn serve(
         Some(node) => node.listening().await,
         None => Vec::new(),
     };
+    let tor = node.as_ref().map(|node| &node.uplink.tor);
     let answer = Answer {
         app: &link,
         url: Some(&url),
         account: Some(home.account()?),
         listen,
+        onion: tor.and_then(TorSwitch::address).map(Onion::url),
     };
     tell(context, &answer)?;
+    if let Some(tor) = tor {
+        stop.run_until_cancelled(super::tor::show_progress(context, tor))
+            .await;
+    }
     pages.ended().await;
     if let Some(node) = node {
         let served = Arc::clone(&node.served);
@@ -387,6 +422,7 @@ async fn begin(
         url: None,
         account: None,
         listen: Vec::new(),
+        onion: None,
     };
     tell(context, &answer)?;
     tokio::select! {
@@ -414,6 +450,9 @@ fn tell(context: &Context, answer: &Answer<'_>) -> Result<(), Failure> {
         &mut text,
         format_args!("Your feed, as others see it:\n{url}\n"),
     );
+    if let Some(onion) = &answer.onion {
+        push(&mut text, format_args!("Your feed in Tor:\n{onion}\n"));
+    }
     if !answer.listen.is_empty() {
         let all = answer.listen.join("\n");
         push(&mut text, format_args!("Listening for peers on:\n{all}\n"));

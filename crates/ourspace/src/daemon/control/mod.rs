@@ -40,6 +40,13 @@ pub(crate) enum Request {
     Chat,
     /// Decline or end the current call. The answer says whether there was one.
     HangUp,
+    /// Its Tor client, to dial through.
+    Tor,
+    /// Start or stop Tor.
+    SetTor {
+        /// Whether it is to run.
+        on: bool,
+    },
     /// How is it doing?
     Network,
     /// How many bytes have come of each account since it runs?

@@ -1,7 +1,6 @@
 //! The `Daemon` of a command's [`Node`](ourspace_node::api::Node): a proxy for another process.
 
 use std::{
-    env,
     path::PathBuf,
     sync::{Mutex, MutexGuard, OnceLock, PoisonError},
 };
@@ -14,14 +13,16 @@ use ourspace_node::{
 };
 use ourspace_protocol::{account::Account, link::Address, time::Millis};
 use ourspace_store::NetworkStore;
-use tokio::runtime::{Builder, Runtime};
 use tokio_util::sync::CancellationToken;
 
 use super::{Request, client::Client};
 use crate::{
     clock,
-    daemon::{invite_link::worth_dialling, services::services, status::NetworkView},
+    daemon::{
+        invite_link::worth_dialling, services::services, status::NetworkView, tor::CommandEgress,
+    },
     failure::Failure,
+    net::is_local_mode,
 };
 
 /// Queues requests until [`flush`](Self::flush): a command holds the store's write lock, which
@@ -31,7 +32,7 @@ pub(crate) struct Remote {
     home: PathBuf,
     queue: Mutex<Queue>,
     /// Started when a command first needs a chain or a name.
-    services: OnceLock<Option<(Services, Runtime)>>,
+    services: OnceLock<Option<(Services, CommandEgress)>>,
 }
 
 #[derive(Debug, Default)]
@@ -50,16 +51,18 @@ impl Remote {
     }
 
     /// A command stays on this computer if `OURSPACE_LOCAL` is set, or its node runs with `--local`.
-    fn start_services(&self) -> Result<(Services, Runtime), Failure> {
-        let local = env::var_os("OURSPACE_LOCAL")
-            .is_some_and(|value| !value.is_empty() && value != "0")
+    fn start_services(&self) -> Result<(Services, CommandEgress), Failure> {
+        let local = is_local_mode()
             || super::network(&self.home).is_ok_and(|view| view.connectivity.reach == Reach::Local);
-        let runtime = Builder::new_multi_thread()
-            .worker_threads(1)
-            .enable_all()
-            .build()?;
-        let services = services(local, runtime.handle().clone(), CancellationToken::new())?;
-        Ok((services, runtime))
+        let daemon = Client::connect(&self.home).ok().flatten();
+        let tor = daemon.and_then(|mut daemon| daemon.one(&Request::Tor).ok());
+        let tor = tor.and_then(|json| serde_json::from_value(json).ok());
+        let ways = CommandEgress::new(&self.home, local, tor)?;
+        let runtime = ways.runtime.handle().clone();
+        Ok((
+            services(&ways.egress, runtime, CancellationToken::new())?,
+            ways,
+        ))
     }
 
     fn queue(&self) -> MutexGuard<'_, Queue> {
@@ -116,6 +119,10 @@ impl Daemon for Remote {
 
     fn dial(&self, peers: Vec<Address>) {
         self.queue().peers.extend(peers);
+    }
+
+    fn set_tor(&self, on: bool) {
+        self.queue().requests.push(Request::SetTor { on });
     }
 
     fn chat_status(&self) -> ChatStatus {

@@ -140,6 +140,12 @@ impl Control {
                 self.uplink.discovery.retry(account);
                 Ok(())
             }
+            Request::Tor => {
+                let snapshot = self.uplink.tor.egress.tor.snapshot().await;
+                drop(tell.send(Line::Part(json!(snapshot))).await);
+                Ok(())
+            }
+            Request::SetTor { on } => self.uplink.tor.set(on).map_err(|failure| failure.text()),
             Request::Network => self.network(&tell).await,
             Request::Came => {
                 drop(tell.send(Line::Part(self.came())).await);

@@ -42,7 +42,7 @@ impl DemoAccount {
         let node = wiring::start(&home, &options(peers))?;
         let stop = CancellationToken::new();
         let mut pages = WebServer::listen(ANY, Some(&home), stop.clone()).await?;
-        let url = pages.open(home, Some(&node), (ANY, true), None).await?;
+        let url = pages.open(home, Some(&node), ANY, None).await?;
         let app = pages.link();
         claim.announce(&app)?;
         Ok(Self {
@@ -69,6 +69,7 @@ fn options(peers: Vec<String>) -> NetworkOptions {
     NetworkOptions {
         local: true,
         port: Some(0),
+        tor: false,
         peers,
         switches: wiring::loopback(),
         internet: ourspace_p2p::Internet::default(),

@@ -10,10 +10,7 @@ use clap::Args;
 use ourspace_media::Qr;
 use ourspace_node::{Home, devices, identity::Identity};
 use ourspace_protocol::{account::Account, grant::Grant, time::rfc3339};
-use ourspace_wallet::{
-    fingerprint::fingerprint,
-    join::{self, Request as JoinRequest},
-};
+use ourspace_wallet::{fingerprint::fingerprint, join::Request as JoinRequest};
 use serde::Serialize;
 
 use super::{super::Outcome, address};
@@ -153,7 +150,10 @@ impl Granting<'_> {
         match wallet.consent() {
             Some(consent) => {
                 let grant = devices::grant(self.home, draft, consent)?;
-                self.done(&grant.get().grant, join::encode_answer(grant.get()))
+                self.done(
+                    &grant.get().grant,
+                    devices::confirmation_code(self.home, grant.get())?,
+                )
             }
             None => self.wait(&draft, command),
         }
@@ -220,6 +220,9 @@ impl Granting<'_> {
             .consent()
             .ok_or_else(|| Failure::usage("no signature"))?;
         let grant = devices::grant(self.home, grant.clone(), consent)?;
-        self.done(&grant.get().grant, join::encode_answer(grant.get()))
+        self.done(
+            &grant.get().grant,
+            devices::confirmation_code(self.home, grant.get())?,
+        )
     }
 }

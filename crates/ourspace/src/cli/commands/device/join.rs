@@ -17,7 +17,10 @@ use ourspace_protocol::{account::Account, time::rfc3339};
 use ourspace_wallet::{fingerprint::fingerprint, join::Request};
 use serde::Serialize;
 
-use super::{super::Outcome, address};
+use super::{
+    super::{Outcome, init},
+    address,
+};
 use crate::{
     cli::{context::Context, prompt, qr},
     failure::Failure,
@@ -43,6 +46,9 @@ pub(super) struct Arguments {
     /// Save the link code as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE", conflicts_with = "answer")]
     qr: Option<PathBuf>,
+    /// Send nothing outside Tor from this data directory, ever
+    #[arg(long, conflicts_with = "answer")]
+    tor_only: bool,
 }
 
 /// `spec/schemas/device-join.json`.
@@ -71,7 +77,7 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if let Some(path) = &arguments.qr {
         qr::check(path)?;
     }
-    let home = account::begin(&context.home)?;
+    let home = init::begin(context, arguments.tor_only)?;
     let request = devices::ask_to_join(&home)?;
     let code = request.encode();
     // In upper case it fits the denser mode of QR codes, and means the same.

@@ -70,7 +70,7 @@ pub(super) fn run(arguments: &Arguments, wallet: Account, context: &Context) -> 
         Some(text) => Some(signature(text)?),
         None => None,
     };
-    let home = account::begin(&context.home)?;
+    let home = super::begin(context, arguments.tor_only)?;
     let asking = Asking {
         arguments,
         context,

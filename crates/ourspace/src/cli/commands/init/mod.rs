@@ -11,6 +11,7 @@ use clap::Args;
 use ourspace_node::{
     Home,
     account::{self, InitError, Leftover, Place},
+    tor,
 };
 use ourspace_protocol::account::Account;
 use ourspace_wallet::{KeystoreError, SecretKey, successor::Successor};
@@ -29,6 +30,7 @@ use source::Lists;
 const EXAMPLES: &str = "\
 Examples:
   ourspace init
+  ourspace init --tor-only
   ourspace init --yes --password-file password.txt --json
   ourspace init --yes --mnemonic - < phrase.txt
   ourspace init --import-keystore UTC--2026-01-01--f39fd6e5
@@ -51,6 +53,9 @@ pub(crate) struct Arguments {
     /// Don't prompt; print new phrases once to standard output
     #[arg(long)]
     yes: bool,
+    /// Send nothing outside Tor from this data directory, ever
+    #[arg(long)]
+    tor_only: bool,
     /// Don't create a successor phrase (you can't recover the account if its key is lost)
     #[arg(long, help_heading = "New phrase options")]
     no_successor: bool,
@@ -77,10 +82,20 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let made = Making {
         arguments,
         context,
-        home: &account::begin(&context.home)?,
+        home: &begin(context, arguments.tor_only)?,
         asks,
     };
     made.run(lists, password)
+}
+
+/// Opens a home that has no account yet, and makes it Tor-only if that is wanted.
+pub(super) fn begin(context: &Context, tor_only: bool) -> Result<Home, Failure> {
+    let home = account::begin(&context.home)?;
+    tor::restrict(&home, tor_only)?;
+    if home.is_tor_only()? {
+        context.output.say(TOR_ONLY);
+    }
+    Ok(home)
 }
 
 /// Whether the person is asked; where that is impossible, `--yes` must say that it is meant.
@@ -218,6 +233,11 @@ fn unfinished(failure: Failure) -> Failure {
 }
 
 const QUESTION: &str = "Choose a password to encrypt your account key: ";
+
+const TOR_ONLY: &str = "\
+This data directory is Tor-only: it will never connect outside Tor. Backups and linked devices
+keep the mode. Your recovery phrase does not: add --tor-only whenever you restore from it.
+";
 
 const WELCOME: &str = "\
 This creates your account, an Ethereum address that only you control. You will see two

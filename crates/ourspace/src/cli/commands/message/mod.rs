@@ -314,7 +314,13 @@ fn explain(context: &Context, node: &Node) -> Result<(), Failure> {
 
 /// The state of Tox, and its description. Without a running client, the library is probed.
 pub(super) fn tox_status(context: &Context) -> Result<(ToxStatus, String), Failure> {
-    let mut status = context.read_only_node()?.daemon().chat_status().tox;
+    let node = context.read_only_node()?;
+    let mut status = node.daemon().chat_status().tox;
+    if node.home().is_tor_only()? {
+        let text =
+            "Tox is off in Tor-only mode, so messages travel in feeds and there are no calls";
+        return Ok((status, text.to_owned()));
+    }
     if status.state == ToxState::Off {
         match ourspace_tox::probe(&env::current_exe()?) {
             Some(version) => status.set_version(version),

@@ -1,0 +1,172 @@
+//! Builds a node's task from its configuration.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use libp2p::{Multiaddr, Swarm, core::upgrade::Version, identity::Keypair};
+use ourspace_protocol::machine::upkeep::Upkeep;
+use tokio::sync::mpsc;
+
+use super::{
+    Desk, Task, conn_limit,
+    gossip::Gossip,
+    ipfs::{self, Bootstrap},
+    onion::Onions,
+    peers::Peers,
+    queries::Queries,
+    ranges::Ranges,
+    reachability::Reach,
+};
+use crate::{
+    NodeError,
+    address::parse,
+    behaviour::{self, Behaviour, Sockets},
+    config::{Config, Switches},
+    handle::{Event, Node},
+    internet::Internet,
+    transport::{self, Kinds},
+};
+
+/// Commands that wait.
+const COMMANDS: usize = 256;
+/// Events that wait for the rest of the program.
+const EVENTS: usize = 1_024;
+/// An idle connection is closed after this.
+const IDLE: Duration = Duration::from_secs(60);
+
+impl Task {
+    /// Makes a node: sockets are opened, nothing is said yet. The first part is the handle,
+    /// the second one what it tells by itself.
+    ///
+    /// # Errors
+    /// [`NodeError`] when an address is malformed or cannot be listened on.
+    pub fn new(config: &Config) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
+        Self::with_internet(config, &Internet::default())
+    }
+
+    /// The same, for a node that joins IPFS, uses Tor or has more addresses.
+    ///
+    /// # Errors
+    /// As [`Task::new`].
+    pub fn with_internet(
+        config: &Config,
+        internet: &Internet,
+    ) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
+        if !internet.tor.as_ref().is_some_and(|tor| tor.only) {
+            return Self::build(config, internet);
+        }
+        let config = Config {
+            listen: Vec::new(),
+            switches: Switches::OFF,
+            ..config.clone()
+        };
+        let internet = Internet {
+            tor: internet.tor.clone(),
+            ..Internet::default()
+        };
+        Self::build(&config, &internet)
+    }
+
+    fn build(
+        config: &Config,
+        internet: &Internet,
+    ) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
+        let (swarm, desk) = swarm(config, internet)?;
+        let own = *swarm.local_peer_id();
+        let (commands, come) = mpsc::channel(COMMANDS);
+        let (events, told) = mpsc::channel(EVENTS);
+        let mut rng = behaviour::rng(&own);
+        let mut next_rng = || {
+            rng.roll();
+            rng.clone()
+        };
+        let mut task = Self {
+            swarm,
+            commands: come,
+            events,
+            clock: config.clock.clone(),
+            upkeep: Upkeep::new(behaviour::rng(&own)),
+            queries: Queries::new(config.budget.replicas.get(), next_rng()),
+            gossip: Gossip::new(next_rng()),
+            ipfs: ipfs::Side::new(config, bootstrap(internet)?, next_rng()),
+            peers: Peers::default(),
+            desk,
+        };
+        for address in addresses(&config.peers)? {
+            let (address, now) = (task.desk.reach.onions.dialable(address), task.now());
+            task.desk.reach.again.name(&address, now);
+            task.begin_with(address);
+        }
+        let bitswap = task.swarm.behaviour().bitswap.handle();
+        Ok((Node::new(commands, bitswap, &own), told, task))
+    }
+}
+
+/// The listening swarm, and the state that shares parts with its transport.
+fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, Desk), NodeError> {
+    let key = key(&config.seed)?;
+    let listen = addresses(&config.listen)?;
+    let kinds = Kinds::of(&listen);
+    let built = transport::build(&key, kinds, config, internet.tor.as_ref())?;
+    let sockets = match (built.tor.only, kinds.is_real()) {
+        (true, _) => Sockets::TorOnly,
+        (false, true) => Sockets::Own,
+        (false, false) => Sockets::None,
+    };
+    let behaviour = Behaviour::new(&key, built.relay, config, sockets)?;
+    let own = key.public().to_peer_id();
+    let mut swarm = Swarm::new(built.transport, behaviour, own, swarm_config());
+    for address in listen {
+        let listened = swarm.listen_on(address.clone());
+        listened.map_err(|error| NodeError::listen(address, &error))?;
+    }
+    for address in addresses(&internet.optional_listen)? {
+        if let Err(error) = swarm.listen_on(address.clone()) {
+            tracing::debug!("{}", NodeError::listen(address, &error));
+        }
+    }
+    let external = addresses(&internet.external_addresses)?;
+    let onions = Onions::new(built.tor);
+    let desk = Desk {
+        counts: BTreeMap::new(),
+        behind: Vec::new(),
+        reach: Reach::new(built.relayed, built.neighbours, external, onions),
+        house_at: 0,
+        sessions: BTreeMap::new(),
+        early: BTreeSet::new(),
+        ranges: Ranges::new(config.blocks.clone()),
+        unasked: Vec::new(),
+        leases: conn_limit::Leases::beside(config.budget.connections as usize),
+        memory: built.memory,
+    };
+    Ok((swarm, desk))
+}
+
+fn swarm_config() -> libp2p::swarm::Config {
+    libp2p::swarm::Config::with_tokio_executor()
+        .with_idle_connection_timeout(IDLE)
+        // The name of a stream's protocol and the first message on it go out together
+        // (decision 0020): a question takes one round trip, not two.
+        .with_substream_upgrade_protocol_override(Version::V1Lazy)
+        .with_max_negotiating_inbound_streams(64)
+}
+
+fn bootstrap(internet: &Internet) -> Result<Bootstrap, NodeError> {
+    // What was remembered helps, and is not needed.
+    let remembered = internet.remembered_ipfs_peers.iter();
+    Ok(Bootstrap::new(
+        addresses(&internet.ipfs_peers)?,
+        remembered.filter_map(|text| parse(text).ok()).collect(),
+        addresses(&internet.fallback_ipfs_peers)?,
+    ))
+}
+
+fn key(seed: &[u8; 32]) -> Result<Keypair, NodeError> {
+    Keypair::ed25519_from_bytes(*seed).map_err(|error| NodeError::Key(error.to_string()))
+}
+
+fn addresses(all: &[String]) -> Result<Vec<Multiaddr>, NodeError> {
+    all.iter().map(|address| parse(address)).collect()
+}

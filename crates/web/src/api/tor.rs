@@ -1,0 +1,49 @@
+//! Routes for Tor.
+
+use ourspace_node::tor::TorError;
+use serde::Deserialize;
+use tokio::runtime::Handle;
+
+use super::{
+    Asked, Route,
+    answer::{Answer, Problem},
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/tor"),
+        "Get Tor's status, its bootstrap progress and the feed's onion address.",
+        Some("tor"),
+        status,
+    ),
+    taking(
+        route(
+            ("PUT", "/tor"),
+            "Turn Tor on or off, now and for later runs. A Tor-only node refuses to turn it off.",
+            Some("tor"),
+            switch,
+        ),
+        "tor_switch",
+    ),
+];
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Switch {
+    enabled: bool,
+}
+
+fn status(asked: &Asked) -> Result<Answer, Problem> {
+    let node = &asked.app.node;
+    Answer::of(&node.tor(&Handle::current().block_on(node.daemon().connectivity()))?)
+}
+
+fn switch(asked: &Asked) -> Result<Answer, Problem> {
+    let Switch { enabled } = asked.object()?;
+    match asked.app.node.set_tor(enabled) {
+        Ok(()) => status(asked),
+        Err(error @ TorError::Only) => Err(Problem::refused(error)),
+        Err(error) => Err(Problem::failed(error)),
+    }
+}
