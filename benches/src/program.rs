@@ -114,18 +114,18 @@ impl Running {
         })
     }
 
-    /// The process ID of its Tox helper.
+    /// The process ID of its one helper, for Tox or Tor.
     ///
     /// # Errors
     /// If it has none.
-    pub fn tox_helper(&self) -> Result<u32> {
+    pub fn helper(&self) -> Result<u32> {
         let found = Command::new("pgrep")
             .args(["-P", &self.child.id().to_string()])
             .output()?;
         String::from_utf8(found.stdout)?
             .trim()
             .parse()
-            .context("it has no Tox helper")
+            .context("it has no helper")
     }
 
     /// CPU time of all its threads so far in seconds, by its own clock: ticks are too coarse.

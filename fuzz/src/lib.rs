@@ -116,6 +116,14 @@ pub const TARGETS: &[Target] = &[
         run: network::dnsaddr,
     },
     Target {
+        name: "onion",
+        run: network::onion,
+    },
+    Target {
+        name: "doh",
+        run: network::doh,
+    },
+    Target {
         name: "range",
         run: network::range,
     },

@@ -8,6 +8,7 @@ use ourspace_protocol::{
     link::{self, Link},
     machine::rows::{self, Room, Rows, Situation},
     message,
+    onion::Onion,
     time::MAX_MILLIS,
 };
 
@@ -82,6 +83,18 @@ pub fn dnsaddr(bytes: &[u8]) {
     for address in ourspace_p2p::external_addresses(&text, 4011).unwrap_or_default() {
         assert!(ourspace_p2p::check_address(&address).is_ok(), "{address}");
     }
+}
+
+/// A URL that may name an onion service.
+pub fn onion(bytes: &[u8]) {
+    if let Ok(Some(onion)) = Onion::of_url(&String::from_utf8_lossy(bytes)) {
+        assert_eq!(Onion::of_url(&onion.url()), Ok(Some(onion)));
+    }
+}
+
+/// The response of a DNS over HTTPS resolver.
+pub fn doh(bytes: &[u8]) {
+    assert!(ourspace_dns::doh_texts(bytes).unwrap_or_default().len() <= 32);
 }
 
 /// A request for a range of a block, or the response.

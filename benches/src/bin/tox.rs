@@ -96,7 +96,7 @@ impl User {
 
 /// The cost of Tox: the helper, and what its node uses beyond one that runs without.
 fn idle(with: &Running, without: &Running) -> Result<()> {
-    let helper = with.tox_helper()?;
+    let helper = with.helper()?;
     let cpu = || anyhow::Ok(cpu_of(helper)? + with.cpu()? - without.cpu()?);
     // The helper polls faster for 30 seconds after the last packet.
     thread::sleep(Duration::from_secs(40));

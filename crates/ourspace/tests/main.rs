@@ -10,6 +10,8 @@ mod observed;
 mod schema;
 mod served;
 mod support;
+mod tor;
+mod tor_settings;
 mod tox;
 
 // Tests. Modules named `peers_*` need third-party programs.
@@ -61,6 +63,9 @@ mod peers_payments_retries;
 mod peers_schemas;
 mod peers_site;
 mod peers_tips;
+mod peers_tor;
+mod peers_tor_limits;
+mod peers_tor_only;
 mod peers_tox;
 mod peers_tox_calls;
 mod returning;

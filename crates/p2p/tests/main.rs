@@ -13,3 +13,4 @@ mod full;
 mod net;
 mod peers_bitswap;
 mod sybils;
+mod tor_only;

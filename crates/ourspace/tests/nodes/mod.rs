@@ -45,16 +45,10 @@ impl Node {
     }
 
     pub(crate) fn start(&mut self) {
-        let arguments = [
-            "run",
-            "--local",
-            "--port",
-            "0",
-            "--node-port",
-            "0",
-            "--json",
-        ];
-        let mut command = self.place.command(&arguments);
+        let mut command = self.place.command(&["run", "--port", "0", "--json"]);
+        if self.place.host.is_none() {
+            command.args(["--local", "--node-port", "0"]);
+        }
         command.args(&self.place.run_options);
         let log = self.place.folder().join("node.log");
         let log = std::fs::File::options().create(true).append(true).open(log);
@@ -89,7 +83,7 @@ impl Node {
         }
     }
 
-    /// Sends a signal to its Tox helper.
+    /// Sends a signal to its helper process.
     pub(crate) fn signal_helper(&self, signal: &str) {
         let sent = Command::new("pkill")
             .args([signal, "-P", &self.pid()])

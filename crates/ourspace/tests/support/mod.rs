@@ -7,10 +7,11 @@ use std::{
     io::Write as _,
     path::{Path, PathBuf},
     process::{Command, Output, Stdio},
+    sync::Arc,
     thread,
 };
 
-use ourspace_testkit::prepared;
+use ourspace_testkit::{lab::Host, prepared};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -60,6 +61,8 @@ pub(crate) struct Place {
     pub(crate) env: Vec<(&'static str, String)>,
     /// Further options of its node.
     pub(crate) run_options: Vec<String>,
+    /// The lab host that it runs on, without `--local`.
+    pub(crate) host: Option<Arc<Host>>,
 }
 
 impl Place {
@@ -76,6 +79,7 @@ impl Place {
             program,
             env: Vec::new(),
             run_options: Vec::new(),
+            host: None,
         }
     }
 
@@ -122,8 +126,11 @@ impl Place {
             .env("OURSPACE_HOME", self.home())
             .env("OURSPACE_PASSWORD", PASSWORD)
             .env("OURSPACE_LOCAL", "1")
-            .envs(self.env.clone())
-            .stdin(Stdio::null());
+            .envs(self.env.clone());
+        if let Some(host) = &self.host {
+            command = host.moved(command.env_remove("OURSPACE_LOCAL"));
+        }
+        command.stdin(Stdio::null());
         command
     }
 

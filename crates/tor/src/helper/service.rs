@@ -103,10 +103,14 @@ fn config(key: &OnionKey) -> Result<OnionServiceConfig, String> {
 async fn watch_state(service: &RunningOnionService, reachable: &watch::Sender<Option<bool>>) {
     let mut events = service.status_events();
     while let Some(status) = events.next().await {
-        // arti says `Bootstrapping` during every routine upload, while the service stays reachable.
-        if status.state() != State::Bootstrapping {
-            reachable.send_replace(Some(status.state().is_fully_reachable()));
-        }
+        let published = match status.state() {
+            // arti says this during every routine upload, while the service stays reachable.
+            State::Bootstrapping => continue,
+            // Without a failure, this means that the consensus describes one time period only.
+            State::DegradedUnreachable => status.current_problem().is_none(),
+            state => state.is_fully_reachable(),
+        };
+        reachable.send_replace(Some(published));
     }
 }
 

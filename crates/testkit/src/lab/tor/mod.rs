@@ -18,7 +18,7 @@ use tempfile::TempDir;
 
 pub use self::process::StockTor;
 use self::relays::Relays;
-use super::{Host, LABS, space, space::Space};
+use super::{Host, LABS, Lab, Nat, Weather, space, space::Space};
 
 /// The hub's address on every link.
 const GATEWAY: &str = "12.0.0.1";
@@ -45,6 +45,9 @@ impl TorNetwork {
         let number = LABS.fetch_add(1, Ordering::Relaxed);
         let (hub, folder) = (Space::new(&format!("{number}-hub"))?, tempfile::tempdir()?);
         hub.within(|| fs::write("/proc/sys/net/ipv4/ip_forward", "1"))??;
+        for scope in ["all", "default"] {
+            hub.within(|| fs::write(format!("/proc/sys/net/ipv4/conf/{scope}/rp_filter"), "0"))??;
+        }
         hub.ip(&["addr", "add", GATEWAY, "dev", "lo"])?;
         let relays = Relays::start(&hub, folder.path())?;
         fs::write(folder.path().join("arti.toml"), relays.arti_config())?;
@@ -101,6 +104,27 @@ impl TorNetwork {
         }
         host.own.set_resolv_conf("nameserver 192.168.77.1\n")?;
         Ok(host)
+    }
+
+    /// Adds a host that reaches only the relays, over a link with `weather`. The link lasts as long
+    /// as the returned lab.
+    ///
+    /// # Errors
+    /// If `ip` fails.
+    pub fn distant_host(&self, weather: Weather) -> Result<(Host, Lab)> {
+        let at = self.hosts.fetch_add(1, Ordering::Relaxed) + 1;
+        let mut lab = Lab::new(weather)?;
+        lab.hosts = usize::from(at) - 1;
+        let host = lab.host(Nat::Open)?;
+        for (index, relay) in self.relays.addresses().enumerate() {
+            self.hub
+                .within(|| lab.link.plug(&format!("far{at}-{index}"), relay))??;
+        }
+        run(
+            &self.hub,
+            &format!("route add {} dev far{at}-0", host.address),
+        )?;
+        Ok((host, lab))
     }
 
     fn attach(&self, route: &str) -> Result<Host> {

@@ -10,6 +10,7 @@ use std::{
 };
 
 use anyhow::{Context as _, Result, ensure};
+use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
 use crate::lab::space::Space;
@@ -49,8 +50,7 @@ impl StockTor {
         );
         fs::write(path.join("torrc"), own + torrc)?;
         let mut tor = space.command("tor".as_ref());
-        tor.args(["--quiet", "--defaults-torrc", "/dev/null", "-f"])
-            .arg(path.join("torrc"));
+        tor.args(["--quiet", "-f"]).arg(path.join("torrc"));
         let child = tor
             .stdin(Stdio::null())
             .spawn()
@@ -97,6 +97,12 @@ impl StockTor {
 
     fn read(&self, name: impl AsRef<Path>) -> String {
         fs::read_to_string(self.folder.path().join(name)).unwrap_or_default()
+    }
+
+    /// Adds options, which replace earlier ones of the same name.
+    pub(super) fn reconfigure(&self, more: &str) -> Result<()> {
+        fs::write(self.folder.path().join("torrc"), self.read("torrc") + more)?;
+        Ok(kill_process(Pid::from_child(&self.child), Signal::HUP)?)
     }
 
     pub(super) fn consensus(&self) -> String {

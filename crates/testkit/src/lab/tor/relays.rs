@@ -36,19 +36,21 @@ ServerDNSDetectHijacking 0
 ServerDNSTestAddresses
 ";
 
-/// C tor makes an onion time period of 24 voting intervals in a test network, and arti reads it, in
-/// minutes, from `hsdir_interval`. They must agree.
+/// They vote every ten seconds, until a consensus lists every relay.
 const AUTHORITY: &str = "\
 AuthoritativeDirectory 1
 V3AuthoritativeDirectory 1
 TestingV3AuthInitialVotingInterval 5
 TestingV3AuthInitialVoteDelay 2
 TestingV3AuthInitialDistDelay 2
-V3AuthVotingInterval 20
+V3AuthVotingInterval 10
 V3AuthVoteDelay 2
 V3AuthDistDelay 2
-ConsensusParams hsdir_interval=8
 ";
+
+/// Then they vote hourly. In a test network, C tor makes an onion service's time period 24 voting
+/// intervals long. This makes it arti's one day, and keeps its end out of a test.
+const SETTLED: &str = "V3AuthVotingInterval 3600\n";
 
 /// A relay's address and fingerprints.
 #[derive(Clone, Debug)]
@@ -103,11 +105,7 @@ impl Relays {
             let own = identity.torrc(&resolver);
             processes.push(StockTor::start(hub, folder, &(torrc.clone() + &own))?);
         }
-        // Clients may ask any of them for the directory.
-        let is_complete =
-            |tor: &StockTor| tor.consensus().matches("\nr ").count() == usize::from(RELAYS);
-        let authorities = &processes[..AUTHORITIES.into()];
-        wait("a Tor consensus", || authorities.iter().all(is_complete))?;
+        settle(&processes)?;
         Ok(Self {
             identities,
             torrc,
@@ -118,6 +116,10 @@ impl Relays {
     /// The lines that make a `tor` use this network.
     pub(super) fn torrc(&self) -> &str {
         &self.torrc
+    }
+
+    pub(super) fn addresses(&self) -> impl Iterator<Item = Ipv4Addr> {
+        self.identities.iter().map(|one| one.address)
     }
 
     pub(super) fn bridge(&self) -> (String, Ipv4Addr) {
@@ -158,28 +160,42 @@ impl Identity {
     }
 }
 
+/// Waits until every relay has a consensus that lists them all and lasts an hour.
+fn settle(relays: &[StockTor]) -> Result<()> {
+    let is_complete = |text: &str| text.matches("\nr ").count() == usize::from(RELAYS);
+    wait("a Tor consensus", || is_complete(&relays[0].consensus()))?;
+    for authority in &relays[..AUTHORITIES.into()] {
+        authority.reconfigure(SETTLED)?;
+    }
+    let is_settled = |tor: &StockTor| {
+        let text = tor.consensus();
+        let minutes = |key| {
+            text.lines()
+                .find_map(|line| line.strip_prefix(key)?.split_once(':'))
+        };
+        let times = minutes("valid-after").zip(minutes("fresh-until"));
+        is_complete(&text) && times.is_some_and(|(from, until)| from.1 == until.1)
+    };
+    wait("a lasting Tor consensus", || relays.iter().all(is_settled))
+}
+
 /// Gives relay number `at` its address and its keys.
 fn keys(hub: &Space, at: u8) -> Result<(Identity, TempDir)> {
     let (address, name) = (Ipv4Addr::new(12, at, 0, 1), format!("relay{at}"));
     hub.ip(&["addr", "add", &address.to_string(), "dev", "lo"])?;
     let folder = data_folder()?;
     let mut tor = hub.command("tor".as_ref());
-    tor.args([
-        "--quiet",
-        "--defaults-torrc",
-        "/dev/null",
-        "-f",
-        "/dev/null",
-    ])
-    .args([
-        "--list-fingerprint",
-        "--Nickname",
-        &name,
-        "--ORPort",
-        "9001",
-    ])
-    .arg("--DataDirectory")
-    .arg(folder.path());
+    tor.args(["--quiet", "--ignore-missing-torrc", "-f"])
+        .arg(folder.path().join("torrc"))
+        .args([
+            "--list-fingerprint",
+            "--Nickname",
+            &name,
+            "--SocksPort",
+            "0",
+        ])
+        .args(["--ORPort", &format!("{address}:9001"), "--DataDirectory"])
+        .arg(folder.path());
     output(&mut tor)?;
     let field = |file: &str, before: &str| -> Result<String> {
         let text = fs::read_to_string(folder.path().join(file))?;

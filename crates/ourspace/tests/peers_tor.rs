@@ -1,0 +1,162 @@
+//! Onion services, on a private network of Debian's tor.
+
+use std::{collections::BTreeSet, fs, sync::Arc};
+
+use ourspace_testkit::lab::{Dns, Host, TorNetwork};
+use serde_json::json;
+
+use crate::{
+    chain::{list, text},
+    nodes::{Node, sound},
+    support::{Done, Place},
+    tor::{
+        NOBODY, Web, arrives, curl, host, link, locations, on, online, ordinary, soon, status,
+        tor_only,
+    },
+};
+
+#[test]
+fn stock_tor_reads_our_feed_across_restarts_and_we_read_a_stock_onion() {
+    let network = TorNetwork::start().unwrap();
+    let dns = Dns::start(network.host().unwrap(), &[]).unwrap();
+    let stock = network.host().unwrap();
+    let service = [
+        "HiddenServicePort 80 127.0.0.1:8080",
+        "HiddenServiceExportCircuitID haproxy",
+    ];
+    let tor = network.stock_client(&stock, &service).unwrap();
+    let mut ada = ordinary(&network, &["--tor"]);
+    ada.post(&["Hello from an onion"]);
+    ada.place.run(&["backup", "ada.backup"]).ok();
+    let url = online(&ada);
+    soon("the location", || locations(&ada) == json!([url]));
+    let page = curl(&stock, &url);
+    assert!(page.ok().contains("Hello from an onion") && !page.out.contains("<script"));
+    assert!(newsboat(&stock, &ada.place, &url).contains("1 unread"));
+
+    // The helper's death does not end the node, and the service comes back.
+    ada.signal_helper("-KILL");
+    soon("the failure", || status(&ada.place)["problem"] == "stopped");
+    ada.post(&["Still here"]);
+    assert_eq!(online(&ada), url);
+    ada.kill();
+    dns.serve(host(&ada.place)).unwrap();
+    ada.start();
+    assert_eq!(online(&ada), url);
+    assert!(
+        curl(&stock, &format!("{url}feed.xml"))
+            .ok()
+            .contains("Still here")
+    );
+
+    follow_stock_onion(&ada, &mut Web::start(&stock, ""), &tor.onion().unwrap());
+    ada.place.run(&["name", "check", "control.example"]);
+    let asked = dns.queries(host(&ada.place)).unwrap().join(" ");
+    assert!(
+        asked.contains("control.example") && !asked.contains("onion"),
+        "{asked}"
+    );
+
+    ada.place.run(&["tor", "off"]).ok();
+    soon("the location's removal", || {
+        locations(&ada).get(0).is_none()
+    });
+    assert!(!link(&ada).contains("onion"));
+    let mut restored = on(Place::empty(), &network, &Arc::new(network.host().unwrap()));
+    let backup = ada.place.folder().join("ada.backup");
+    restored.run(&["restore", backup.to_str().unwrap()]).ok();
+    restored.run_options = ada.place.run_options.clone();
+    let restored = Node::of(restored);
+    assert_eq!(online(&restored), url);
+    let reader = network.host().unwrap();
+    let _tor = network.stock_client(&reader, &[]).unwrap();
+    assert!(curl(&reader, &url).ok().contains("Hello from an onion"));
+}
+
+/// What newsboat says of a feed that it loads through tor.
+fn newsboat(host: &Host, place: &Place, url: &str) -> String {
+    let config = "use-proxy yes\nproxy-type socks5h\nproxy 127.0.0.1:9050\n";
+    fs::write(place.folder().join("config"), config).unwrap();
+    fs::write(place.folder().join("urls"), format!("{url}feed.xml\n")).unwrap();
+    let mut reader = host.command("newsboat");
+    reader.args([
+        "-C",
+        "config",
+        "-u",
+        "urls",
+        "-c",
+        "cache",
+        "-x",
+        "reload",
+        "print-unread",
+    ]);
+    reader
+        .current_dir(place.folder())
+        .env("HOME", place.folder());
+    Done::of(&reader.output().unwrap()).ok().to_owned()
+}
+
+/// Follows one stock service under two host names, and one that does not exist.
+fn follow_stock_onion(node: &Node, web: &mut Web, onion: &str) {
+    for name in [onion.to_uppercase(), format!("www.{onion}")] {
+        let followed = node.place.json(&["follow", &format!("{name}/feed.xml")]);
+        arrives(node, text(&followed["account"]), "From the blog");
+    }
+    let requests = web.requests();
+    let circuits: BTreeSet<&str> = requests.iter().map(|one| text(&one["from"])).collect();
+    assert_eq!(circuits.len(), 2, "each host has its own: {requests:?}");
+    node.place.run(&["follow", NOBODY]).ok();
+    soon("the error", || {
+        let follows = node.place.run(&["follows"]);
+        follows
+            .ok()
+            .contains("the onion service is offline or does not exist")
+    });
+}
+
+#[test]
+fn nodes_follow_resolve_push_notify_and_mirror_through_onion_addresses() {
+    let network = TorNetwork::start().unwrap();
+    let [mut ada, bea, cat] = [(); 3].map(|()| Node::of(tor_only(&network)));
+    fs::write(ada.place.folder().join("a.wav"), sound(1)).unwrap();
+    let first = ada.post(&["With sound", "--media", "a.wav"]);
+    let url = online(&ada);
+    online(&bea);
+    assert_eq!(status(&bea.place)["waiting"], true);
+    bea.place.run(&["follow", &link(&ada)]).ok();
+    arrives(&bea, &ada.account, "With sound");
+    soon("the media", || {
+        bea.place.json(&["mirror"])["accounts"][0]["media_files_here"] == 1
+    });
+    soon("a peer", || status(&bea.place)["waiting"] == false);
+    ada.post(&["Pushed"]);
+    arrives(&bea, &ada.account, "Pushed");
+
+    let target = format!("ourspace:{}/{first}", ada.account);
+    bea.post(&["A reply", "--reply-to", &target]);
+    soon("the notice", || {
+        ada.unread().iter().any(|one| one["reason"] == "reply")
+    });
+
+    // Cat knows only Bea, and finds Ada's record and feed while Ada is off.
+    ada.stop();
+    cat.place.run(&["peers", "--dial", &bea.listen]).ok();
+    let resolved = cat.place.json(&["resolve", &ada.account]);
+    assert_eq!(resolved["locations"], json!([url]));
+    cat.place.run(&["follow", &ada.account]).ok();
+    arrives(&cat, &ada.account, "With sound");
+
+    ada.start();
+    ada.post(&["Back again"]);
+    for node in [&bea, &cat] {
+        arrives(node, &ada.account, "Back again");
+        let peers = node.place.json(&["peers"]);
+        assert!(
+            !list(&peers["peers"]).is_empty() && !peers.to_string().contains("/ip"),
+            "{peers}"
+        );
+    }
+    for node in [&ada, &bea, &cat] {
+        assert_eq!(host(&node.place).leaked().unwrap(), 0);
+    }
+}

@@ -1,0 +1,235 @@
+//! Tor's switches and errors, without a Tor network.
+
+use std::{
+    fs,
+    io::{BufRead as _, BufReader},
+    os::unix::fs::PermissionsExt as _,
+    process::{Command, Stdio},
+};
+
+use serde_json::{Value, json};
+
+use crate::{
+    chain::{STRANGER, text},
+    nodes::{Node, until},
+    schema,
+    served::{Guest, Program, after},
+    support::{PASSWORD, Place},
+    tor::{NOBODY, link, locations, status},
+};
+
+/// A network whose only relay is a closed port on this computer.
+const DEAD_NETWORK: &str = "[tor_network]
+authorities = { v3idents = ['0000000000000000000000000000000000000001'], uploads = [], downloads = [], votes = [] }
+fallback_caches = [{ rsa_identity = '0000000000000000000000000000000000000002', ed_identity = 'AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE', orports = ['127.0.0.1:9'] }]
+";
+
+fn configured(mut place: Place, config: &str) -> Place {
+    let path = place.folder().join("arti.toml");
+    fs::write(&path, config).unwrap();
+    place
+        .env
+        .push(("OURSPACE_TOR_CONFIG", path.display().to_string()));
+    place
+}
+
+fn tor_only() -> Place {
+    let place = Place::empty();
+    place.run(&["init", "--yes", "--tor-only"]).ok();
+    place
+}
+
+fn problem(node: &Node, expected: &str) -> String {
+    until(expected, || status(&node.place)["problem"] == expected);
+    node.place.run(&["tor"]).ok().to_owned()
+}
+
+fn helpers(node: &Node) -> usize {
+    let found = Command::new("pgrep")
+        .args(["-P", &node.pid(), "-f", "tor-helper"])
+        .output();
+    found
+        .unwrap()
+        .stdout
+        .iter()
+        .filter(|byte| **byte == b'\n')
+        .count()
+}
+
+#[test]
+fn the_switch_starts_a_helper_and_adds_the_address_to_the_record() {
+    let mut node = Node::of(configured(Place::new(), DEAD_NETWORK));
+    node.place
+        .run(&["profile", "--at", "https://ada.example/"])
+        .ok();
+    assert_eq!(
+        (helpers(&node), &status(&node.place)["state"]),
+        (0, &json!("off"))
+    );
+    let guest = Guest::enter(&node.app);
+    assert_eq!(guest.send("/network/tor", &[("on", "1")]).status, 303);
+    let url = text(&status(&node.place)["url"]).to_owned();
+    until("the location", || {
+        locations(&node) == json!(["https://ada.example/", url])
+    });
+    assert!(link(&node).ends_with(".onion"));
+    assert!(!text(&node.place.json(&["invite", "--no-onion"])["link"]).contains("onion"));
+    assert!(problem(&node, "network").contains("The Tor network cannot be reached"));
+    let page = guest.get("/network");
+    assert!(page.text().contains(&url) && page.text().contains("cannot be reached"));
+    assert_eq!(page.headers["x-dns-prefetch-control"], "off");
+    assert_eq!(helpers(&node), 1);
+
+    node.kill();
+    node.start();
+    let guest = Guest::enter(&node.app);
+    let program = Program::new(&guest, &[("name", "test"), ("writes", "1")]);
+    assert_eq!(program.json("GET /api/v1/tor", "", "")["url"], url);
+    let json = "Content-Type: application/json\r\n";
+    let off = program.json("PUT /api/v1/tor", json, r#"{"enabled":false}"#);
+    schema::holds("tor", &off);
+    assert_eq!((&off["state"], &off["url"]), (&json!("off"), &Value::Null));
+    until("the removal", || {
+        locations(&node) == json!(["https://ada.example/"])
+    });
+    until("the helper's exit", || helpers(&node) == 0);
+}
+
+#[test]
+fn a_helper_that_cannot_start_says_why_and_recovers() {
+    let place = configured(tor_only(), "");
+    let (config, state) = (place.folder().join("arti.toml"), place.home().join("tor"));
+    let node = Node::of(place);
+    assert!(problem(&node, "local").contains("not started in local mode"));
+    fs::write(&config, "[bridge]\n").unwrap();
+    assert!(problem(&node, "config").contains("arti.toml: unknown setting `bridge`"));
+    fs::create_dir_all(state.join("state")).unwrap();
+    fs::set_permissions(state.join("state"), fs::Permissions::from_mode(0o777)).unwrap();
+    fs::write(&config, DEAD_NETWORK).unwrap();
+    let said = problem(&node, "permissions");
+    assert!(
+        said.contains("chmod") && said.contains(state.to_str().unwrap()),
+        "{said}"
+    );
+    node.post(&["The node still works"]);
+    fs::set_permissions(state.join("state"), fs::Permissions::from_mode(0o700)).unwrap();
+    until("the restart", || {
+        status(&node.place)["state"] == "connecting"
+    });
+}
+
+#[test]
+fn malformed_onion_addresses_are_refused_and_valid_ones_ask_for_tor() {
+    let node = Node::new();
+    let mistyped = NOBODY.replacen("pg6", "pg7", 1);
+    let peer = format!("/onion3/{}:4011", mistyped.trim_end_matches(".onion"));
+    for (arguments, why) in [
+        (vec!["follow", "abcdefghijklmnop.onion"], "version 2"),
+        (vec!["follow", "http://short.onion/feed.xml"], "56 letters"),
+        (vec!["follow", &mistyped], "checksum"),
+        (
+            vec!["follow", &format!("ourspace:{STRANGER}?onion={mistyped}")],
+            "onion address",
+        ),
+        (
+            vec!["resolve", STRANGER, "--at", &format!("http://{mistyped}/")],
+            "checksum",
+        ),
+        (vec!["peers", "--dial", &peer], "checksum"),
+        (
+            vec!["peers", "--dial", &format!("/dns/{NOBODY}/tcp/4011")],
+            "/onion3/",
+        ),
+    ] {
+        let done = node.place.run(&arguments);
+        assert!(done.refused(2).contains(why), "{arguments:?}: {}", done.err);
+    }
+    assert!(
+        node.place
+            .run(&["follow", NOBODY])
+            .ok()
+            .contains("ourspace tor on")
+    );
+    until("the error", || {
+        node.place.run(&["follows"]).ok().contains("need Tor")
+    });
+}
+
+#[test]
+fn tor_only_mode_cannot_be_switched_off_or_lost() {
+    let place = tor_only();
+    assert!(place.run(&["tor", "off"]).refused(1).contains("Tor-only"));
+    for option in ["--external-address=11.0.0.1", "--dht-node=127.0.0.1:1"] {
+        assert!(
+            place
+                .run(&["run", "--local", "--port=0", option])
+                .refused(2)
+                .contains("Tor-only")
+        );
+    }
+    let located = place.run(&["profile", "--at", "https://ada.example/"]);
+    assert!(located.refused(1).contains("only onion addresses"));
+
+    place.run(&["backup", "backup"]).ok();
+    let restored = Place::empty();
+    restored
+        .run(&["restore", place.folder().join("backup").to_str().unwrap()])
+        .ok();
+    assert_eq!(status(&restored)["only"], true);
+
+    let linked = Place::empty();
+    let code = linked.json(&["device", "join"]);
+    let added = place.json(&["device", "add", text(&code["code"]), "--yes"]);
+    schema::holds("device-add", &added);
+    linked
+        .run(&["device", "join", "--answer", text(&added["answer"])])
+        .ok();
+    assert_eq!(status(&linked)["only"], true);
+    assert_eq!(status(&Place::new())["only"], false);
+}
+
+#[test]
+fn tor_only_is_a_choice_at_the_first_run() {
+    let place = Place::empty();
+    let mut run = place.command(&["run", "--local", "--port", "0", "--json"]);
+    let mut child = Ended(
+        run.stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .spawn()
+            .unwrap(),
+    );
+    let mut lines = BufReader::new(child.0.stdout.take().unwrap()).lines();
+    let mut next = || serde_json::from_str::<Value>(&lines.next().unwrap().unwrap()).unwrap();
+    let guest = Guest::enter(text(&next()["app"]));
+    let again = guest.upload("/words", &[("tor_only", b"1"), ("password", b"")]);
+    assert!(
+        again
+            .text()
+            .contains(r#"name="tor_only" value="1" checked"#),
+        "{}",
+        again.text()
+    );
+    guest.upload(
+        "/words",
+        &[("tor_only", b"1"), ("password", PASSWORD.as_bytes())],
+    );
+    let words = guest.page("/words");
+    let account = after(&words, "name=\"account\" value=\"");
+    assert_eq!(guest.send("/made", &[("account", account)]).status, 303);
+    let started = next();
+    schema::holds("serve", &started);
+    assert!(text(&started["listen"][0]).starts_with("/onion3/") && started["listen"][1].is_null());
+    let timeline = guest.page("/");
+    assert!(timeline.contains("This account is Tor-only") && !timeline.contains("/look"));
+    assert!(!guest.page("/network").contains("action=\"/network/"));
+}
+
+/// A process that ends with the test.
+struct Ended(std::process::Child);
+
+impl Drop for Ended {
+    fn drop(&mut self) {
+        self.0.kill().unwrap();
+        self.0.wait().unwrap();
+    }
+}
