@@ -259,8 +259,8 @@ fn posts(bench: &Bench) -> Result<()> {
     );
     let (author, follower) = (ada.start(&["--tor"])?, bea.start(&["--tor"])?);
     bea.json(&["follow", &ada.account, "--at", &ada.onion()?])?;
-    let peers = bea.wait("peers", "/peers/0/round_trip_ms", Value::is_number)?;
-    let round_trip = peers["peers"][0]["round_trip_ms"]
+    let peers = bea.wait("peers", "/0/round_trip_ms", Value::is_number)?;
+    let round_trip = peers[0]["round_trip_ms"]
         .as_f64()
         .context("no round trip")?;
     thread::sleep(Duration::from_secs(5));

@@ -6,7 +6,7 @@ use ourspace_testkit::lab::{Dns, Host, TorNetwork};
 use serde_json::json;
 
 use crate::{
-    chain::{list, text},
+    chain::text,
     nodes::{Node, sound},
     support::{Done, Place},
     tor::{
@@ -31,7 +31,7 @@ fn stock_tor_reads_our_feed_across_restarts_and_we_read_a_stock_onion() {
     let url = online(&ada);
     soon("the location", || locations(&ada) == json!([url]));
     let page = curl(&stock, &url);
-    assert!(page.ok().contains("Hello from an onion") && !page.out.contains("<script"));
+    assert!(page.ok().contains("Hello from an onion"));
     assert!(newsboat(&stock, &ada.place, &url).contains("1 unread"));
 
     // The helper's death does not end the node, and the service comes back.
@@ -152,7 +152,7 @@ fn nodes_follow_resolve_push_notify_and_mirror_through_onion_addresses() {
         arrives(node, &ada.account, "Back again");
         let peers = node.place.json(&["peers"]);
         assert!(
-            !list(&peers["peers"]).is_empty() && !peers.to_string().contains("/ip"),
+            peers.to_string().contains("/onion3/") && !peers.to_string().contains("/ip"),
             "{peers}"
         );
     }

@@ -77,6 +77,8 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         &[
             "arti-client",
             "tor-cell",
+            "tor-chanmgr",
+            "tor-guardmgr",
             "tor-hsservice",
             "tor-llcrypto",
             "tor-proto",

@@ -1,5 +1,6 @@
 //! The helper process, which runs arti.
 
+mod clock;
 mod config;
 mod dial;
 mod pump;
@@ -15,6 +16,7 @@ use tokio::{
     net::UnixListener,
     sync::watch,
 };
+use tor_guardmgr::GuardMgrConfig as _;
 use tor_rtcompat::PreferredRuntime;
 
 use crate::wire::{self, DIAL_SOCKET, Launch};
@@ -57,8 +59,9 @@ async fn serve() -> io::Result<()> {
 /// Runs until Tor fails, or (`None`) until the parent no longer reads its status.
 async fn work(launch: &Launch) -> Result<(), Option<TorStatus>> {
     let failed = |error: arti_client::Error| status::of_error(&error, &launch.state);
+    let config = config::load(launch)?;
     let client = TorClient::builder()
-        .config(config::load(launch)?)
+        .config(config.clone())
         .bootstrap_behavior(BootstrapBehavior::Manual)
         .create_unbootstrapped_async()
         .await
@@ -72,6 +75,9 @@ async fn work(launch: &Launch) -> Result<(), Option<TorStatus>> {
     let (status, changes) = watch::channel(status::starting());
     let (reachable, service_state) = watch::channel(None);
     tokio::spawn(dial::serve(listener, Arc::clone(&client), changes));
+    let bridges = config.bridges_enabled();
+    let (evidence, wrong_clock) = watch::channel(None);
+    tokio::spawn(clock::watch(Arc::clone(&client), config, evidence));
     let bootstrap = async {
         client.bootstrap().await.map_err(failed)?;
         let Some(key) = &launch.key else {
@@ -86,7 +92,7 @@ async fn work(launch: &Launch) -> Result<(), Option<TorStatus>> {
     };
     tokio::select! {
         result = bootstrap => result.map_err(Some),
-        _ = status::report(&client, service_state, &status) => Err(None),
+        _ = status::report((&client, bridges), service_state, wrong_clock, &status) => Err(None),
     }
 }
 

@@ -19,6 +19,8 @@ use crate::wire::{self, HEARTBEAT};
 /// Without a connection to any relay for this long, the network counts as unreachable. arti goes
 /// on trying, but would take minutes to say so.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// The same with bridges, whose transports may need that long to connect.
+const BRIDGE_TIMEOUT: Duration = Duration::from_secs(60);
 /// arti's progress, in percent, once it has a working connection.
 const CONNECTED: u8 = 15;
 /// The longest detail, in characters.
@@ -34,22 +36,32 @@ pub(super) fn starting() -> TorStatus {
 /// Writes the status to standard output until that fails. `reachable` is `None` before the first
 /// bootstrap has ended, and then says whether the onion service, if any, is published.
 pub(super) async fn report(
-    client: &Client,
+    (client, bridges): (&Client, bool),
     mut reachable: watch::Receiver<Option<bool>>,
+    mut wrong_clock: watch::Receiver<Option<String>>,
     status: &watch::Sender<TorStatus>,
 ) -> io::Result<()> {
     let (mut events, mut output) = (client.bootstrap_events(), tokio::io::stdout());
     let started = Instant::now();
+    let timeout = if bridges {
+        BRIDGE_TIMEOUT
+    } else {
+        CONNECT_TIMEOUT
+    };
     loop {
-        let overdue = started.elapsed() >= CONNECT_TIMEOUT;
-        let new = current(&client.bootstrap_status(), *reachable.borrow(), overdue);
+        let overdue = started.elapsed() >= timeout;
+        let mut new = current(&client.bootstrap_status(), *reachable.borrow(), overdue);
+        if let Some(evidence) = wrong_clock.borrow().clone().filter(|_| !new.is_ready()) {
+            (new.problem, new.detail) = (Some(TorProblem::Clock), Some(evidence));
+        }
         wire::write(&mut output, &new).await?;
         status.send_replace(new);
-        let wait = CONNECT_TIMEOUT.checked_sub(started.elapsed());
+        let wait = timeout.checked_sub(started.elapsed());
         tokio::select! {
             Some(_) = events.next() => {}
+            Ok(()) = wrong_clock.changed() => {}
             Ok(()) = reachable.changed() => {}
-            () = sleep(wait.unwrap_or(HEARTBEAT)) => {}
+            () = sleep(wait.unwrap_or(HEARTBEAT).min(HEARTBEAT)) => {}
         }
     }
 }
