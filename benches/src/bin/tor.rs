@@ -219,8 +219,7 @@ fn request(host: &Host, node: &Running, line: &str, body: &str) -> Result<BufRea
     let link = node.app.trim_start_matches("http://");
     let (app, enter) = link.split_once('/').context("no link")?;
     let send = |line: &str, cookie: &str, body: &str| -> Result<_> {
-        let mut stream = host.within(|| TcpStream::connect(app))??;
-        stream.set_read_timeout(Some(Duration::from_secs(60)))?;
+        let mut stream = host.connect(app)?;
         let request = format!(
             "{line} HTTP/1.1\r\nHost: {app}\r\nCookie: {cookie}\r\nSec-Fetch-Site: same-origin\r\n\
              Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",

@@ -6,7 +6,6 @@ use std::{
     net::TcpStream,
     process::Command,
     thread,
-    time::Duration,
 };
 
 use ourspace_testkit::lab::{Host, TorNetwork};
@@ -18,13 +17,7 @@ use crate::{
 
 /// Opens a stream through the stock tor's SOCKS port. Each `user` gets its own circuit.
 fn socks(host: &Host, user: u8, onion: &str) -> Option<TcpStream> {
-    let mut stream = host
-        .within(|| TcpStream::connect("127.0.0.1:9050"))
-        .unwrap()
-        .unwrap();
-    stream
-        .set_read_timeout(Some(Duration::from_secs(60)))
-        .unwrap();
+    let mut stream = host.connect("127.0.0.1:9050").unwrap();
     let user = format!("user{user}");
     let request = [
         &[4, 1, 0, 80, 0, 0, 0, 1],

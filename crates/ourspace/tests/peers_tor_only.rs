@@ -211,6 +211,7 @@ fn tor_only_and_ordinary_users_follow_each_other_through_one_reachable_node() {
 
     hidden.place.run(&["follow", &open.account]).ok();
     arrives(&hidden, &open.account, "From the open internet");
+    follow_behind_a_firewall(&hidden, &network, &public);
     let address = host(&hidden.place).address().to_string();
     for node in [&public, &open] {
         let peers = node.place.json(&["peers"]).to_string();
@@ -221,4 +222,24 @@ fn tor_only_and_ordinary_users_follow_each_other_through_one_reachable_node() {
     }
     assert!(!link(&hidden).contains("/ip4/"));
     assert_eq!(host(&hidden.place).leaked().unwrap(), 0);
+}
+
+/// The author's link leads through the public node's relay, which is reached through an exit.
+fn follow_behind_a_firewall(hidden: &Node, network: &TorNetwork, public: &Node) {
+    let walled = ordinary(network, &[]);
+    let rules = "add table ip wall; add chain ip wall in { type filter hook input priority 0; }; \
+                 add rule ip wall in iifname wan ct state new drop";
+    assert!(
+        host(&walled.place)
+            .command("nft")
+            .arg(rules)
+            .status()
+            .unwrap()
+            .success()
+    );
+    walled.post(&["From behind a firewall"]);
+    walled.dial(public);
+    soon("a relayed link", || link(&walled).contains("/p2p-circuit/"));
+    hidden.place.run(&["follow", &link(&walled)]).ok();
+    arrives(hidden, &walled.account, "From behind a firewall");
 }

@@ -26,6 +26,8 @@ fn links() {
         assert_eq!(link.account.to_string(), case["account"], "{case}");
         let peers: Vec<&str> = link.peers().iter().map(Address::as_str).collect();
         assert_eq!(Value::from(peers), case["peers"], "{case}");
+        let onion = link.onion().map(|onion| onion.to_string());
+        assert_eq!(Value::from(onion), case["onion"], "{case}");
         let written = case["written"].as_str().unwrap_or(text.trim());
         assert_eq!(link.to_string(), written, "{case}");
     }

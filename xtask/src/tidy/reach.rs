@@ -13,6 +13,9 @@ const NET: &str = "crates/ourspace/src/net.rs";
 /// A process of its own, whose C library opens sockets regardless of the seam.
 const TOX_HELPER: &str = "crates/tox/src/helper.rs";
 
+/// The Tor adapter, whose two processes talk over Unix sockets. It may open no other kind.
+const TOR: &str = "crates/tor/src/";
+
 /// Types whose functions open sockets. To be handed one that `Net` opened is fine, so the
 /// names alone are; a function of theirs, or another name for them, is not.
 const SOCKETS: [&str; 7] = [
@@ -63,14 +66,16 @@ pub(super) fn check(source: &Source) -> Complaints {
     let mentions = paths::of_file(&source.file);
     let complain = |mention: &Mention| {
         let what = mention.path.join("::");
-        let why =
-            if ![NET, TOX_HELPER].contains(&source.path.as_str()) && opens_sockets(&mention.path) {
-                format!("opens sockets, which only {NET} does")
-            } else if pure && reaches_outside(&mention.path) {
-                "reaches outside, which the protocol does not".to_owned()
-            } else {
-                return None;
-            };
+        let is_unix = mention.path.iter().any(|name| name.starts_with("Unix"));
+        let allowed = [NET, TOX_HELPER].contains(&source.path.as_str())
+            || is_unix && source.path.starts_with(TOR);
+        let why = if !allowed && opens_sockets(&mention.path) {
+            format!("opens sockets, which only {NET} does")
+        } else if pure && reaches_outside(&mention.path) {
+            "reaches outside, which the protocol does not".to_owned()
+        } else {
+            return None;
+        };
         Some(format!("{}:{}: {what} {why}", source.path, mention.line))
     };
     mentions.iter().filter_map(complain).collect()

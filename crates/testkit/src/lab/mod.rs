@@ -15,9 +15,10 @@ mod tor;
 
 use std::{
     ffi::OsStr,
-    net::Ipv4Addr,
+    net::{Ipv4Addr, TcpStream},
     process::Command,
     sync::atomic::{AtomicU32, Ordering},
+    time::Duration,
 };
 
 use anyhow::{Context as _, Result, ensure};
@@ -212,6 +213,16 @@ impl Host {
             moved.current_dir(folder);
         }
         moved
+    }
+
+    /// Connects from this host to `IP:PORT`. Reads time out after a minute.
+    ///
+    /// # Errors
+    /// When the connection fails.
+    pub fn connect(&self, address: &str) -> Result<TcpStream> {
+        let stream = self.within(|| TcpStream::connect(address))??;
+        stream.set_read_timeout(Some(Duration::from_secs(60)))?;
+        Ok(stream)
     }
 
     /// Does something on a thread that is on this host: sockets that are opened stay there.
