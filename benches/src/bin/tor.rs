@@ -258,10 +258,9 @@ fn posts(bench: &Bench) -> Result<()> {
     );
     let (author, follower) = (ada.start(&["--tor"])?, bea.start(&["--tor"])?);
     bea.json(&["follow", &ada.account, "--at", &ada.onion()?])?;
-    let peers = bea.wait("peers", "/0/round_trip_ms", Value::is_number)?;
-    let round_trip = peers[0]["round_trip_ms"]
-        .as_f64()
-        .context("no round trip")?;
+    bea.wait("peers", "/0/ourspace", |speaks| speaks == true)?;
+    // Both delayed links, both ways. The relays only add to it.
+    let round_trip = 4e3 * DELAY.as_secs_f64();
     thread::sleep(Duration::from_secs(5));
     let mut times = Vec::new();
     for at in 0..POSTS {
@@ -279,7 +278,7 @@ fn posts(bench: &Bench) -> Result<()> {
     }
     let (time, goal) = (median(times), Some(Goal::AtMost(1.5)));
     line("a post to a follower", time, "ms", None);
-    line("the circuit's round trip", round_trip, "ms", None);
+    line("the circuit's round trip, at least", round_trip, "ms", None);
     line("their ratio", time / round_trip, "round trips", goal);
     Ok(())
 }

@@ -22,7 +22,7 @@ pub enum IdentityError {
     Device(#[from] device::DeviceError),
     /// The device key is gone.
     #[error(
-        "cannot publish because the device key {} is missing; restore a backup (`ourspace --home DIR restore FILE`), or set up a new data directory with your recovery phrase (`ourspace --home DIR init --mnemonic -`) or by linking it from another device (`ourspace --home DIR device join`)",
+        "cannot publish because the device key {} is missing; restore a backup (`ourspace --home DIR restore FILE`), or set up a new data directory with your recovery phrase (`ourspace --home DIR init --mnemonic -`) or by linking it from another device (`ourspace --home DIR device join`); for a Tor-only account, add --tor-only to `init`",
         .0.display()
     )]
     NoDeviceKey(PathBuf),

@@ -20,6 +20,9 @@ const SECRET: &str = "tor.secret";
 /// The location that this home has added to the record.
 const LOCATION: &str = "tor.location";
 
+/// The peers that a Tor-only node has met.
+const PEERS: &str = "tor.peers";
+
 /// Tor could not be switched.
 #[derive(Debug, thiserror::Error)]
 pub enum TorError {
@@ -165,6 +168,28 @@ pub fn onions_of(home: &Home, account: Account) -> Result<Vec<Onion>, StoreError
     let own: Option<String> = reader.setting(LOCATION)?;
     all.retain(|url| Some(url) != own.as_ref());
     Ok(Onion::among(&all))
+}
+
+/// The addresses that [`save_peers`] has stored.
+///
+/// # Errors
+/// [`StoreError`].
+pub fn saved_peers(home: &Home) -> Result<Vec<String>, StoreError> {
+    Ok(home.store().read()?.setting(PEERS)?.unwrap_or_default())
+}
+
+/// Stores a Tor-only home's peers where backups have them. It cannot search public DHTs, so after a
+/// restore it would otherwise know nobody.
+///
+/// # Errors
+/// [`StoreError`].
+pub fn save_peers(home: &Home, mut peers: Vec<String>) -> Result<(), StoreError> {
+    peers.sort();
+    if peers.is_empty() || saved_peers(home)? == peers {
+        return Ok(());
+    }
+    home.store()
+        .write(|writer| writer.put_setting(PEERS, &peers))
 }
 
 /// Makes the web feeds that have failed, and depend on Tor, due again.

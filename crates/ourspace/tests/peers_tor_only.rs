@@ -222,6 +222,25 @@ fn tor_only_and_ordinary_users_follow_each_other_through_one_reachable_node() {
     }
     assert!(!link(&hidden).contains("/ip4/"));
     assert_eq!(host(&hidden.place).leaked().unwrap(), 0);
+    reconnects_after_a_restore(hidden, &network);
+}
+
+/// Its peers have no Tor and cannot dial it, so it must know them from the backup.
+fn reconnects_after_a_restore(mut node: Node, network: &TorNetwork) {
+    node.stop();
+    node.place.run(&["backup", "backup"]).ok();
+    let place = on(Place::empty(), network, node.place.host.as_ref().unwrap());
+    place
+        .run(&[
+            "restore",
+            node.place.folder().join("backup").to_str().unwrap(),
+        ])
+        .ok();
+    let restored = Node::of(place);
+    soon("a relay after the restore", || {
+        status(&restored.place)["relayed"] == true
+    });
+    assert_eq!(host(&restored.place).leaked().unwrap(), 0);
 }
 
 /// The author's link leads through the public node's relay, which is reached through an exit.

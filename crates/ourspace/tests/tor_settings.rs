@@ -181,11 +181,36 @@ fn tor_only_mode_cannot_be_switched_off_or_lost() {
     let code = linked.json(&["device", "join"]);
     let added = place.json(&["device", "add", text(&code["code"]), "--yes"]);
     schema::holds("device-add", &added);
+    let answer = text(&added["answer"]);
+    linked
+        .run(&["device", "join", "--answer", &answer[..answer.len() - 4]])
+        .refused(1);
     linked
         .run(&["device", "join", "--answer", text(&added["answer"])])
         .ok();
     assert_eq!(status(&linked)["only"], true);
     assert_eq!(status(&Place::new())["only"], false);
+}
+
+#[test]
+fn a_tor_only_home_backdates_in_utc_and_refuses_files_that_need_tox() {
+    let mut place = tor_only();
+    place.env.push(("TZ", "<+0545>-5:45".to_owned()));
+    place
+        .run(&["post", "--date", "2024-11-24", "Backdated"])
+        .ok();
+    let timeline = place.json(&["timeline"]);
+    assert!(
+        text(&timeline[0]["date_published"]).starts_with("2024-11-24T00:00:00"),
+        "{timeline}"
+    );
+    fs::write(place.folder().join("large"), vec![1; 17 << 20]).unwrap();
+    let sent = place.run(&["message", "send-file", STRANGER, "large"]);
+    assert!(
+        sent.refused(1).contains("too large for Tor-only mode"),
+        "{}",
+        sent.err
+    );
 }
 
 #[test]
@@ -214,6 +239,7 @@ fn tor_only_is_a_choice_at_the_first_run() {
         &[("tor_only", b"1"), ("password", PASSWORD.as_bytes())],
     );
     let words = guest.page("/words");
+    assert!(words.contains("Tor-only") && guest.page("/new").contains(r#"value="1" checked"#));
     let account = after(&words, "name=\"account\" value=\"");
     assert_eq!(guest.send("/made", &[("account", account)]).status, 303);
     let started = next();

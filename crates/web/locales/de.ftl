@@ -788,3 +788,4 @@ search-tor = Onion-Adresse
 party-tor = Die Tor-Relays, mit denen du dich zuerst verbindest, erfahren deine IP-Adresse, und dein Internetanbieter sieht, dass du Tor nutzt.
 party-tor-exits = Tor-Exit-Relays sehen, mit welchen Hosts du dich verbindest, und alles, was unverschlüsselt gesendet wird. Websites, RPC-Endpunkte und andere OurSpace-Knoten sehen deine Anfragen, aber nicht deine IP-Adresse.
 party-doh = DNS-Resolver ({ $x }) sehen die Domainnamen, die du prüfst, aber nicht deine IP-Adresse.
+file-tor-only = Im Nur-Tor-Modus darf eine Datei höchstens 16 MiB groß sein.

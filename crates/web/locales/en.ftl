@@ -789,3 +789,4 @@ search-tor = Onion address
 party-tor = The Tor relays that you connect to first learn your IP address, and your internet provider sees that you use Tor.
 party-tor-exits = Tor exits see which hosts you connect to, and anything sent without encryption. Websites, RPC endpoints and other OurSpace nodes see your requests, but not your IP address.
 party-doh = DNS resolvers ({ $x }) see the domain names that you check, but not your IP address.
+file-tor-only = In Tor-only mode, a file can have at most 16 MiB.

@@ -788,3 +788,4 @@ search-tor = Dirección onion
 party-tor = Los relés de Tor a los que te conectas primero conocen tu dirección IP, y tu proveedor de internet ve que usas Tor.
 party-tor-exits = Los relés de salida de Tor ven a qué servidores te conectas y todo lo que se envía sin cifrar. Los sitios web, los endpoints RPC y otros nodos de OurSpace ven tus solicitudes, pero no tu dirección IP.
 party-doh = Los servidores DNS ({ $x }) ven los nombres de dominio que compruebas, pero no tu dirección IP.
+file-tor-only = En el modo solo Tor, un archivo puede tener como máximo 16 MiB.

@@ -4,7 +4,7 @@ use ourspace_protocol::{account::Account, grant::SignedGrant, time::Millis, veri
 use ourspace_store::StoreError;
 use ourspace_wallet::{
     device,
-    join::{Request, decode_answer, encode_answer},
+    join::{ANSWER_PREFIX, Request, decode_answer, encode_answer},
 };
 
 use super::DevicesError;
@@ -14,30 +14,32 @@ use crate::{
     tor,
 };
 
-/// Ends the confirmation codes of a Tor-only home, so that its account's new devices are Tor-only
-/// too. Older programs refuse such a code.
-const TOR_ONLY_SUFFIX: &str = ".tor";
+/// Starts the confirmation codes of a Tor-only home, so that its account's new devices are Tor-only
+/// too. No part of such a code is a valid ordinary one, and older programs refuse it.
+const TOR_ONLY_PREFIX: &str = "ourspace-grant:tor:";
+/// Longer text is left for [`decode_answer`] to refuse.
+const CODE_BYTES: usize = 16 * 1024;
 
 /// The confirmation code that gives `grant` to its device.
 ///
 /// # Errors
 /// [`DevicesError`] of the store.
 pub fn confirmation_code(home: &Home, grant: &SignedGrant) -> Result<String, DevicesError> {
-    let suffix = if home.is_tor_only()? {
-        TOR_ONLY_SUFFIX
-    } else {
-        ""
-    };
-    Ok(encode_answer(grant) + suffix)
+    let code = encode_answer(grant);
+    Ok(match home.is_tor_only()? {
+        true => code.replacen(ANSWER_PREFIX, TOR_ONLY_PREFIX, 1),
+        false => code,
+    })
 }
 
-/// Splits off [`TOR_ONLY_SUFFIX`], which a line break may have divided.
-fn without_suffix(answer: &str) -> (&str, bool) {
-    let is_suffix = |end: &str| end.split_whitespace().collect::<String>() == TOR_ONLY_SUFFIX;
-    match answer.rfind('.').map(|at| answer.split_at(at)) {
-        Some((code, end)) if is_suffix(end) => (code, true),
-        _ => (answer, false),
-    }
+/// The ordinary form of a Tor-only home's confirmation code, if it is one.
+fn of_tor_only(answer: &str) -> Option<String> {
+    let answer = Some(answer).filter(|answer| answer.len() <= CODE_BYTES)?;
+    let joined: String = answer.split_whitespace().collect();
+    let (prefix, rest) = joined.split_at_checked(TOR_ONLY_PREFIX.len())?;
+    prefix
+        .eq_ignore_ascii_case(TOR_ONLY_PREFIX)
+        .then(|| format!("{ANSWER_PREFIX}{rest}"))
 }
 
 /// What a taken answer did.
@@ -96,7 +98,8 @@ pub fn join(
     now: Millis,
 ) -> Result<Joined, DevicesError> {
     let device = device::load(&home.device_path()).map_err(InitError::from)?;
-    let (answer, tor_only) = without_suffix(answer);
+    let ordinary = of_tor_only(answer);
+    let (answer, tor_only) = (ordinary.as_deref().unwrap_or(answer), ordinary.is_some());
     let grant = decode_answer(answer, &device.address())?;
     let granted = grant.get().grant.clone();
     let (expected, new) = match home.account() {

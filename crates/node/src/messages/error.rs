@@ -1,6 +1,6 @@
 //! Errors of messages and contacts.
 
-use ourspace_e2ee::chat::{MAX_FILE, MAX_TEXT};
+use ourspace_e2ee::chat::{MAX_FILE, MAX_TEXT, SMALL_FILE};
 use ourspace_media::MediaError;
 use ourspace_protocol::{account::Account, tox::ToxError};
 use ourspace_store::StoreError;
@@ -22,6 +22,9 @@ pub enum MessageError {
     /// The file is over the limit.
     #[error("the file is too large (limit {} GiB)", MAX_FILE >> 30)]
     FileTooLarge,
+    /// The file would need Tox.
+    #[error("the file is too large for Tor-only mode (limit {} MiB)", SMALL_FILE >> 20)]
+    FileNeedsTox,
     /// The metadata of a photo could not be removed.
     #[error("could not remove the photo's metadata, but you can send it as the original: {0}")]
     Photo(MediaError),

@@ -93,6 +93,9 @@ pub(crate) fn stage<'h>(
     }
     let mut stage = home.store().stage()?;
     let (secret, size) = attach::encrypt(&mut stage, &mut start.as_slice().chain(input))?;
+    if size > SMALL_FILE && home.is_tor_only()? {
+        return Err(MessageError::FileNeedsTox);
+    }
     Ok((stage, stored(size, secret)))
 }
 

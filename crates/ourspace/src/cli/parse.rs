@@ -18,11 +18,29 @@ use crate::failure::Failure;
 
 /// A date: RFC 3339, or a day with or without a time on this machine's clock.
 pub(crate) fn date(text: &str) -> Result<Millis, String> {
+    date_in(text, &TimeZone::system())
+}
+
+/// A date that will be published, read on this machine's clock and in UTC.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PublicDate {
+    pub(crate) local: Millis,
+    /// For Tor-only homes: a local midnight would reveal the time zone.
+    pub(crate) utc: Millis,
+}
+
+pub(crate) fn public_date(text: &str) -> Result<PublicDate, String> {
+    let local = date(text)?;
+    let utc = date_in(text, &TimeZone::UTC).unwrap_or_default();
+    Ok(PublicDate { local, utc })
+}
+
+fn date_in(text: &str, zone: &TimeZone) -> Result<Millis, String> {
     if let Some(at) = parse_rfc3339(text) {
         return Ok(at);
     }
     let wrong = || "not a date: expected 2026-11-24, 2026-11-24T18:30 or RFC 3339".to_owned();
-    let at = instant(text).ok_or_else(wrong)?;
+    let at = instant(text, zone).ok_or_else(wrong)?;
     let at = u64::try_from(at.as_millisecond()).map_err(|_| {
         "dates before 1970 are not supported; mention the real date in the text instead".to_owned()
     })?;
@@ -32,13 +50,13 @@ pub(crate) fn date(text: &str) -> Result<Millis, String> {
     }
 }
 
-/// What RFC 3339 cannot be because it is before 1970, or a time on this machine's clock.
-fn instant(text: &str) -> Option<Timestamp> {
+/// What RFC 3339 cannot be because it is before 1970, or a time in `zone`.
+fn instant(text: &str, zone: &TimeZone) -> Option<Timestamp> {
     if let Ok(at) = text.parse() {
         return Some(at);
     }
     let at: civil::DateTime = text.parse().ok()?;
-    TimeZone::system().to_timestamp(at).ok()
+    zone.to_timestamp(at).ok()
 }
 
 /// How many are to be shown.

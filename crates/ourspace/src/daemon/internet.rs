@@ -111,7 +111,11 @@ impl Uplink {
     /// # Errors
     /// [`NodeError::Stopped`].
     pub(crate) async fn view(&self) -> Result<NetworkView, NodeError> {
-        let status = self.node.status().await?;
+        let mut status = self.node.status().await?;
+        for peer in &mut status.peers {
+            // It has only moved from a relay to another Tor circuit.
+            peer.punched &= !self.tor.egress.tor_only;
+        }
         let network = self.node.connectivity().await?;
         let ipfs = Dht {
             state: match network.ipfs.state {

@@ -28,7 +28,7 @@ use crate::{
         internet::{NetworkOptions, Uplink},
         invite_link::worth_dialling,
         services, shutdown,
-        tor::TorSwitch,
+        tor::{TorSwitch, restore_peers, save_peers},
     },
     egress::{Egress, Purpose},
     failure::Failure,
@@ -71,6 +71,7 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
     let tor = TorSwitch::new(Arc::clone(home), options.local, options.tor)?;
     let options = &options.with_tor(&tor);
     let memory = Arc::new(NetworkStore::open(home.path())?);
+    restore_peers(home, &memory)?;
     let served = Arc::new(Served::new(Arc::clone(home))?);
     let config = config(options, &memory, &served)?;
     let (node, events, task) = listen(options, &memory, config)?;
@@ -100,6 +101,7 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
         tokio::spawn(uplink.clone().discover(Arc::clone(home), stop.clone())),
         tokio::spawn(dial_linked(node.clone(), memory.take_linked(REMEMBERED)?)),
         tokio::spawn(go_on_remembering(
+            Arc::clone(home),
             node.clone(),
             Arc::clone(&memory),
             Arc::clone(&served),
@@ -325,6 +327,8 @@ impl Running {
     pub(crate) async fn stop(self) {
         shutdown::hand_over(&self.parts.home, &self.node, &self.inputs).await;
         remember(&self.node, &self.memory, &mut BTreeSet::new()).await;
+        let (home, memory) = (Arc::clone(&self.parts.home), Arc::clone(&self.memory));
+        save_peers(home, memory, REMEMBERED).await;
         remember_ipfs(&self.node, &self.memory, &mut Vec::new()).await;
         self.stop.cancel();
         for task in self.tasks {
@@ -337,6 +341,7 @@ impl Running {
 /// Notes the nodes that are connected now and then: whoever is killed remembers them, too. And ends
 /// what was put aside of the own feed for long enough.
 async fn go_on_remembering(
+    home: Arc<Home>,
     node: Node,
     memory: Arc<NetworkStore>,
     served: Arc<Served>,
@@ -345,7 +350,11 @@ async fn go_on_remembering(
     let mut wait = REMEMBER_FIRST;
     let (mut noted, mut ipfs_peers) = (BTreeSet::new(), Vec::new());
     while tokio::time::timeout(wait, stop.cancelled()).await.is_err() {
+        let before = noted.clone();
         remember(&node, &memory, &mut noted).await;
+        if noted != before {
+            save_peers(Arc::clone(&home), Arc::clone(&memory), REMEMBERED).await;
+        }
         remember_ipfs(&node, &memory, &mut ipfs_peers).await;
         served.tidy();
         wait = (wait * 2).min(REMEMBER_AGAIN);

@@ -151,6 +151,13 @@ impl Beginning {
         self.draft.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Whether an earlier attempt chose Tor-only. Starting over must not untick it.
+    pub(super) fn chose_tor_only(&self) -> bool {
+        self.draft()
+            .as_ref()
+            .is_some_and(|draft| draft.person.tor_only)
+    }
+
     /// What a browser's wallet was asked.
     pub(super) fn asked(&self) -> MutexGuard<'_, Option<Asked>> {
         self.asked.lock().unwrap_or_else(PoisonError::into_inner)

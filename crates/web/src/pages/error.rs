@@ -240,6 +240,7 @@ impl From<TargetError> for PageError {
                 Self::known("people-token-request").because(&to)
             }
             TargetError::Account(AccountError::Checksum) => Self::known("address-typo"),
+            TargetError::Onion(error) => Self::known("people-nobody").because(&error),
             _ => Self::known("people-nobody"),
         }
     }

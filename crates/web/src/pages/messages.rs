@@ -50,6 +50,7 @@ impl From<MessageError> for PageError {
             MessageError::TooLong(_) => "message-long",
             MessageError::EmptyFile => "file-empty",
             MessageError::FileTooLarge => "file-too-large",
+            MessageError::FileNeedsTox => "file-tor-only",
             MessageError::Photo(_) => "file-photo",
             MessageError::Blocked(_) => "blocked-them",
             MessageError::NotAPerson | MessageError::Tox(_) | MessageError::Target(_) => {

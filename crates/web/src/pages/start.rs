@@ -60,6 +60,7 @@ struct Lists {
     successor: Vec<&'static str>,
     /// Whose words they are: what this page makes, and no other that was begun beside it.
     account: Account,
+    tor_only: bool,
 }
 
 impl Welcome {
@@ -117,8 +118,11 @@ async fn first(State(beginning): State<Arc<Beginning>>, headers: HeaderMap) -> R
     }
 }
 
-async fn welcome(headers: HeaderMap) -> Response {
-    page(&Welcome::new(&headers))
+async fn welcome(State(beginning): State<Arc<Beginning>>, headers: HeaderMap) -> Response {
+    page(&Welcome {
+        tor_only: beginning.chose_tor_only(),
+        ..Welcome::new(&headers)
+    })
 }
 
 /// Makes the words of a new account.
@@ -179,6 +183,7 @@ async fn show_words(State(beginning): State<Arc<Beginning>>, headers: HeaderMap)
             own: draft.own.words(),
             successor: draft.successor.words(),
             account: draft.account,
+            tor_only: draft.person.tor_only,
         }),
         None => go("/"),
     }

@@ -63,8 +63,14 @@ pub(super) struct Signed {
     signature: String,
 }
 
-pub(super) async fn connect(headers: HeaderMap) -> Response {
-    page(&Connect::new(&headers, None, String::new()))
+pub(super) async fn connect(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+) -> Response {
+    page(&Connect {
+        tor_only: beginning.chose_tor_only(),
+        ..Connect::new(&headers, None, String::new())
+    })
 }
 
 /// Drafts the permission of the account that the wallet has told the page, and shows what the wallet is

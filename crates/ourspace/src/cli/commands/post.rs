@@ -65,9 +65,9 @@ pub(crate) struct Arguments {
     relation: RelationArgs,
     #[command(flatten)]
     labels: LabelArgs,
-    /// Backdate the post, e.g. 2026-11-24 or an RFC 3339 timestamp
-    #[arg(long, value_parser = parse::date, help_heading = "Metadata options")]
-    date: Option<Millis>,
+    /// Backdate the post, e.g. 2026-11-24 or an RFC 3339 timestamp (UTC in Tor-only mode)
+    #[arg(long, value_parser = parse::public_date, help_heading = "Metadata options")]
+    date: Option<parse::PublicDate>,
 }
 
 #[derive(Debug, Args)]
@@ -141,7 +141,7 @@ impl Arguments {
 pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     arguments.check()?;
     let now = context.now()?;
-    if let Some(date) = arguments.date.filter(|date| *date > now) {
+    if let Some(date) = date(arguments.date, context)?.filter(|date| *date > now) {
         return Err(Failure::usage(format!(
             "the date {} is in the future; posts can be backdated, but not scheduled",
             rfc3339(date)
@@ -152,6 +152,14 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     let media = arguments.media.open(context)?;
     let words = text(&arguments, context)?;
     words.publish(context, |text| publish(arguments, (text, media), context))
+}
+
+/// The date that `--date` stands for in this home.
+fn date(given: Option<parse::PublicDate>, context: &Context) -> Result<Option<Millis>, Failure> {
+    Ok(match given {
+        Some(date) if context.open_reader()?.is_tor_only()? => Some(date.utc),
+        given => given.map(|date| date.local),
+    })
 }
 
 /// The words: none are needed beside files, nor to pass on or like.
@@ -202,13 +210,11 @@ fn publish(
         _ => "already published:",
     };
     let (relation, text) = relate(home, relation, text)?;
-    let mut composer = node.composer(
-        arguments.audience.as_deref(),
-        relation,
-        arguments.date.unwrap_or(now),
-    )?;
+    let date = date(arguments.date, context)?;
+    let mut composer =
+        node.composer(arguments.audience.as_deref(), relation, date.unwrap_or(now))?;
     let mut draft = Draft {
-        date: arguments.date,
+        date,
         title: arguments.title,
         text,
         labels: Labels {

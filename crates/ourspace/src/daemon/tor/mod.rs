@@ -8,9 +8,32 @@ pub(crate) use command::CommandEgress;
 pub(crate) use directory::OnionDirectory;
 pub(crate) use service::{TorService, TorSwitch};
 
-use std::{env, io, path::Path};
+use std::{env, io, path::Path, sync::Arc};
 
+use ourspace_node::{Home, tor};
+use ourspace_store::{NetworkStore, StoreError};
 use ourspace_tor::{Options, Sockets};
+
+use crate::clock::now;
+
+/// Gives a restored Tor-only home the peers from its backup.
+pub(crate) fn restore_peers(home: &Home, memory: &NetworkStore) -> Result<(), StoreError> {
+    match memory.nodes(1)?.is_empty() {
+        true => memory.put_nodes(&tor::saved_peers(home)?, now()),
+        false => Ok(()),
+    }
+}
+
+/// Copies up to `most` of a Tor-only home's known peers to where backups have them.
+pub(crate) async fn save_peers(home: Arc<Home>, memory: Arc<NetworkStore>, most: usize) {
+    let save = move || match home.is_tor_only()? {
+        true => tor::save_peers(&home, memory.nodes(most)?),
+        false => Ok(()),
+    };
+    if let Ok(Err(error)) = tokio::task::spawn_blocking(save).await {
+        tracing::warn!(%error, "could not save the known peers for backups");
+    }
+}
 
 /// The options of a Tor client without an onion service.
 fn options(home: &Path, local: bool) -> io::Result<Options> {

@@ -162,5 +162,11 @@ fn take(home: &Home, answer: &str, expected: Option<Account>, context: &Context)
              added to them; nothing is replaced.",
         );
     }
+    if joined.new && home.is_tor_only()? {
+        context.output.say(
+            "This device is Tor-only, like the other. To connect the two, run `ourspace follow \
+             LINK` here, with the other device's invite link.",
+        );
+    }
     Ok(ExitCode::SUCCESS)
 }

@@ -85,7 +85,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         home: &begin(context, arguments.tor_only)?,
         asks,
     };
-    made.run(lists, password)
+    let is_returning = lists.wallet.is_some() && !made.home.is_tor_only()?;
+    let done = made.run(lists, password)?;
+    if is_returning && !context.json {
+        context.output.say(NOT_TOR_ONLY);
+    }
+    Ok(done)
 }
 
 /// Opens a home that has no account yet, and makes it Tor-only if that is wanted.
@@ -238,6 +243,10 @@ const TOR_ONLY: &str = "\
 This data directory is Tor-only: it will never connect outside Tor. Backups and linked devices
 keep the mode. Your recovery phrase does not: add --tor-only whenever you restore from it.
 ";
+
+const NOT_TOR_ONLY: &str = "\
+If this account was Tor-only, don't start the node: it would reveal your IP address. Repeat this
+command with --tor-only in a new data directory.";
 
 const WELCOME: &str = "\
 This creates your account, an Ethereum address that only you control. You will see two

@@ -305,7 +305,7 @@ fn call(context: &Context, node: &Node, hang_up: bool) -> Result<(), Failure> {
 }
 
 fn explain(context: &Context, node: &Node) -> Result<(), Failure> {
-    if !TOX_EXPLAINED.get(node.home())? {
+    if !TOX_EXPLAINED.get(node.home())? && !node.home().is_tor_only()? {
         context.output.say(EXPLANATION);
         TOX_EXPLAINED.set(node.home(), &true)?;
     }
