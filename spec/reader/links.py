@@ -1,5 +1,7 @@
 """Links to accounts (chapter 8.6)."""
 
+import base64
+import hashlib
 import ipaddress
 import re
 
@@ -26,6 +28,15 @@ def is_node(text):
     return ip.version == int(version) and int(tcp or udp) <= 65_535
 
 
+def is_onion(host: str) -> bool:
+    """Whether it is a version 3 onion address in lower case, with a matching checksum."""
+    if not re.fullmatch(r"[a-z2-7]{56}\.onion", host):
+        return False
+    decoded = base64.b32decode(host[:56].upper())
+    checksum = hashlib.sha3_256(b".onion checksum" + decoded[:32] + b"\x03").digest()[:2]
+    return decoded[32:] == checksum + b"\x03"
+
+
 def read(text):
     """What a link says, or the name of its refusal."""
     text = text.strip()
@@ -40,8 +51,15 @@ def read(text):
     if digits not in (digits.lower(), digits.upper()) and not is_checksum_address(account):
         return "account"
     account = to_checksum_address(account)
-    peers = []
+    peers, onion = [], {}
     for part in query[0].split("&") if query else []:
+        if onion:
+            return "form"
+        if part.startswith("onion="):
+            onion = {"onion": part.removeprefix("onion=")}
+            if not is_onion(onion["onion"]):
+                return "peer"
+            continue
         if not part.startswith("peer="):
             return "form"
         if len(peers) == PEERS:
@@ -49,10 +67,11 @@ def read(text):
         if not is_node(part.removeprefix("peer=")):
             return "peer"
         peers.append(part.removeprefix("peer="))
-    return {"account": account, "peers": peers}
+    return {"account": account, "peers": peers, **onion}
 
 
 def wrong_link(vector):
-    expected = vector.get("refusal") or {key: vector[key] for key in ("account", "peers")}
+    keys = ("account", "peers", "onion")
+    expected = vector.get("refusal") or {key: vector[key] for key in keys if key in vector}
     got = read(vector["text"])
     return None if got == expected else f"{got} instead of {expected}"

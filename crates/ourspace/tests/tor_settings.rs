@@ -201,7 +201,7 @@ fn a_tor_only_home_backdates_in_utc_and_refuses_files_that_need_tox() {
         .ok();
     let timeline = place.json(&["timeline"]);
     assert!(
-        text(&timeline[0]["date_published"]).starts_with("2024-11-24T00:00:00"),
+        text(&timeline[0]["date"]).starts_with("2024-11-24T00:00:00"),
         "{timeline}"
     );
     fs::write(place.folder().join("large"), vec![1; 17 << 20]).unwrap();
