@@ -43,11 +43,7 @@ fn stock_tor_reads_our_feed_across_restarts_and_we_read_a_stock_onion() {
     dns.serve(host(&ada.place)).unwrap();
     ada.start();
     assert_eq!(online(&ada), url);
-    assert!(
-        curl(&stock, &format!("{url}feed.xml"))
-            .ok()
-            .contains("Still here")
-    );
+    assert!(first_visit(&network, &url).contains("Still here"));
 
     follow_stock_onion(&ada, &mut Web::start(&stock, ""), &tor.onion().unwrap());
     ada.place.run(&["name", "check", "control.example"]);
@@ -68,9 +64,14 @@ fn stock_tor_reads_our_feed_across_restarts_and_we_read_a_stock_onion() {
     restored.run_options = ada.place.run_options.clone();
     let restored = Node::of(restored);
     assert_eq!(online(&restored), url);
+    assert!(first_visit(&network, &url).contains("Hello from an onion"));
+}
+
+/// The page as a new stock client gets it. An earlier one has cached the last run's descriptor.
+fn first_visit(network: &TorNetwork, url: &str) -> String {
     let reader = network.host().unwrap();
     let _tor = network.stock_client(&reader, &[]).unwrap();
-    assert!(curl(&reader, &url).ok().contains("Hello from an onion"));
+    curl(&reader, url).ok().to_owned()
 }
 
 /// What newsboat says of a feed that it loads through tor.
