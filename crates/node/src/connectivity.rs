@@ -115,7 +115,7 @@ pub enum Party {
     WebHosts,
     /// Tor relays.
     Tor,
-    /// Tor exits, and whoever a Tor-only node reaches through them.
+    /// Tor exits, and the hosts that a Tor-only node reaches through them.
     TorExits,
     /// DNS over HTTPS resolvers.
     DohResolvers,

@@ -42,7 +42,7 @@ impl Onions {
         }
     }
 
-    /// Reports the result of a dial to whoever waits for it.
+    /// Reports the result of a dial to the callers that wait for it.
     pub(super) fn dial_ended(&mut self, id: ConnectionId, connected: bool) {
         let waiting = self.dials.remove(&id).into_iter();
         waiting.for_each(|(_, all)| answer(all, connected));
@@ -59,7 +59,7 @@ impl Onions {
 
 fn answer(waiting: impl IntoIterator<Item = oneshot::Sender<bool>>, connected: bool) {
     for tell in waiting {
-        // Whoever asked may have gone.
+        // The caller may have dropped its receiver.
         tell.send(connected).unwrap_or(());
     }
 }
