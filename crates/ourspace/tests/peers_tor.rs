@@ -39,10 +39,13 @@ fn stock_tor_reads_our_feed_across_restarts_and_we_read_a_stock_onion() {
     soon("the failure", || status(&ada.place)["problem"] == "stopped");
     ada.post(&["Still here"]);
     assert_eq!(online(&ada), url);
-    ada.kill();
     dns.serve(host(&ada.place)).unwrap();
-    ada.start();
-    assert_eq!(online(&ada), url);
+    // Some of these restarts fall into the second of the last descriptor upload.
+    for _ in 0..5 {
+        ada.kill();
+        ada.start();
+        assert_eq!(online(&ada), url);
+    }
     assert!(first_visit(&network, &url).contains("Still here"));
 
     follow_stock_onion(&ada, &mut Web::start(&stock, ""), &tor.onion().unwrap());

@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
     pin::pin,
     sync::Arc,
-    time::Duration,
+    time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 use arti_client::{ErrorKind, HasKind as _};
@@ -70,6 +70,7 @@ pub(super) async fn run(
     let launched = match first {
         // arti has stored the key in an earlier run.
         Err(error) if error.kind() == ErrorKind::BadApiUsage => {
+            next_second().await;
             let again = client.launch_onion_service(config).map_err(failed)?;
             again.map(|(service, requests)| (service, requests.boxed()))
         }
@@ -85,6 +86,15 @@ pub(super) async fn run(
         () = watch_state(&service, reachable) => {}
     }
     Ok(())
+}
+
+/// Waits for the clock's next second. arti derives a descriptor's revision counter from the time in
+/// seconds. Directories reject a counter that they have seen, and arti then resends the same
+/// descriptor for five minutes, so a restart must not publish in the second of the last upload.
+async fn next_second() {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH);
+    let elapsed = Duration::from_nanos(now.unwrap_or_default().subsec_nanos().into());
+    sleep(Duration::from_secs(1).saturating_sub(elapsed)).await;
 }
 
 fn config(key: &OnionKey) -> Result<OnionServiceConfig, String> {
