@@ -3,7 +3,7 @@
 use ourspace_protocol::{account::Account, link::Link, time::Millis};
 use serde::{Deserialize, Serialize};
 
-use crate::{discovery::Search, follows::FollowedView, tor::TorView};
+use crate::{discovery::Search, follows::FollowedView, gittorrent::GitTorrentView, tor::TorView};
 
 /// How a running node reaches others and is reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +22,9 @@ pub struct Connectivity {
     /// Tor.
     #[serde(default)]
     pub tor: TorView,
+    /// GitTorrent.
+    #[serde(default)]
+    pub gittorrent: GitTorrentView,
     /// Everybody that it contacts with its current options.
     pub third_parties: Vec<ThirdParty>,
     /// Followed accounts that are being searched for.
@@ -107,6 +110,8 @@ pub enum Party {
     MainlineDht,
     /// Other OurSpace nodes.
     Peers,
+    /// BitTorrent peers of GitTorrent feeds.
+    BittorrentPeers,
     /// Devices in the local network, by mDNS.
     LocalNetwork,
     /// The router, by UPnP.

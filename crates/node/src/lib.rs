@@ -20,6 +20,7 @@
 //! feed.
 
 pub mod account;
+pub mod addresses;
 pub mod api;
 pub mod attach;
 pub mod backup;
@@ -31,6 +32,7 @@ pub mod devices;
 pub mod discovery;
 pub mod follows;
 pub mod friends;
+pub mod gittorrent;
 pub mod home;
 pub mod identity;
 pub mod import;

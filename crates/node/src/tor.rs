@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use crate::{
     attach, compose,
     home::{Home, HomeError, TOR_ONLY},
-    identity::IdentityError,
     publish::PublishError,
 };
 
@@ -122,35 +121,7 @@ pub(crate) fn ensure_secret(writer: &Writer<'_>) -> Result<[u8; 32], StoreError>
 /// # Errors
 /// [`PublishError`], also if the record has no room for it.
 pub fn set_location(home: &Home, now: Millis, onion: Option<Onion>) -> Result<bool, PublishError> {
-    let reader = home.store().read()?;
-    let (old, new): (Option<String>, _) = (reader.setting(LOCATION)?, onion.map(Onion::url));
-    if old.is_none() && new.is_none() {
-        return Ok(false);
-    }
-    let heads = reader.heads(home.account().map_err(IdentityError::from)?)?;
-    drop(reader);
-    let listed = heads.newest().map(|head| head.record().locations.clone());
-    let listed = listed.unwrap_or_default();
-    let mut wanted = listed.clone();
-    wanted.retain(|url| Some(url) != old.as_ref() || old == new);
-    // Another device may have listed a host, which a Tor-only home does not sign.
-    if home.is_tor_only()? {
-        wanted.retain(|url| matches!(Onion::of_url(url), Ok(Some(_))));
-    }
-    wanted.extend(new.clone().filter(|url| !listed.contains(url)));
-    // Noted before it is added and forgotten after it is removed, so a crash never orphans it.
-    if new.is_some() && new != old {
-        home.store()
-            .write(|writer| writer.put_setting(LOCATION, &new))?;
-    }
-    if wanted != listed {
-        compose::lies_at(home, now, &wanted)?;
-    }
-    if new.is_none() {
-        home.store()
-            .write(|writer| writer.remove_setting(LOCATION))?;
-    }
-    Ok(wanted != listed)
+    compose::set_location(home, now, LOCATION, onion.map(Onion::url).as_deref())
 }
 
 /// The onion services that may have an account's feed: those that the user named, then those in

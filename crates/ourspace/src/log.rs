@@ -28,7 +28,9 @@ pub(crate) fn begin() {
         .with_default(own)
         .with_target("libp2p", level.unwrap_or(LevelFilter::ERROR))
         // It repeats each minute that nobody answers, which `doctor` says in plain words.
-        .with_target("mainline", level.unwrap_or(LevelFilter::OFF));
+        .with_target("mainline", level.unwrap_or(LevelFilter::OFF))
+        // It reports peers' faults as errors. The prefix covers all of its crates.
+        .with_target("librqbit", level.unwrap_or(LevelFilter::OFF));
     let log = tracing_subscriber::fmt()
         .with_max_level(own)
         .with_writer(io::stderr)

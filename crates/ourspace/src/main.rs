@@ -50,6 +50,15 @@ fn main() -> ExitCode {
         log::begin_if_requested();
         return ourspace_tor::helper::run().map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
     }
+    if env::args_os()
+        .nth(1)
+        .is_some_and(|first| first == cli::git_remote::ARGUMENT)
+    {
+        log::begin();
+        allow_sockets();
+        return cli::git_remote::run()
+            .map_or_else(|failure| failure.report(false), |()| ExitCode::SUCCESS);
+    }
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
         // Without readable arguments nothing else tells whether JSON was asked for.

@@ -21,6 +21,7 @@ use crate::{
     config::{Config, Ipfs, Switches},
     dht,
     dht::{Guarded, RowStore},
+    gittorrent,
     identify_filter::Identify,
     peer_protocol, ranges,
     relay_client::RelayClient,
@@ -95,6 +96,7 @@ pub(crate) struct Reach {
     pub(crate) relay: Toggle<RelayServer>,
     pub(crate) dcutr: Toggle<dcutr::Behaviour>,
     pub(crate) ranges: ranges::Behaviour,
+    pub(crate) gittorrent: gittorrent::Behaviour,
 }
 
 impl Behaviour {
@@ -178,6 +180,7 @@ impl Reach {
             addresses: AddressBook::default(),
             dcutr: (!tor_only).then(|| dcutr::Behaviour::new(own)).into(),
             ranges: ranges::behaviour(),
+            gittorrent: gittorrent::behaviour(),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! What the rest of the program holds of a node: a cheap handle.
 
-use std::sync::Arc;
+use std::{net::SocketAddr, sync::Arc};
 
 use libp2p::PeerId;
 use ourspace_protocol::{
@@ -78,6 +78,14 @@ pub(crate) enum Command {
     Range(PeerId, ranges::Request, oneshot::Sender<ranges::Response>),
     Post(Post),
     Tor(TorCommand),
+    GitTorrent(GitTorrentCommand),
+}
+
+/// What a node is asked to do for GitTorrent.
+#[derive(Debug)]
+pub(crate) enum GitTorrentCommand {
+    SetPort(u16),
+    Find(Account, mpsc::Sender<SocketAddr>),
 }
 
 /// What a node is asked to do with Tor.
@@ -205,6 +213,18 @@ impl Node {
     /// It has no effect without [`Internet::tor`](crate::Internet::tor).
     pub async fn set_onion(&self, onion: Option<Onion>) {
         self.quietly(Command::Tor(TorCommand::SetOnion(onion)))
+            .await;
+    }
+
+    /// Sets the GitTorrent port that peers are told; zero for none.
+    pub async fn set_gittorrent_port(&self, port: u16) {
+        self.quietly(Command::GitTorrent(GitTorrentCommand::SetPort(port)))
+            .await;
+    }
+
+    /// Asks an account's directly connected mirrors for their GitTorrent addresses.
+    pub async fn find_gittorrent(&self, account: Account, found: mpsc::Sender<SocketAddr>) {
+        self.quietly(Command::GitTorrent(GitTorrentCommand::Find(account, found)))
             .await;
     }
 

@@ -9,7 +9,7 @@
 //! |---|---|
 //! | interface | `config`, `handle`, `status`, `internet`, `error` |
 //! | event loop (bootstrap, gossip, providers, reconnect backoff) | `task`, `behaviour` |
-//! | protocols | `dht`, `peer_protocol`, `bitswap`, `ranges`, `range_session` |
+//! | protocols | `dht`, `peer_protocol`, `bitswap`, `ranges`, `range_session`, `gittorrent` |
 //! | transports | `transport`, `tor_transport`, `dns`, `lingering`, `latency`, `metering` |
 //! | addresses | `address`, `address_book`, `dial_filter`, `identify_filter` |
 //! | NAT traversal | `autonat`, `relay_client`, `relay_server`, `circuits` |
@@ -26,6 +26,7 @@ mod dht;
 mod dial_filter;
 mod dns;
 mod error;
+mod gittorrent;
 mod handle;
 mod identify_filter;
 mod inbound_limit;

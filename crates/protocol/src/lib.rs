@@ -18,6 +18,7 @@ pub mod dag;
 pub mod delta;
 pub mod eip712;
 pub mod feed;
+pub mod gittorrent;
 pub mod grant;
 pub mod hash;
 pub mod heads;

@@ -30,6 +30,13 @@ pub fn of_account(account: Account, week: u64) -> Key {
     first(&[b"ourspace/rec/1", &account.0, &week.to_be_bytes()])
 }
 
+/// The key of an account's GitTorrent seeders in a week: as [`of_account`], with the prefix
+/// `ourspace/git/1`.
+#[must_use]
+pub fn of_seeders(account: Account, week: u64) -> Key {
+    first(&[b"ourspace/git/1", &account.0, &week.to_be_bytes()])
+}
+
 /// Where nodes of the network are found in an hour: the first 20 bytes of
 /// `SHA-256("ourspace/boot/1" || shard || hour)`, the shard as one byte below
 /// [`SHARDS`], the hour as 8 bytes, big-endian, counted from 1970-01-01T00:00:00Z.

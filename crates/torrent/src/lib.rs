@@ -1,4 +1,4 @@
-//! Peer discovery on BitTorrent's Mainline DHT: the only crate of the program that uses `mainline`.
+//! BitTorrent: peer discovery on the Mainline DHT (`mainline`), and transfers (`librqbit`).
 //!
 //! Millions of clients unrelated to OurSpace maintain a table from 20-byte keys to peer addresses
 //! (BEP 5). A key derived from an account and the week finds providers of that account's feed; a
@@ -9,10 +9,11 @@
 //! Announcing reveals the node's IP address to anyone who queries the key. Users who need to stay
 //! anonymous should turn this off.
 //!
-//! This crate is a DHT client only. It does not dial the peers it finds and depends on neither the
-//! store nor the node. Its only socket is the DHT's own (UDP, IPv4).
+//! [`Rendezvous`] is a DHT client only (UDP, IPv4), and does not dial the peers that it finds.
+//! [`Seeding`] and [`Downloads`] transfer GitTorrent's packs and media.
 
 mod address_filter;
+mod client;
 mod counts;
 pub mod keys;
 pub mod pace;
@@ -21,6 +22,7 @@ mod random;
 mod rendezvous;
 mod running;
 
+pub use client::{Downloads, Seeding};
 pub use counts::Counts;
 pub use peers::Peers;
 pub use rendezvous::{Announced, Rendezvous, RendezvousError, Settings};

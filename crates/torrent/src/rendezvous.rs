@@ -9,7 +9,7 @@ use std::{
 
 use futures::StreamExt as _;
 use mainline::{Id, async_dht::AsyncDht};
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{account::Account, seams::SwarmKey, time::Millis};
 use tokio::time;
 
 use crate::{
@@ -154,9 +154,38 @@ impl Rendezvous {
         port: u16,
         now: Millis,
     ) -> Result<Announced, RendezvousError> {
+        self.announce_key(keys::of_account(account, keys::week(now)), port)
+            .await
+    }
+
+    /// Announces a GitTorrent seeder at `port` of this machine, unless there are enough others.
+    ///
+    /// # Errors
+    /// [`RendezvousError`].
+    pub async fn announce_seeder(
+        &self,
+        key: SwarmKey,
+        port: u16,
+        now: Millis,
+    ) -> Result<Announced, RendezvousError> {
+        let key = match key {
+            SwarmKey::Account(account) => keys::of_seeders(account, keys::week(now)),
+            SwarmKey::Torrent(infohash) => infohash.0,
+        };
+        self.announce_key(key, port).await
+    }
+
+    /// Looks for an account's GitTorrent seeders. Needs a tokio runtime.
+    #[must_use]
+    pub fn find_seeders(&self, account: Account, now: Millis) -> Peers {
+        let weeks = keys::weeks(now).into_iter();
+        let keys = weeks.map(|week| keys::of_seeders(account, week));
+        self.lookup.clone().begin(keys.collect())
+    }
+
+    async fn announce_key(&self, key: Key, port: u16) -> Result<Announced, RendezvousError> {
         let dht = self.dht().await?;
         let _turn = self.lookup.client.turn().await;
-        let key = keys::of_account(account, keys::week(now));
         let others = self.count(&dht, key).await;
         let made = pace::holder_announces(others, random::number());
         self.put(&dht, key, port, made).await?;

@@ -155,6 +155,8 @@ network-paused = Medien-Downloads sind pausiert.
 network-brought = In dieser Sitzung heruntergeladen:
 way-nodes = { $x } von Peers (IPFS)
 way-web = { $x } von Websites
+way-tor = { $x } über Tor
+way-gittorrent = { $x } über GitTorrent
 way-news = { $x } in Ankündigungen
 
 storage = Speicher
@@ -789,3 +791,30 @@ party-tor = Die Tor-Relays, mit denen du dich zuerst verbindest, erfahren deine 
 party-tor-exits = Tor-Exit-Relays sehen, mit welchen Hosts du dich verbindest, und alles, was unverschlüsselt gesendet wird. Websites, RPC-Endpunkte und andere OurSpace-Knoten sehen deine Anfragen, aber nicht deine IP-Adresse.
 party-doh = DNS-Resolver ({ $x }) sehen die Domainnamen, die du prüfst, aber nicht deine IP-Adresse.
 file-tor-only = Im Nur-Tor-Modus darf eine Datei höchstens 16 MiB groß sein.
+
+gittorrent-text = Veröffentliche deinen Feed auch als Git-Verlauf über BitTorrent und seede die Feeds, denen du folgst.
+gittorrent-warning = Mit GitTorrent kann jeder den Verlauf deines Feeds klonen, samt früheren Fassungen deiner Beiträge und deines Profils. OurSpace-Knoten entfernen einen gelöschten Beitrag innerhalb eines Tages, aber fremde Seeder und Klone können ihn für immer behalten. Außerdem zeigt BitTorrent deine IP-Adresse allen, die nach einem Feed suchen, den du seedest.
+gittorrent-on = GitTorrent aktivieren
+gittorrent-off = GitTorrent deaktivieren
+gittorrent-is-off = GitTorrent ist ausgeschaltet. Dein Knoten lädt trotzdem darüber herunter, wenn ein Feed anders nicht erreichbar ist.
+gittorrent-with-node = GitTorrent ist eingeschaltet und startet mit deinem Knoten.
+gittorrent-tor-only = GitTorrent ist für ein Nur-Tor-Konto nicht verfügbar, weil es deine IP-Adresse verraten würde.
+gittorrent-seeding = GitTorrent ist eingeschaltet, auf TCP-Port { $x }. Andere können nur von deinem Knoten herunterladen, wenn dieser Port erreichbar ist.
+gittorrent-feeds = { $n ->
+    [one] 1 Feed wird geseedet.
+   *[other] { $n } Feeds werden geseedet.
+}
+gittorrent-restart = { $n ->
+    [one] Dein Git-Verlauf enthält noch etwas, das du gelöscht hast. Er beginnt innerhalb einer Stunde ohne diesen Inhalt neu.
+   *[other] Dein Git-Verlauf enthält noch etwas, das du gelöscht hast. Er beginnt innerhalb von { $n } Stunden ohne diesen Inhalt neu.
+}
+gittorrent-problem = Der Git-Verlauf deines Feeds ist nicht aktuell. Details: { $x }
+gittorrent-failure = Ein Download über GitTorrent ist fehlgeschlagen. Details: { $x }
+party-bittorrent = BitTorrent-Peers erfahren deine IP-Adresse und welche Feeds du über GitTorrent seedest oder herunterlädst.
+feed-addresses = Feed-Adressen
+magnet = Magnet-Link
+magnet-text = Jeder BitTorrent-Client kann dies herunterladen, solange dein Knoten oder ein anderer Seeder online ist.
+magnet-bundle = Die Datei ist ein Git-Bundle mit dem aktuellen Stand des Feeds, ohne Medien. Öffne sie mit git clone.
+magnet-open = In einem BitTorrent-Client öffnen ({ $x })
+magnet-off = Magnet-Links brauchen GitTorrent. Aktiviere es auf der Seite „Netzwerk“.
+magnet-unavailable = Dein Knoten kann dies nicht seeden. Er seedet nur öffentliche Feeds und Dateien, die er heruntergeladen hat.

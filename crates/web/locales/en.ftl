@@ -155,6 +155,8 @@ network-paused = Media downloads are paused.
 network-brought = Downloaded this session:
 way-nodes = { $x } from peers (IPFS)
 way-web = { $x } from websites
+way-tor = { $x } through Tor
+way-gittorrent = { $x } over GitTorrent
 way-news = { $x } in announcements
 
 storage = Storage
@@ -790,3 +792,30 @@ party-tor = The Tor relays that you connect to first learn your IP address, and 
 party-tor-exits = Tor exits see which hosts you connect to, and anything sent without encryption. Websites, RPC endpoints and other OurSpace nodes see your requests, but not your IP address.
 party-doh = DNS resolvers ({ $x }) see the domain names that you check, but not your IP address.
 file-tor-only = In Tor-only mode, a file can have at most 16 MiB.
+
+gittorrent-text = Publish your feed as a git history over BitTorrent too, and seed the feeds that you follow.
+gittorrent-warning = With GitTorrent on, anyone can clone your feed's history, including earlier versions of posts and of your profile. OurSpace nodes drop a deleted post within a day, but outside seeders and clones may keep it forever. BitTorrent also shows your IP address to anyone who looks up a feed that you seed.
+gittorrent-on = Turn on GitTorrent
+gittorrent-off = Turn off GitTorrent
+gittorrent-is-off = GitTorrent is off. Your node still downloads over it when nothing else reaches a feed.
+gittorrent-with-node = GitTorrent is on, and starts with your node.
+gittorrent-tor-only = GitTorrent is not available for a Tor-only account, because it would reveal your IP address.
+gittorrent-seeding = GitTorrent is on, at TCP port { $x }. Others can download from your node only if that port is reachable.
+gittorrent-feeds = { $n ->
+    [one] Seeding { $n } feed.
+   *[other] Seeding { $n } feeds.
+}
+gittorrent-restart = { $n ->
+    [one] Your git history still has something that you deleted. It restarts without it within an hour.
+   *[other] Your git history still has something that you deleted. It restarts without it within { $n } hours.
+}
+gittorrent-problem = Your feed's git history is not up to date. Details: { $x }
+gittorrent-failure = A download over GitTorrent failed. Details: { $x }
+party-bittorrent = BitTorrent peers learn your IP address, and which feeds you seed or download over GitTorrent.
+feed-addresses = Feed addresses
+magnet = Magnet link
+magnet-text = Any BitTorrent client can download this while your node, or another seeder, is online.
+magnet-bundle = The file is a git bundle of the feed as it is now, without media. Open it with git clone.
+magnet-open = Open in a BitTorrent client ({ $x })
+magnet-off = Magnet links need GitTorrent. Turn it on from the Network page.
+magnet-unavailable = Your node cannot seed this. It seeds only public feeds and files that it has downloaded.

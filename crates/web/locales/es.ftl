@@ -155,6 +155,8 @@ network-paused = Las descargas multimedia están en pausa.
 network-brought = Descargado en esta sesión:
 way-nodes = { $x } de pares (IPFS)
 way-web = { $x } de sitios web
+way-tor = { $x } a través de Tor
+way-gittorrent = { $x } por GitTorrent
 way-news = { $x } en anuncios de novedades
 
 storage = Almacenamiento
@@ -789,3 +791,30 @@ party-tor = Los relés de Tor a los que te conectas primero conocen tu direcció
 party-tor-exits = Los relés de salida de Tor ven a qué servidores te conectas y todo lo que se envía sin cifrar. Los sitios web, los endpoints RPC y otros nodos de OurSpace ven tus solicitudes, pero no tu dirección IP.
 party-doh = Los servidores DNS ({ $x }) ven los nombres de dominio que compruebas, pero no tu dirección IP.
 file-tor-only = En el modo solo Tor, un archivo puede tener como máximo 16 MiB.
+
+gittorrent-text = Publica tu feed también como historial de git por BitTorrent y comparte los feeds que sigues.
+gittorrent-warning = Con GitTorrent activado, cualquiera puede clonar el historial de tu feed, incluidas las versiones anteriores de tus publicaciones y de tu perfil. Los nodos de OurSpace retiran una publicación eliminada en un día como máximo, pero las semillas externas y los clones pueden conservarla para siempre. Además, BitTorrent muestra tu dirección IP a quien busque un feed que compartes.
+gittorrent-on = Activar GitTorrent
+gittorrent-off = Desactivar GitTorrent
+gittorrent-is-off = GitTorrent está desactivado. Aun así, tu nodo lo usa para descargar un feed al que no llega de otra forma.
+gittorrent-with-node = GitTorrent está activado y se inicia con tu nodo.
+gittorrent-tor-only = GitTorrent no está disponible para una cuenta en modo solo Tor, porque revelaría tu dirección IP.
+gittorrent-seeding = GitTorrent está activado, en el puerto TCP { $x }. Los demás solo pueden descargar de tu nodo si ese puerto es accesible.
+gittorrent-feeds = { $n ->
+    [one] Compartiendo 1 feed.
+   *[other] Compartiendo { $n } feeds.
+}
+gittorrent-restart = { $n ->
+    [one] Tu historial de git aún contiene algo que eliminaste. Se reiniciará sin ello en menos de una hora.
+   *[other] Tu historial de git aún contiene algo que eliminaste. Se reiniciará sin ello en menos de { $n } horas.
+}
+gittorrent-problem = El historial de git de tu feed no está al día. Detalles: { $x }
+gittorrent-failure = Ha fallado una descarga por GitTorrent. Detalles: { $x }
+party-bittorrent = Los pares de BitTorrent conocen tu dirección IP y los feeds que compartes o descargas por GitTorrent.
+feed-addresses = Direcciones del feed
+magnet = Enlace magnet
+magnet-text = Cualquier cliente de BitTorrent puede descargar esto mientras tu nodo u otra semilla esté en línea.
+magnet-bundle = El archivo es un bundle de git con el estado actual del feed, sin archivos multimedia. Ábrelo con git clone.
+magnet-open = Abrir en un cliente de BitTorrent ({ $x })
+magnet-off = Los enlaces magnet necesitan GitTorrent. Actívalo en la página Red.
+magnet-unavailable = Tu nodo no puede compartir esto. Solo comparte feeds y archivos públicos que ya ha descargado.

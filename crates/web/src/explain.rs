@@ -4,6 +4,7 @@
 use ourspace_node::{
     connectivity::{Connectivity, Dht, DhtState, Invite, Party, Reach, ThirdParty},
     discovery::{Method, Outcome, Search},
+    gittorrent::GitTorrentView,
     tor::TorView,
 };
 use ourspace_protocol::{
@@ -45,6 +46,9 @@ impl Explain {
         let mut all = self.status(report);
         if report.tor.url.is_some() {
             all.extend(self.tor(&report.tor));
+        }
+        if report.gittorrent.url.is_some() {
+            all.extend(self.gittorrent(&report.gittorrent, now));
         }
         let pending = report.searches.iter().filter(|search| search.pending);
         all.extend(pending.take(PENDING).map(|search| {
@@ -199,6 +203,50 @@ impl Explain {
         self.0.x(key, detail)
     }
 
+    /// What to know before turning GitTorrent on.
+    #[must_use]
+    pub fn gittorrent_warning(self) -> String {
+        self.0.t("gittorrent-warning")
+    }
+
+    /// GitTorrent's status and problems.
+    #[must_use]
+    pub fn gittorrent(self, view: &GitTorrentView, now: Millis) -> Vec<Finding> {
+        let words = self.0;
+        let seeded = view.histories.iter().filter(|it| it.seeding).count();
+        let mut all = match view.port {
+            _ if !view.available => vec![words.t("gittorrent-tor-only")],
+            Some(port) => vec![
+                words.x("gittorrent-seeding", &port.to_string()),
+                words.n("gittorrent-feeds", seeded),
+            ],
+            None if view.enabled => vec![words.t("gittorrent-with-node")],
+            None => vec![words.t("gittorrent-is-off")],
+        };
+        let hours = |at: Millis| at.saturating_sub(now).div_ceil(60 * 60 * 1000);
+        all.extend(
+            view.restart_at
+                .map(|at| words.n("gittorrent-restart", hours(at))),
+        );
+        let failures = view.failures.iter().take(PENDING);
+        let failures = failures.map(|it| {
+            words.x(
+                "gittorrent-failure",
+                &format!("{}: {}", it.account.short(), it.problem),
+            )
+        });
+        // Other transports may have the feed, so a failed download is not this node's problem.
+        let all = all.into_iter().chain(failures).map(|text| (true, text));
+        let problem = view
+            .problem
+            .iter()
+            .map(|why| (false, words.x("gittorrent-problem", why)));
+        let what = "gittorrent";
+        all.chain(problem)
+            .map(|(ok, text)| Finding { what, ok, text })
+            .collect()
+    }
+
     /// One sentence for each kind of third party, with what it learns.
     pub(crate) fn third_parties(self, report: &Connectivity) -> Vec<String> {
         let sentence = |party: &ThirdParty| {
@@ -209,6 +257,7 @@ impl Explain {
                 Party::MainlineBootstrap => "party-mainline-bootstrap",
                 Party::MainlineDht => "party-mainline-dht",
                 Party::Peers => "party-peers",
+                Party::BittorrentPeers => "party-bittorrent",
                 Party::LocalNetwork => "party-local-network",
                 Party::Router => "party-router",
                 Party::WebHosts => "party-web-hosts",

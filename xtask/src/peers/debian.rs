@@ -34,11 +34,13 @@ const fn program(name: &'static str, least: &'static str, program: &'static str)
 
 const PACKAGES: &[Package] = &[
     program("age", "1.1", "age"),
+    program("aria2", "1.36", "aria2c"),
     program("chromium", "130", "chromium"),
     program("curl", "7.74", "curl"),
     program("dnsmasq-base", "2.85", "dnsmasq"),
     program("faketime", "0.9", "faketime"),
     program("firefox-esr", "128", "firefox-esr"),
+    program("git", "2.30", "git"),
     program("gpodder", "3.11", "gpo"),
     program("iproute2", "6", "ip"),
     program("iputils-ping", "20211215", "ping"),

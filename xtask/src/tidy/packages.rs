@@ -113,7 +113,12 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         ],
         &["ourspace"],
     ),
-    (&["anyhow"], &["ourspace", "ourspace-testkit"]),
+    (&["librqbit", "librqbit-core"], &["ourspace-torrent"]),
+    // librqbit's storage trait returns anyhow's errors.
+    (
+        &["anyhow"],
+        &["ourspace", "ourspace-testkit", "ourspace-torrent"],
+    ),
     (
         &["getrandom"],
         &[

@@ -8,6 +8,7 @@ use std::{
 
 use ourspace_protocol::{
     dag::{Block, Cid},
+    onion::Onion,
     seams::{Arrival, BoxFuture, Session, Want},
 };
 use tokio::{
@@ -51,7 +52,15 @@ pub(super) struct WebSession {
     counters: Arc<Counters>,
     /// What was asked for, oldest first, where more than one place could be asked.
     begun: VecDeque<(Instant, Cid, (usize, Way))>,
+    report: Report,
+}
+
+/// What a session tells its owner besides blocks.
+#[derive(Default)]
+struct Report {
     trouble: Option<String>,
+    /// Whether the last block came from an onion service.
+    from_onion: bool,
 }
 
 impl WebSession {
@@ -70,7 +79,7 @@ impl WebSession {
             tell,
             counters,
             begun: VecDeque::new(),
-            trouble: None,
+            report: Report::default(),
         }
     }
 
@@ -183,21 +192,26 @@ impl WebSession {
             Verdict::Altered => {
                 self.counters.altered();
                 let host = host.unwrap_or("a host");
-                self.trouble = Some(format!(
+                self.report.trouble = Some(format!(
                     "{host}: served data that does not match the signed record"
                 ));
                 tracing::warn!(host, cid = %news.cid, "a host served data that does not match the signed record");
             }
         }
         let block = news.piece.ok().filter(|_| wanted)?;
+        self.report.from_onion = host.is_some_and(|url| Onion::of_url(url) != Ok(None));
         self.counters.block(block.bytes().len());
         Some(block)
     }
 }
 
 impl Session for WebSession {
+    fn came_through_tor(&self) -> bool {
+        self.report.from_onion
+    }
+
     fn trouble(&self) -> Option<String> {
-        self.trouble.clone()
+        self.report.trouble.clone()
     }
 
     fn want(&mut self, wants: Vec<Want>) {

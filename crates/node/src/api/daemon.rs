@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use ourspace_protocol::{
-    account::Account, dag::Cid, link::Address, seams::BoxFuture, time::Millis,
+    account::Account, dag::Cid, feed::model::ItemId, link::Address, seams::BoxFuture, time::Millis,
 };
 
 use crate::{
     connectivity::Connectivity,
     discovery::Discovery,
+    gittorrent::{GitTorrentError, Magnet},
     messages::{CallError, ChatStatus, Messenger},
     network::{EventBus, Playing, Transfer},
     services::Services,
@@ -27,7 +28,7 @@ pub enum Wake {
 }
 
 /// The clock and the network behind a [`Node`](super::Node). The defaults describe a node that is
-/// not running. No method blocks.
+/// not running. No method blocks, unless it says so.
 pub trait Daemon: Send + Sync + 'static {
     /// The current time.
     fn now(&self) -> Millis;
@@ -87,6 +88,17 @@ pub trait Daemon: Send + Sync + 'static {
 
     /// Starts or stops Tor.
     fn set_tor(&self, _on: bool) {}
+
+    /// Starts or stops seeding over GitTorrent. This method blocks briefly.
+    fn set_gittorrent(&self, _on: bool) {}
+
+    /// Magnet links for a feed, or for a post's attachments. This method blocks.
+    ///
+    /// # Errors
+    /// [`GitTorrentError::Off`] if the node does not seed.
+    fn magnets(&self, _of: Account, _post: Option<ItemId>) -> Result<Vec<Magnet>, GitTorrentError> {
+        Err(GitTorrentError::Off)
+    }
 
     /// The port of the public web server, while it runs.
     fn public_port(&self) -> Option<u16> {

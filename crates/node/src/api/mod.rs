@@ -12,6 +12,7 @@ mod daemon;
 mod demo;
 mod follows;
 mod friends;
+mod gittorrent;
 mod messages;
 mod moderation;
 mod names;

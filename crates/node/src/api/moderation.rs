@@ -71,6 +71,7 @@ impl Node {
     pub fn block(&self, what: Purge) -> Result<(), ModerationError> {
         mirror::purge(self.home(), what)?;
         if let Purge::Account(account) = what {
+            self.remove_history(account);
             follows::unlist(self.home(), self.now(), account)?;
         }
         self.daemon().wake(Wake::Purged);

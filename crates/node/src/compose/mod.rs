@@ -24,6 +24,7 @@ pub use ids::fresh_id;
 pub(crate) use inline::mentioned_names;
 pub use inline::{leading_name, opens_mark};
 pub use places::lies_at;
+pub(crate) use places::set_location;
 pub(crate) use post::{new_item, published_in, remember};
 pub use post::{post, published};
 pub use profile::{ProfileEdit, edit_profile};

@@ -99,6 +99,38 @@ pub fn apply(
     })
 }
 
+/// Takes a record with changes from another source than its delta, if they turn the tree `base`
+/// into the signed one. Otherwise nothing is taken.
+pub(crate) fn apply_changes(
+    home: &Home,
+    record: &Verified<SignedRecord>,
+    base: Cid,
+    changes: Changes,
+) -> Result<bool, MirrorError> {
+    let (own, account) = (home.account()?, record.record().account);
+    let delta = Delta {
+        base: Some(base),
+        changes,
+    };
+    let done = home.store().write(|writer| {
+        let taken = take_one(writer, own, record).map_err(Stop::Failed)?;
+        let is_only_head = current(&writer.heads(account)?) == [record.record().root];
+        if !matches!(taken, Taken::Among(Insert::New | Insert::Known))
+            || !is_only_head
+            || base == record.record().root
+            || writer.outdated(account)?.is_some()
+        {
+            return Err(Stop::Another);
+        }
+        recompute(writer, record, &delta)
+    });
+    match done {
+        Ok(_) => Ok(true),
+        Err(Stop::Another) => Ok(false),
+        Err(Stop::Failed(error)) => Err(error),
+    }
+}
+
 /// Why nothing was computed.
 enum Stop {
     /// What follows is another tree than the signed one, or too much work.

@@ -36,6 +36,7 @@ mod space;
 mod take;
 mod view;
 
+pub(crate) use apply::apply_changes;
 pub use apply::{Applied, apply};
 pub use batch::{Batch, commit};
 pub use error::MirrorError;
@@ -50,6 +51,7 @@ pub use quotas::Quotas;
 pub use rebuild::rebuild;
 pub(crate) use reservation::Reservation;
 pub use serve::Served;
+pub(crate) use serve::feed_block;
 pub(crate) use space::{Space, make_room};
 pub use space::{evict, has_room_again, limit};
 pub use take::{Taken, take, wanted};

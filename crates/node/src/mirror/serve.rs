@@ -267,6 +267,32 @@ pub(super) fn made_again(
     Ok(found)
 }
 
+/// Any block of one feed's tree, stored or rendered, whether or not it may be served.
+pub(crate) fn feed_block(
+    reader: &Reader<'_>,
+    account: Account,
+    cid: Cid,
+) -> Result<Option<Block>, DagError> {
+    let mut bytes = reader.get(&cid)?;
+    if bytes.is_none() {
+        bytes = made_again(reader, account, &cid)?;
+    }
+    if let Some(bytes) = bytes {
+        return Block::check(cid, bytes).map(Some);
+    }
+    let feed = reader.feed(account).map_err(SourceError::new)?;
+    for (_, place) in reader.candidates(&cid).map_err(SourceError::new)? {
+        if let Place::Post(id) = place
+            && let Some(block) = post_blocks(&feed, account, id)?
+                .into_iter()
+                .find(|it| it.cid() == cid)
+        {
+            return Ok(Some(block));
+        }
+    }
+    Ok(None)
+}
+
 /// The directory of a post and the blocks of its files, as they follow from what is here now.
 pub(super) fn post_blocks(
     feed: &Feed<'_>,

@@ -25,7 +25,7 @@ pub use adapters::{Adapters, Clock, EventBus, Input, NodeEvent};
 pub use resolver::{Found, ResolverKind, resolve};
 pub use runtime::Runtime;
 pub use streaming::{Player, Playing};
-pub use transfers::{NEWS, Transfer, Transfers};
+pub use transfers::{NEWS, TOR, Transfer, Transfers};
 
 #[doc(hidden)]
 pub use crate::compat::network::*;

@@ -15,6 +15,9 @@ use ourspace_protocol::{
 /// What news is called that came by itself, beside the [names](Transport::name) of the transports.
 pub const NEWS: &str = "news";
 
+/// The name under which blocks are counted that came through Tor, with any transport.
+pub const TOR: &str = "tor";
+
 /// What came of one account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Transfer {
@@ -119,7 +122,12 @@ impl Session for Coming {
             let arrival = self.session.next().await;
             if let Arrival::Block(block) = &arrival {
                 let bytes = block.bytes().len();
-                self.transfers.came(self.account, self.way, bytes);
+                let way = if self.session.came_through_tor() {
+                    TOR
+                } else {
+                    self.way
+                };
+                self.transfers.came(self.account, way, bytes);
             }
             arrival
         })

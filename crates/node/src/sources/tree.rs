@@ -7,7 +7,7 @@ use ourspace_protocol::{
     limits,
 };
 
-use super::Files;
+use super::read::Files;
 
 /// Files of a tree by the CIDs that its directories name them by, out of whatever blocks a
 /// source has. Nothing is believed: every block is checked against its CID.

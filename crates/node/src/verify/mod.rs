@@ -1,6 +1,7 @@
 //! Offline, trustless verification: [`site()`] checks a directory that claims to be an account's
 //! feed, [`home()`] the local store, and [`kept()`] only some of its files.
 
+mod checkout;
 mod faults;
 mod home;
 mod kept;
@@ -80,7 +81,16 @@ pub enum State {
     Damaged,
 }
 
-/// Checks a folder that [`export`](crate::site::export()) made, or a copy of a feed's tree
+impl State {
+    fn of(faults: &Faults) -> Self {
+        match faults.is_empty() {
+            true => Self::Complete,
+            false => Self::Damaged,
+        }
+    }
+}
+
+/// Checks a folder that [`export`](crate::site::export()) made, a GitTorrent checkout, or a copy of a feed's tree
 /// with its `record` (a file beside it) given.
 ///
 /// Nothing in the folder is believed: links and pipes are not followed, no file is read
@@ -100,6 +110,11 @@ pub fn site(
     let Some(record) = read_record(&folder, record, now, &mut faults)? else {
         return Ok(faults.report(None, State::Damaged));
     };
+    if !beside && checkout::is_checkout(&folder)? {
+        Sources::new(&folder, &record).check_checkout(&mut faults)?;
+        let state = State::of(&faults);
+        return Ok(faults.report(Some(&record), state));
+    }
     let json_of_other = check_json(&folder, (&record, beside), &mut faults)?;
     check_succession(&folder, record.record().account, now, &mut faults)?;
     let mut tree = Tree::new(&folder, &mut faults, progress);
@@ -120,11 +135,7 @@ pub fn site(
     } else if !has_blocks {
         sources.name_wrong(&mut faults)?;
     }
-    let state = if faults.is_empty() {
-        State::Complete
-    } else {
-        State::Damaged
-    };
+    let state = State::of(&faults);
     Ok(faults.report(Some(&record), state))
 }
 

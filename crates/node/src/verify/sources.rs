@@ -5,32 +5,22 @@
 
 use ourspace_protocol::{
     account::Account,
-    feed::{
-        all,
-        error::{Budget, TreeError},
-        json::JsonError,
-        set::Changes,
-        tree::{link_of, merge},
-    },
+    feed::{all, error::TreeError, json::JsonError, tree::link_of},
     limits,
     record::SignedRecord,
     verify::Verified,
 };
 use ourspace_store::{Store, StoreError};
 
-use super::faults::Faults;
+use super::{checkout, faults::Faults};
 use crate::{
     site::{
         ABSOLUTE, BaseUrl,
         folder::{FileError, Folder},
     },
-    sources::{
-        FOLLOWS, Fault, PROFILE, REACTIONS, SourceError, Sources as Signed, TOMBSTONES, needed,
-    },
+    sources::{Fault, RebuildError, SourceError, listing, rebuild},
 };
 
-/// Items that are taken in at once.
-const AT_ONCE: usize = 2_000;
 /// Bytes of the feed with absolute addresses that are read at all.
 const MOST: u64 = limits::JSON_BYTES as u64;
 
@@ -58,6 +48,16 @@ impl From<Fault<FileError>> for Halt {
                 ..
             } => Self::Unknown(renderer),
             Fault::Source { path, error } => Self::Fault(path, error.to_string()),
+        }
+    }
+}
+
+impl From<RebuildError<FileError>> for Halt {
+    fn from(error: RebuildError<FileError>) -> Self {
+        match error {
+            RebuildError::Source(fault) => fault.into(),
+            RebuildError::Store(error) => error.into(),
+            RebuildError::Tree(error) => error.into(),
         }
     }
 }
@@ -101,8 +101,42 @@ impl<'s> Sources<'s> {
         self.compare(faults, "it does not match the feed's source files", true)
     }
 
+    /// A git checkout must have exactly the sources of the signed tree.
+    pub(super) fn check_checkout(&self, faults: &mut Faults) -> Result<(), FileError> {
+        let mut compared = false;
+        self.with_rebuilt(faults, |store, faults| {
+            let (reader, account) = (store.read()?, self.account());
+            if reader.root(account)?.map(|root| root.cid) != Some(self.record.record().root) {
+                faults.add(".", "the source files do not produce the signed feed");
+            }
+            compared = true;
+            Ok(checkout::compare(
+                self.folder,
+                &listing(&reader, account)?,
+                faults,
+            )?)
+        })?;
+        // Only recomputing the tree ties a checkout to its record.
+        if !compared && faults.is_empty() {
+            faults.add(".", "this version of OurSpace cannot verify the checkout");
+        }
+        faults.note("this is a git checkout: it has the feed's sources, but no pages or media");
+        Ok(())
+    }
+
     /// `always`: also when the sources make the signed tree.
     fn compare(&self, faults: &mut Faults, what: &str, always: bool) -> Result<(), FileError> {
+        self.with_rebuilt(faults, |store, faults| {
+            self.differences(store, faults, what, always)
+        })
+    }
+
+    /// Runs `check` on a temporary store with the tree that the sources make.
+    fn with_rebuilt(
+        &self,
+        faults: &mut Faults,
+        check: impl FnOnce(&Store, &mut Faults) -> Result<(), Halt>,
+    ) -> Result<(), FileError> {
         let temporary = tempfile::tempdir().map_err(|source| FileError {
             doing: "create a temporary folder in",
             path: std::env::temp_dir(),
@@ -110,8 +144,10 @@ impl<'s> Sources<'s> {
         })?;
         let result = Store::open(temporary.path())
             .map_err(Halt::from)
-            .and_then(|store| self.rebuild(&store).map(|()| store))
-            .and_then(|store| self.differences(&store, faults, what, always));
+            .and_then(|store| {
+                rebuild(self.folder, self.record.record(), &store)?;
+                check(&store, faults)
+            });
         match result {
             Ok(()) => {}
             Err(Halt::File(error)) => return Err(error),
@@ -121,54 +157,6 @@ impl<'s> Sources<'s> {
             )),
         }
         Ok(())
-    }
-
-    /// Takes all sources into an empty store.
-    fn rebuild(&self, store: &Store) -> Result<(), Halt> {
-        let account = self.account();
-        let sources = Signed::signed(self.folder, account, self.record.record().timestamp);
-        let mut changes = Changes {
-            profile: Some(needed(PROFILE, sources.profile())?),
-            follows: needed(FOLLOWS, sources.follows())?,
-            ..Changes::default()
-        };
-        for path in sources.pages()? {
-            let page = needed(&path, sources.page(&path))?;
-            for item in page.items {
-                let older = sources.history(item.id)?;
-                changes.items.push(item);
-                changes.items.extend(older.unwrap_or_default());
-            }
-            self.take_many(store, &mut changes)?;
-        }
-        for path in sources.paths(REACTIONS)? {
-            let reactions = needed(&path, sources.reactions(&path))?;
-            changes.items.extend(reactions);
-            self.take_many(store, &mut changes)?;
-        }
-        for path in sources.paths(TOMBSTONES)? {
-            let tombstones = needed(&path, sources.tombstones(&path))?;
-            changes.tombstones.extend(tombstones);
-            self.take_many(store, &mut changes)?;
-        }
-        self.take(store, &changes)
-    }
-
-    /// Takes in what was gathered, once it is much.
-    fn take_many(&self, store: &Store, changes: &mut Changes) -> Result<(), Halt> {
-        if changes.items.len() + changes.tombstones.len() < AT_ONCE {
-            return Ok(());
-        }
-        self.take(store, &std::mem::take(changes))
-    }
-
-    fn take(&self, store: &Store, changes: &Changes) -> Result<(), Halt> {
-        store.write(|writer| {
-            let mut feed = writer.feed(self.account())?;
-            let paths = merge(&mut feed, self.account(), changes, Budget::OWN)?;
-            writer.update_tree(self.account(), &paths)?;
-            Ok(())
-        })
     }
 
     /// Names the files that are not what the store makes.

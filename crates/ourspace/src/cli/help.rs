@@ -26,7 +26,15 @@ const GROUPS: [(&str, &[&str]); 9] = [
     ),
     (
         "Network",
-        &["status", "doctor", "peers", "tor", "resolve", "publish"],
+        &[
+            "status",
+            "doctor",
+            "peers",
+            "tor",
+            "gittorrent",
+            "resolve",
+            "publish",
+        ],
     ),
     (
         "Account and data",

@@ -3,6 +3,7 @@
 pub(crate) mod commands;
 pub(crate) mod context;
 pub(crate) mod format;
+pub(crate) mod git_remote;
 pub(crate) mod help;
 pub(crate) mod media_args;
 pub(crate) mod output;

@@ -3,7 +3,7 @@
 //! [`ourspace_node::discovery`] decides when to search.
 
 use std::{
-    net::SocketAddr,
+    net::{SocketAddr, SocketAddrV4},
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
@@ -65,6 +65,20 @@ impl MainlineOptions {
         hosts.map(|host| (*host).to_owned()).collect()
     }
 
+    /// A DHT client that also starts from the nodes of an earlier run.
+    pub(crate) fn client(&self, mut known: Vec<SocketAddrV4>) -> Rendezvous {
+        // `--local` must not contact the public nodes that an earlier run met.
+        known.retain(|node| !self.private || node.ip().is_loopback());
+        let settings = Settings {
+            on: self.on && !(self.hosts().is_empty() && known.is_empty()),
+            bootstrap: self.dht_nodes.clone(),
+            known,
+            private: self.private,
+            ..Settings::default()
+        };
+        Rendezvous::with_fallback(settings, self.fallback())
+    }
+
     /// The named and the well-known bootstrap hosts.
     pub(crate) fn hosts(&self) -> Vec<String> {
         [self.dht_nodes.clone(), self.fallback()].concat()
@@ -75,7 +89,7 @@ impl MainlineOptions {
 #[derive(Clone)]
 pub(crate) struct Bootstrap {
     node: Node,
-    rendezvous: Rendezvous,
+    pub(crate) rendezvous: Rendezvous,
     own: Account,
     memory: Arc<NetworkStore>,
     options: Arc<MainlineOptions>,
@@ -102,19 +116,9 @@ impl Bootstrap {
         options: &MainlineOptions,
         memory: Arc<NetworkStore>,
     ) -> Result<Self, StoreError> {
-        let mut known = memory.mainline()?;
-        // `--local` must not contact the public nodes that an earlier run met.
-        known.retain(|node| !options.private || node.ip().is_loopback());
-        let settings = Settings {
-            on: options.on && !(options.hosts().is_empty() && known.is_empty()),
-            bootstrap: options.dht_nodes.clone(),
-            known,
-            private: options.private,
-            ..Settings::default()
-        };
         Ok(Self {
             node,
-            rendezvous: Rendezvous::with_fallback(settings, options.fallback()),
+            rendezvous: options.client(memory.mainline()?),
             own,
             memory,
             options: Arc::new(options.clone()),

@@ -9,13 +9,15 @@ use ourspace_node::{
     api::{Daemon, NetworkView, PeerView, Wake},
     connectivity::Connectivity,
     discovery::Discovery,
+    gittorrent::{GitTorrentError, Magnet},
     messages::Messenger,
     network::{EventBus, Input, Player, Playing},
     services::Services,
     webfeeds::{Linked, card},
 };
 use ourspace_protocol::{
-    account::Account, dag::Cid, link::Address, onion::Onion, seams::BoxFuture, time::Millis,
+    account::Account, dag::Cid, feed::model::ItemId, link::Address, onion::Onion, seams::BoxFuture,
+    time::Millis,
 };
 use ourspace_store::NetworkStore;
 use tokio::time::timeout;
@@ -70,6 +72,9 @@ impl Daemon for InProcess {
         if why == Wake::Purged {
             self.control.served.forget_past();
         }
+        if why != Wake::Changed {
+            self.control.uplink.review();
+        }
         self.tell(match why {
             Wake::Changed => Input::Changed,
             Wake::Resync | Wake::Purged => Input::Again,
@@ -77,7 +82,7 @@ impl Daemon for InProcess {
     }
 
     fn find(&self, account: Account, locations: Vec<String>) {
-        self.control.uplink.discovery.followed(account);
+        self.control.uplink.search(account, true);
         self.tell(Input::Find(account, locations));
     }
 
@@ -210,6 +215,22 @@ impl Daemon for InProcess {
         if let Err(failure) = self.control.uplink.tor.set(on) {
             tracing::warn!(error = failure.text(), "could not start Tor");
         }
+    }
+
+    fn set_gittorrent(&self, on: bool) {
+        if let Some(switch) = &self.control.uplink.gittorrent {
+            // The status reports a failure.
+            drop(self.services.runtime.block_on(switch.set(on)));
+        }
+    }
+
+    fn magnets(
+        &self,
+        account: Account,
+        post: Option<ItemId>,
+    ) -> Result<Vec<Magnet>, GitTorrentError> {
+        let magnets = self.control.uplink.gittorrent()?.magnets(account, post);
+        self.services.runtime.block_on(magnets)
     }
 
     fn public_port(&self) -> Option<u16> {

@@ -5,7 +5,8 @@ use std::{collections::BTreeSet, sync::Arc};
 use ourspace_node::{
     Home,
     connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
-    discovery::{Directory, Discovery, Method, Outcome},
+    discovery::{Connected, Directory, Discovery, Method, Outcome},
+    gittorrent::{GitTorrentError, GitTorrentView},
 };
 use ourspace_p2p::{Internet, Ipfs, IpfsState, Node, NodeError, Searched, Status, Switches};
 use ourspace_protocol::{
@@ -17,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::daemon::{
     bootstrap::{Bootstrap, MainlineOptions},
+    gittorrent::{GitTorrentOptions, GitTorrentSwitch},
     invite_link::relayed,
     services::doh_servers,
     status::NetworkView,
@@ -40,6 +42,7 @@ pub(crate) struct NetworkOptions {
     pub(crate) internet: Internet,
     /// Runs Tor even if the home's settings do not ask for it.
     pub(crate) tor: bool,
+    pub(crate) gittorrent: GitTorrentOptions,
 }
 
 impl NetworkOptions {
@@ -83,6 +86,8 @@ pub(crate) struct Uplink {
     pub(crate) discovery: Discovery,
     pub(crate) options: Arc<NetworkOptions>,
     pub(crate) tor: TorSwitch,
+    /// `None` in a Tor-only home.
+    pub(crate) gittorrent: Option<GitTorrentSwitch>,
 }
 
 impl Uplink {
@@ -97,13 +102,31 @@ impl Uplink {
         if self.meeting.is_on() {
             directories.push(Arc::new(self.meeting));
         }
-        let node = self.node;
-        let connected = move || -> BoxFuture<'static, _> {
-            let node = node.clone();
-            Box::pin(async move { node.presence().await.ok() })
-        };
-        let connected = Arc::new(connected);
-        self.discovery.run(directories, connected, stop).await;
+        self.discovery
+            .run(directories, presence(self.node), stop)
+            .await;
+    }
+
+    /// Searches for a followed account again at once. `is_new` if the user has just followed it.
+    pub(crate) fn search(&self, account: Account, is_new: bool) {
+        match is_new {
+            true => self.discovery.followed(account),
+            false => self.discovery.retry(account),
+        }
+        if let Some(switch) = &self.gittorrent {
+            switch.service.retry(account);
+        }
+    }
+
+    /// Applies changed deny-lists and quotas to what GitTorrent keeps.
+    pub(crate) fn review(&self) {
+        if let Some(switch) = &self.gittorrent {
+            switch.service.review();
+        }
+    }
+
+    pub(crate) fn gittorrent(&self) -> Result<&GitTorrentSwitch, GitTorrentError> {
+        self.gittorrent.as_ref().ok_or(GitTorrentError::TorOnly)
     }
 
     /// The node's status with its connectivity report.
@@ -131,6 +154,11 @@ impl Uplink {
         let mut tor = self.tor.view();
         tor.waiting = tor.only && !status.peers.iter().any(|peer| peer.speaks);
         tor.relayed = tor.only && network.has_relay;
+        let gittorrent = self
+            .gittorrent
+            .as_ref()
+            .map(GitTorrentSwitch::view)
+            .unwrap_or_default();
         let connectivity = Connectivity {
             reach: match self.options.local {
                 _ if tor.only => Reach::Tor,
@@ -139,7 +167,8 @@ impl Uplink {
             },
             relay_error: network.relay_error,
             failed_external_addresses: network.failed_external,
-            third_parties: self.third_parties(&status, ipfs.state),
+            third_parties: self.third_parties(&status, ipfs.state, &gittorrent),
+            gittorrent,
             ipfs,
             tor,
             mainline: self.meeting.status(),
@@ -149,7 +178,12 @@ impl Uplink {
         Ok(NetworkView::new(&status, connectivity))
     }
 
-    fn third_parties(&self, status: &Status, ipfs: DhtState) -> Vec<ThirdParty> {
+    fn third_parties(
+        &self,
+        status: &Status,
+        ipfs: DhtState,
+        gittorrent: &GitTorrentView,
+    ) -> Vec<ThirdParty> {
         let options = &self.options;
         if options.local {
             return Vec::new();
@@ -182,6 +216,11 @@ impl Uplink {
             ),
             (Party::MainlineDht, on_mainline, Vec::new()),
             (Party::Peers, true, Vec::new()),
+            (
+                Party::BittorrentPeers,
+                gittorrent.port.is_some() || !gittorrent.histories.is_empty(),
+                Vec::new(),
+            ),
             (Party::LocalNetwork, options.switches.mdns, Vec::new()),
             (Party::Router, options.switches.upnp, Vec::new()),
             (Party::WebHosts, true, Vec::new()),
@@ -192,6 +231,14 @@ impl Uplink {
             .map(|(kind, _, hosts)| ThirdParty { kind, hosts })
             .collect()
     }
+}
+
+/// Reads the connected peers and mirrors.
+pub(crate) fn presence(node: Node) -> Connected {
+    Arc::new(move || {
+        let node = node.clone();
+        Box::pin(async move { node.presence().await.ok() })
+    })
 }
 
 /// The different hosts of multiaddrs or URLs.

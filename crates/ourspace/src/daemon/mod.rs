@@ -4,9 +4,11 @@
 pub(crate) mod bootstrap;
 pub(crate) mod control;
 pub(crate) mod demo_process;
+pub(crate) mod gittorrent;
 pub(crate) mod in_process;
 pub(crate) mod internet;
 pub(crate) mod invite_link;
+pub(crate) mod known_peers;
 pub(crate) mod messages;
 pub(crate) mod port;
 pub(crate) mod public_server;

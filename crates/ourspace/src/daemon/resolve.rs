@@ -24,10 +24,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     clock::now,
-    daemon::{
-        status::WayView,
-        wiring::{REMEMBERED, web},
-    },
+    daemon::{known_peers::REMEMBERED, status::WayView, wiring::web},
     egress::Egress,
     failure::Failure,
 };
@@ -126,6 +123,7 @@ impl Lookup for Told {
 /// and passes nothing on.
 pub(crate) struct Visitor {
     pub(crate) ways: Vec<Arc<dyn Resolver>>,
+    pub(crate) node: Node,
     stop: CancellationToken,
     task: tokio::task::JoinHandle<()>,
 }
@@ -180,6 +178,7 @@ impl Visitor {
             vec![Arc::new(node.swarm()), Arc::new(node.dht()), sites];
         Ok(Self {
             ways,
+            node,
             stop,
             task: running,
         })

@@ -11,6 +11,7 @@ use ourspace_http::{client::Client, site::Sites};
 use ourspace_node::{
     Home,
     discovery::Discovery,
+    gittorrent::Outputs,
     mirror::Served,
     network::{Adapters, EventBus, Input, NEWS, Runtime, Transfers},
     notices::{Letter, NoticeService},
@@ -25,8 +26,10 @@ use crate::{
     clock::now,
     daemon::{
         bootstrap::Bootstrap,
-        internet::{NetworkOptions, Uplink},
+        gittorrent::GitTorrentSwitch,
+        internet::{NetworkOptions, Uplink, presence},
         invite_link::worth_dialling,
+        known_peers::{REMEMBERED, keep_remembering, remember, remember_ipfs},
         services, shutdown,
         tor::{TorSwitch, restore_peers, save_peers},
     },
@@ -36,8 +39,6 @@ use crate::{
 
 /// The port at which other nodes are listened for, if it is free: routers may be told of it.
 pub(crate) const PORT: u16 = 4011;
-/// Nodes of the last run that are tried at the start.
-pub(crate) const REMEMBERED: usize = 32;
 
 /// The longest that is waited for the own sockets.
 const LISTENING: Duration = Duration::from_secs(5);
@@ -76,7 +77,12 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
     let config = config(options, &memory, &served)?;
     let (node, events, task) = listen(options, &memory, config)?;
     let transfers = Arc::new(Transfers::default());
-    let parts = parts(home, &node, &tor.egress, &transfers)?;
+    let own = home.account()?;
+    let meeting = Bootstrap::new(node.clone(), own, &options.meeting, Arc::clone(&memory))?;
+    let gittorrent = (!tor.egress.tor_only)
+        .then(|| GitTorrentSwitch::new((home, &served), &node, &meeting, options.gittorrent))
+        .transpose()?;
+    let parts = parts(home, &node, &tor.egress, &transfers, gittorrent.as_ref())?;
     let (runtime, inputs, happened) = Runtime::new(parts.clone())?;
     let mailer = Arc::new(node.clone());
     let (notice_service, letters) = NoticeService::new(
@@ -86,7 +92,14 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
         Arc::new(now),
         happened.clone(),
     );
-    let uplink = uplink(home, &node, options, (&memory, &inputs), tor)?;
+    let uplink = Uplink {
+        node: node.clone(),
+        meeting,
+        discovery: Discovery::new(Arc::clone(home), inputs.clone(), Arc::new(now))?,
+        options: Arc::new(options.clone()),
+        tor,
+        gittorrent,
+    };
     let stop = CancellationToken::new();
     let tasks = vec![
         tokio::spawn(task.run(stop.clone())),
@@ -97,18 +110,8 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
         )),
         tokio::spawn(run(runtime, stop.clone())),
         tokio::spawn(notice_service.run(stop.clone())),
-        tokio::spawn(uplink.meeting.clone().run(Arc::clone(home), stop.clone())),
-        tokio::spawn(uplink.clone().discover(Arc::clone(home), stop.clone())),
-        tokio::spawn(dial_linked(node.clone(), memory.take_linked(REMEMBERED)?)),
-        tokio::spawn(go_on_remembering(
-            Arc::clone(home),
-            node.clone(),
-            Arc::clone(&memory),
-            Arc::clone(&served),
-            stop.clone(),
-        )),
     ];
-    Ok(Running {
+    let mut running = Running {
         node,
         inputs,
         parts,
@@ -119,24 +122,9 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
         memory,
         stop,
         tasks,
-    })
-}
-
-fn uplink(
-    home: &Arc<Home>,
-    node: &Node,
-    options: &NetworkOptions,
-    (memory, inputs): (&Arc<NetworkStore>, &mpsc::Sender<Input>),
-    tor: TorSwitch,
-) -> Result<Uplink, Failure> {
-    let (own, memory) = (home.account()?, Arc::clone(memory));
-    Ok(Uplink {
-        node: node.clone(),
-        meeting: Bootstrap::new(node.clone(), own, &options.meeting, memory)?,
-        discovery: Discovery::new(Arc::clone(home), inputs.clone(), Arc::new(now))?,
-        options: Arc::new(options.clone()),
-        tor,
-    })
+    };
+    running.spawn_discovery()?;
+    Ok(running)
 }
 
 /// How a node is set up that listens at the addresses that are given then.
@@ -169,6 +157,7 @@ fn parts(
     node: &Node,
     egress: &Egress,
     transfers: &Arc<Transfers>,
+    gittorrent: Option<&GitTorrentSwitch>,
 ) -> Result<Adapters, Failure> {
     let (client, sites) = web(egress)?;
     let node_blocks = transfers.over(Arc::new(node.clone()));
@@ -182,7 +171,7 @@ fn parts(
         let presence = runtime.block_on(asked.presence());
         presence.map_or(0, |presence| presence.peers)
     };
-    Ok(Adapters {
+    let mut adapters = Adapters {
         home: Arc::clone(home),
         push: Arc::new(node.clone()),
         transports: vec![
@@ -195,7 +184,14 @@ fn parts(
         mirrors: Arc::new(mirrors),
         peers: Arc::new(peers),
         clock: Arc::new(now),
-    })
+    };
+    if let Some(GitTorrentSwitch { service, .. }) = gittorrent {
+        adapters
+            .transports
+            .push(transfers.over(service.transport()));
+        adapters.ways.push(service.resolver());
+    }
+    Ok(adapters)
 }
 
 /// What asks web hosts, and feeds on them.
@@ -289,15 +285,50 @@ fn listen(
     }
 }
 
-/// Whether others are connected is looked at so soon, then after twice as long each time, but never
-/// later than this.
-const REMEMBER_FIRST: Duration = Duration::from_secs(1);
-const REMEMBER_AGAIN: Duration = Duration::from_secs(10);
-
 /// So long is waited for the sockets to be open.
 const OPENING: Duration = Duration::from_secs(3);
 
 impl Running {
+    /// Starts the tasks that find other nodes and remember them.
+    fn spawn_discovery(&mut self) -> Result<(), Failure> {
+        let Self {
+            node,
+            uplink,
+            memory,
+            stop,
+            ..
+        } = &*self;
+        let home = || Arc::clone(&self.parts.home);
+        let served = Arc::clone(&self.served);
+        let mut tasks = vec![
+            tokio::spawn(uplink.meeting.clone().run(home(), stop.clone())),
+            tokio::spawn(uplink.clone().discover(home(), stop.clone())),
+            tokio::spawn(dial_linked(node.clone(), memory.take_linked(REMEMBERED)?)),
+            tokio::spawn(keep_remembering(
+                home(),
+                node.clone(),
+                Arc::clone(memory),
+                served,
+                stop.clone(),
+            )),
+        ];
+        if let Some(switch) = uplink.gittorrent.clone() {
+            let outputs = Outputs {
+                inputs: self.inputs.clone(),
+                events: self.happened.clone(),
+                push: Arc::clone(&self.parts.push),
+                transfers: Arc::clone(&self.transfers),
+            };
+            let (connected, stop) = (presence(node.clone()), stop.clone());
+            tasks.push(tokio::spawn(async move {
+                stop.run_until_cancelled(Box::pin(switch.service.run(outputs, connected)))
+                    .await;
+            }));
+        }
+        self.tasks.extend(tasks);
+        Ok(())
+    }
+
     /// Where other nodes reach this one: addresses of other machines' networks first.
     pub(crate) async fn listening(&self) -> Vec<String> {
         let (mut listen, tor) = (Vec::new(), &self.uplink.tor);
@@ -335,70 +366,6 @@ impl Running {
             // It has ended, or panicked, which was told then.
             drop(task.await);
         }
-    }
-}
-
-/// Notes the nodes that are connected now and then: whoever is killed remembers them, too. And ends
-/// what was put aside of the own feed for long enough.
-async fn go_on_remembering(
-    home: Arc<Home>,
-    node: Node,
-    memory: Arc<NetworkStore>,
-    served: Arc<Served>,
-    stop: CancellationToken,
-) {
-    let mut wait = REMEMBER_FIRST;
-    let (mut noted, mut ipfs_peers) = (BTreeSet::new(), Vec::new());
-    while tokio::time::timeout(wait, stop.cancelled()).await.is_err() {
-        let before = noted.clone();
-        remember(&node, &memory, &mut noted).await;
-        if noted != before {
-            save_peers(Arc::clone(&home), Arc::clone(&memory), REMEMBERED).await;
-        }
-        remember_ipfs(&node, &memory, &mut ipfs_peers).await;
-        served.tidy();
-        wait = (wait * 2).min(REMEMBER_AGAIN);
-    }
-}
-
-/// Notes the nodes that are connected, for the next start, if they are not those that were `noted`.
-async fn remember(node: &Node, memory: &NetworkStore, noted: &mut BTreeSet<String>) {
-    let Ok(status) = node.status().await else {
-        return;
-    };
-    let peers = status
-        .peers
-        .iter()
-        // Remembered addresses are trusted, and a name could later lead into the local network.
-        .filter(|peer| peer.speaks && peer.lasting && !peer.address.starts_with("/dns"));
-    let addresses: BTreeSet<String> = peers
-        .map(|peer| match peer.address.contains("/p2p/") {
-            true => peer.address.clone(),
-            false => format!("{}/p2p/{}", peer.address, peer.peer),
-        })
-        .collect();
-    if addresses.is_subset(noted) {
-        return;
-    }
-    let all: Vec<String> = addresses.iter().cloned().collect();
-    match memory.put_nodes(&all, now()) {
-        Ok(()) => *noted = addresses,
-        Err(error) => tracing::warn!(%error, "could not save the known peers"),
-    }
-}
-
-/// Saves the IPFS peers that answered, if they are not those that were `saved`.
-async fn remember_ipfs(node: &Node, memory: &NetworkStore, saved: &mut Vec<String>) {
-    let Ok(connectivity) = node.connectivity().await else {
-        return;
-    };
-    let peers = connectivity.ipfs.peers;
-    if peers.is_empty() || peers == *saved {
-        return;
-    }
-    match memory.put_ipfs_peers(&peers) {
-        Ok(()) => *saved = peers,
-        Err(error) => tracing::warn!(%error, "could not save the IPFS peers"),
     }
 }
 

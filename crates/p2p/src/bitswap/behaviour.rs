@@ -90,6 +90,8 @@ pub enum Misbehaviour {
 struct Link {
     connection: ConnectionId,
     relayed: bool,
+    /// Whether it goes through Tor.
+    tor: bool,
     /// Whether it is a circuit with a small data limit.
     limited: bool,
     /// The bytes that come on it.
@@ -249,6 +251,13 @@ impl Behaviour {
 
     fn tell_client(&mut self, input: client::Input<PeerId>) {
         let now = self.clock.start.elapsed();
+        let link = match &input {
+            client::Input::Received(peer, _) => {
+                self.links.get(peer).and_then(|it| it.connections.first())
+            }
+            _ => None,
+        };
+        let tor = link.is_some_and(|link| link.tor);
         let effects = self.client.handle(input, now);
         // Before what they are about is handed over.
         self.write_figures();
@@ -264,7 +273,7 @@ impl Behaviour {
                 }
                 client::Effect::Deliver(id, arrival) => {
                     if let Some(owner) = self.outside.owners.get(&id) {
-                        drop(owner.arrivals.unbounded_send(arrival));
+                        drop(owner.arrivals.unbounded_send((arrival, tor)));
                     }
                 }
                 client::Effect::Search(session) => {

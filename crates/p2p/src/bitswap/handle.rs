@@ -36,7 +36,8 @@ pub(super) enum Command {
 /// Where a session's blocks and figures go.
 #[derive(Debug)]
 pub(super) struct Owner {
-    pub(super) arrivals: UnboundedSender<Arrival>,
+    /// Each with whether it came through Tor.
+    pub(super) arrivals: UnboundedSender<(Arrival, bool)>,
     pub(super) figures: Arc<Mutex<Figures>>,
 }
 
@@ -103,6 +104,7 @@ impl Handle {
             id,
             handle: self.clone(),
             arrivals: received,
+            through_tor: false,
             figures,
             wanted: HashSet::new(),
         }
@@ -173,7 +175,8 @@ fn provider(text: &str) -> Option<(PeerId, Option<Multiaddr>)> {
 pub struct BitswapSession {
     id: Id,
     handle: Handle,
-    arrivals: UnboundedReceiver<Arrival>,
+    arrivals: UnboundedReceiver<(Arrival, bool)>,
+    through_tor: bool,
     figures: Arc<Mutex<Figures>>,
     wanted: HashSet<Cid>,
 }
@@ -204,6 +207,10 @@ impl BitswapSession {
 }
 
 impl Session for BitswapSession {
+    fn came_through_tor(&self) -> bool {
+        self.through_tor
+    }
+
     fn want(&mut self, wants: Vec<Want>) {
         self.ask(wants, false);
     }
@@ -221,7 +228,8 @@ impl Session for BitswapSession {
 
     fn next(&mut self) -> BoxFuture<'_, Arrival> {
         Box::pin(async move {
-            while let Some(arrival) = self.arrivals.next().await {
+            while let Some((arrival, tor)) = self.arrivals.next().await {
+                self.through_tor = tor;
                 let cid = match &arrival {
                     Arrival::Block(block) => block.cid(),
                     Arrival::Missing(cid) => *cid,

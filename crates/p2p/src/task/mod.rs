@@ -6,6 +6,7 @@
 mod backoff;
 mod conn_limit;
 mod external;
+mod gittorrent;
 mod gossip;
 mod ipfs;
 mod links;
@@ -221,6 +222,7 @@ impl Task {
             }
             Command::Range(peer, request, tell) => self.request_range(peer, request, tell),
             Command::Post(post) => self.post(post),
+            Command::GitTorrent(command) => self.gittorrent_command(command),
             Command::Tor(command) => self.tor_command(command),
         }
     }

@@ -366,6 +366,7 @@ impl Task {
                 self.swarm.behaviour().bitswap.circuits().record(&event)
             }
             ReachEvent::Relay(event) => self.relay_event(&event),
+            ReachEvent::Gittorrent(event) => self.gittorrent_event(event),
             ReachEvent::Ranges(event) => self.range_event(event),
             _ => {}
         }

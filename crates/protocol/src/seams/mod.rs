@@ -3,6 +3,7 @@
 //! A trait belongs here only if it has real implementations. None of them is trusted: the caller
 //! verifies whatever they return.
 
+mod bittorrent;
 mod dht_store;
 mod dns;
 mod ethereum;
@@ -21,6 +22,7 @@ mod web;
 
 use std::{future::Future, pin::Pin};
 
+pub use bittorrent::{Content, Download, Downloader, PeerSearch, Seeder, Swarm, SwarmKey};
 pub use dht_store::DhtStore;
 pub use dns::{Dns, DnsError};
 pub use ethereum::{

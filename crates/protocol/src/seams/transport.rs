@@ -64,6 +64,11 @@ pub trait Session: Send {
     fn trouble(&self) -> Option<String> {
         None
     }
+
+    /// Whether the last block came from an onion service, or through one.
+    fn came_through_tor(&self) -> bool {
+        false
+    }
 }
 
 /// What became of a want.

@@ -153,6 +153,17 @@ impl<'s> Reader<'s> {
         }
     }
 
+    /// The IDs of an account's posts that have older versions.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn edited(&self, account: Account) -> Result<Vec<ItemId>, StoreError> {
+        let conn = self.conn()?;
+        let mut find = conn.prepare_cached("SELECT DISTINCT id FROM version WHERE account = ?")?;
+        let ids = find.query_map([number(conn, account)?], |row| row.get(0).map(ItemId))?;
+        Ok(ids.collect::<Result<_, _>>()?)
+    }
+
     /// Finds posts by their words.
     ///
     /// # Errors

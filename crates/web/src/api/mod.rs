@@ -9,6 +9,7 @@ mod call;
 mod describe;
 mod follow_options;
 mod friends;
+mod gittorrent;
 mod message_files;
 mod messages;
 mod names;
@@ -119,6 +120,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(friends::ROUTES)
         .chain(messages::ROUTES)
         .chain(tor::ROUTES)
+        .chain(gittorrent::ROUTES)
 }
 
 /// The API of a home.

@@ -20,6 +20,7 @@ mod identicon;
 mod import_export;
 mod invite;
 mod lists;
+mod magnet;
 mod message_files;
 mod messages;
 mod name;
@@ -150,6 +151,8 @@ fn connecting() -> Router<Arc<AppState>> {
         .route("/follows/retry", post(people::retry))
         .route("/network", get(network::network))
         .route("/network/tor", post(network::tor))
+        .route("/network/gittorrent", post(network::gittorrent))
+        .route("/magnet", post(magnet::create))
         .route("/network/public", post(network::share))
 }
 

@@ -10,8 +10,9 @@ use axum::{Form, response::Response};
 use ourspace_node::{
     api::{NetworkView, settings::PUBLIC_SERVER},
     connectivity::Connectivity,
+    gittorrent::{self, GitTorrentView},
     mirror,
-    network::{NEWS, Transfer},
+    network::{NEWS, TOR, Transfer},
     notices,
     tor::TorView,
 };
@@ -56,6 +57,9 @@ struct Report {
     third_parties: Vec<String>,
     tor: TorView,
     tor_findings: Vec<Finding>,
+    own: Account,
+    gittorrent: GitTorrentView,
+    gittorrent_findings: Vec<Finding>,
 }
 
 impl Report {
@@ -63,11 +67,18 @@ impl Report {
         let (explain, mut tor) = (Explain(request.words), request.node().tor(connectivity)?);
         // The page shows the address by itself, with a button.
         let url = tor.url.take();
+        let gittorrent = request
+            .node()
+            .gittorrent(connectivity)
+            .map_err(PageError::failed)?;
         Ok(Self {
             status: explain.status(connectivity),
             third_parties: explain.third_parties(connectivity),
             tor_findings: explain.tor(&tor),
             tor: TorView { url, ..tor },
+            gittorrent_findings: explain.gittorrent(&gittorrent, request.node().now()),
+            gittorrent,
+            own: request.own(),
         })
     }
 }
@@ -103,6 +114,17 @@ pub(super) async fn tor(request: PageRequest, Form(switch): Form<Sharing>) -> Re
             let switched = request.node().set_tor(switch.on.is_some());
             switched.map_err(PageError::refused)?;
             Ok(go("/network#tor"))
+        })
+        .await
+}
+
+/// Turns GitTorrent on or off.
+pub(super) async fn gittorrent(request: PageRequest, Form(switch): Form<Sharing>) -> Response {
+    request
+        .answer(move |request| {
+            let switched = request.node().set_gittorrent(switch.on.is_some());
+            switched.map_err(PageError::refused)?;
+            Ok(go("/network#gittorrent"))
         })
         .await
 }
@@ -202,6 +224,8 @@ fn brought<'t>(words: Locale, transfers: impl Iterator<Item = &'t Transfer>) -> 
         let size = words.size(&bytes);
         match way {
             NEWS => words.x("way-news", &size),
+            TOR => words.x("way-tor", &size),
+            gittorrent::NAME => words.x("way-gittorrent", &size),
             "http" => words.x("way-web", &size),
             _ => words.x("way-nodes", &size),
         }

@@ -5,7 +5,10 @@ use axum::{
     extract::{Path, Query},
     response::Response,
 };
-use ourspace_node::api::{AccountQuery, Follow, Subject, Who};
+use ourspace_node::{
+    addresses::{FeedAddress, Network},
+    api::{AccountQuery, Follow, Subject, Who},
+};
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -66,7 +69,7 @@ struct Page {
 struct About {
     /// Harmless HTML.
     bio: String,
-    links: Vec<(String, String)>,
+    contact: Contact,
     own: bool,
     /// What one has done to see less of them.
     away: Away,
@@ -80,6 +83,12 @@ struct About {
     /// All lists, and whether they are on them.
     lists: Vec<(String, bool)>,
     friend: Option<FriendState>,
+}
+
+/// Where else the account and its feed can be found.
+struct Contact {
+    links: Vec<(String, String)>,
+    addresses: Vec<FeedAddress>,
 }
 
 /// An account's part in the user's block lists.
@@ -248,7 +257,10 @@ fn about(
     let (snapshot, account) = (view.snapshot, person.account);
     Ok(About {
         bio: markdown::note_html(&profile.bio.value).replace("href=\"ourspace:", "href=\"/at/"),
-        links: links(profile),
+        contact: Contact {
+            links: links(profile),
+            addresses: snapshot.addresses(account)?,
+        },
         own: account == view.own,
         block_lists: BlockLists {
             reason: match snapshot.listing(Subject::Account(account)) {

@@ -19,9 +19,7 @@ use super::{
     },
     Fetcher, Job, Taking,
 };
-use crate::sources::{
-    FOLLOWS, LinkedFiles, PROFILE, REACTIONS, Sources, TOMBSTONES, history_path, needed,
-};
+use crate::sources::{LinkedFiles, Sources, history_path, needed};
 
 /// A block that is missing.
 struct Need {
@@ -78,20 +76,7 @@ impl Fetcher<'_> {
         let at = self.record.record().timestamp;
         let sources = Sources::signed(&files, self.account(), at);
         let mut changes = Changes::default();
-        let fault = |fault| halt(path, fault);
-        match path.split('/').next() {
-            Some(PROFILE) => {
-                changes.profile = Some(needed(path, sources.profile()).map_err(fault)?);
-            }
-            Some(FOLLOWS) => changes.follows = needed(path, sources.follows()).map_err(fault)?,
-            Some(TOMBSTONES) => {
-                changes.tombstones = needed(path, sources.tombstones(path)).map_err(fault)?;
-            }
-            Some(REACTIONS) => {
-                changes.items = needed(path, sources.reactions(path)).map_err(fault)?;
-            }
-            _ => changes.items = needed(path, sources.page(path)).map_err(fault)?.items,
-        }
+        (sources.read_into(path, &mut changes)).map_err(|fault| halt(path, fault))?;
         Ok(changes)
     }
 

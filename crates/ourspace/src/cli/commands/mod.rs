@@ -24,6 +24,7 @@ mod export;
 mod follow;
 mod follows;
 mod friend;
+mod gittorrent;
 mod import;
 mod init;
 mod invite;
@@ -144,6 +145,8 @@ pub(crate) enum Command {
     Peers(peers::Arguments),
     /// Show Tor's status, or turn it on or off
     Tor(tor::Arguments),
+    /// Show GitTorrent's status, turn it on or off, or get magnet links
+    Gittorrent(gittorrent::Arguments),
     /// Show or change storage for mirrored feeds
     Mirror(mirror::Arguments),
     /// Block an account or file and delete its data
@@ -257,6 +260,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Publish(arguments) => publish::run(&arguments, context),
         Command::Peers(arguments) => peers::run(&arguments, context),
         Command::Tor(arguments) => tor::run(&arguments, context),
+        Command::Gittorrent(arguments) => gittorrent::run(&arguments, context),
         Command::Mirror(arguments) => mirror::run(&arguments, context),
         Command::Purge(arguments) => purge::run(&arguments, context),
         Command::Demo(arguments) => demo::run(&arguments, context),

@@ -3,7 +3,10 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::api::Who;
+use ourspace_node::{
+    addresses::{FeedAddress, addresses},
+    api::Who,
+};
 use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
 use serde::Serialize;
@@ -50,6 +53,7 @@ pub(crate) struct Arguments {
 struct Answer {
     #[serde(flatten)]
     record: RecordView,
+    addresses: Vec<FeedAddress>,
     source: String,
     elapsed_ms: f64,
     trace: Vec<WayView>,
@@ -100,6 +104,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     let answer = Answer {
         record: record.clone(),
+        addresses: addresses(record.root.parse()?, &record.locations),
         source: step.source.clone(),
         elapsed_ms: step.elapsed_ms,
         trace: steps.clone(),
@@ -163,7 +168,14 @@ fn describe(answer: &Answer) -> String {
         answer.source,
         answer.elapsed_ms
     );
-    for location in &record.locations {
+    for FeedAddress { transport, address } in &answer.addresses {
+        push(
+            &mut text,
+            format_args!("\n{:10} {}", transport.name(), format::harmless(address)),
+        );
+    }
+    let is_shown = |location: &&String| answer.addresses.iter().any(|it| it.address == **location);
+    for location in record.locations.iter().filter(|it| !is_shown(it)) {
         push(
             &mut text,
             format_args!("\nlocation   {}", format::harmless(location)),

@@ -18,7 +18,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::{Deserialize, Serialize};
 
 /// Bytes of a request.
@@ -46,6 +46,23 @@ pub(crate) enum Request {
     SetTor {
         /// Whether it is to run.
         on: bool,
+    },
+    /// Start or stop seeding over GitTorrent.
+    SetGittorrent {
+        /// Whether it is to seed.
+        on: bool,
+    },
+    /// The addresses of an account's seeders, one in each part.
+    Seeders {
+        /// The feed's account.
+        account: Account,
+    },
+    /// Magnet links.
+    Magnets {
+        /// The feed's account.
+        account: Account,
+        /// The post whose attachments are meant; `None` for the feed.
+        post: Option<ItemId>,
     },
     /// How is it doing?
     Network,

@@ -8,10 +8,11 @@ use std::{
 use ourspace_node::{
     api::{Daemon, Wake},
     connectivity::Reach,
+    gittorrent::{GitTorrentError, Magnet},
     messages::{CallError, ChatStatus},
     services::Services,
 };
-use ourspace_protocol::{account::Account, link::Address, time::Millis};
+use ourspace_protocol::{account::Account, feed::model::ItemId, link::Address, time::Millis};
 use ourspace_store::NetworkStore;
 use tokio_util::sync::CancellationToken;
 
@@ -123,6 +124,23 @@ impl Daemon for Remote {
 
     fn set_tor(&self, on: bool) {
         self.queue().requests.push(Request::SetTor { on });
+    }
+
+    fn set_gittorrent(&self, on: bool) {
+        self.queue().requests.push(Request::SetGittorrent { on });
+    }
+
+    fn magnets(
+        &self,
+        account: Account,
+        post: Option<ItemId>,
+    ) -> Result<Vec<Magnet>, GitTorrentError> {
+        let daemon = Client::connect(&self.home).ok().flatten();
+        let answer = daemon
+            .ok_or(GitTorrentError::Off)?
+            .one(&Request::Magnets { account, post });
+        let magnets = answer.and_then(|json| Ok(serde_json::from_value(json)?));
+        magnets.map_err(|failure| GitTorrentError::Unavailable(failure.text()))
     }
 
     fn chat_status(&self) -> ChatStatus {

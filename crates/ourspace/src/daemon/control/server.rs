@@ -127,17 +127,19 @@ impl Control {
                 drop(tell.send(Line::Part(self.chat(&request).await)).await);
                 Ok(())
             }
-            Request::Again => self.input(Input::Again).await,
-            Request::Purged => {
-                self.served.forget_past();
+            Request::Again | Request::Purged => {
+                if matches!(request, Request::Purged) {
+                    self.served.forget_past();
+                }
+                self.uplink.review();
                 self.input(Input::Again).await
             }
             Request::Find { account, locations } => {
-                self.uplink.discovery.followed(account);
+                self.uplink.search(account, true);
                 self.input(Input::Find(account, locations)).await
             }
             Request::Retry { account } => {
-                self.uplink.discovery.retry(account);
+                self.uplink.search(account, false);
                 Ok(())
             }
             Request::Tor => {
@@ -146,6 +148,11 @@ impl Control {
                 Ok(())
             }
             Request::SetTor { on } => self.uplink.tor.set(on).map_err(|failure| failure.text()),
+            Request::SetGittorrent { .. } | Request::Seeders { .. } | Request::Magnets { .. } => {
+                self.gittorrent(request, &tell)
+                    .await
+                    .map_err(|failure| failure.text())
+            }
             Request::Network => self.network(&tell).await,
             Request::Came => {
                 drop(tell.send(Line::Part(self.came())).await);
@@ -178,6 +185,30 @@ impl Control {
             ),
             _ => json!(messenger.status()),
         }
+    }
+
+    async fn gittorrent(&self, request: Request, tell: &mpsc::Sender<Line>) -> Result<(), Failure> {
+        let switch = self.uplink.gittorrent()?;
+        match request {
+            Request::SetGittorrent { on } => switch.set(on).await?,
+            Request::Magnets { account, post } => {
+                let magnets = switch.magnets(account, post).await?;
+                tell.send(Line::Part(json!(magnets))).await?;
+            }
+            Request::Seeders { account } => {
+                let (here, mut search) = switch.seeders(account, self.home.account()?);
+                if let Some(here) = here {
+                    tell.send(Line::Part(json!(here))).await?;
+                }
+                while let Some(search) = &mut search
+                    && let Some(seeder) = search.next().await
+                {
+                    tell.send(Line::Part(json!(seeder))).await?;
+                }
+            }
+            _ => {}
+        }
+        Ok(())
     }
 
     async fn input(&self, input: Input) -> Result<(), String> {

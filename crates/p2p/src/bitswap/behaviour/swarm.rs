@@ -39,6 +39,7 @@ impl Behaviour {
         let link = Link {
             connection: event.connection_id,
             relayed,
+            tor: crate::address::is_onion(event.endpoint.get_remote_address()),
             limited,
             came: Arc::default(),
             waiting: 0,

@@ -8,8 +8,8 @@ use tokio_util::sync::CancellationToken;
 use super::samples::Person;
 use crate::{
     daemon::{
-        bootstrap::MainlineOptions, internet::NetworkOptions, port::Port, web_server::WebServer,
-        wiring,
+        bootstrap::MainlineOptions, gittorrent::GitTorrentOptions, internet::NetworkOptions,
+        port::Port, web_server::WebServer, wiring,
     },
     failure::Failure,
 };
@@ -70,6 +70,12 @@ fn options(peers: Vec<String>) -> NetworkOptions {
         local: true,
         port: Some(0),
         tor: false,
+        gittorrent: GitTorrentOptions {
+            on: false,
+            port: None,
+            upnp: false,
+            local: true,
+        },
         peers,
         switches: wiring::loopback(),
         internet: ourspace_p2p::Internet::default(),

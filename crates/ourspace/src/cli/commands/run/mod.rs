@@ -2,6 +2,8 @@
 //!
 //! It also serves the web app and the user's feed on localhost.
 
+mod network;
+
 use std::{path::Path, process::ExitCode, sync::Arc};
 
 use crate::daemon::messages::ToxOptions;
@@ -11,7 +13,6 @@ use ourspace_node::{
     account::{self, Place, Unfinished},
     running::Running as Claim,
 };
-use ourspace_p2p::{IPFS_BOOTSTRAP, Internet, Ipfs, NodeError, Switches, external_addresses};
 use ourspace_protocol::{account::Account, onion::Onion};
 use ourspace_store::StoreError;
 use ourspace_tox::BootstrapNode;
@@ -19,11 +20,11 @@ use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
+use self::network::Network;
 use super::Outcome;
 use crate::{
     cli::{context::Context, format::push, parse},
     daemon::{
-        bootstrap::MainlineOptions,
         internet::NetworkOptions,
         port::Port,
         tor::TorSwitch,
@@ -75,8 +76,7 @@ impl Arguments {
                 "with --local, --tox-node must be on this computer, such as 127.0.0.1",
             ));
         }
-        let is_public =
-            !local && !self.network.meeting.no_well_known_hosts && self.tox_nodes.is_empty();
+        let is_public = self.network.uses_well_known_hosts() && self.tox_nodes.is_empty();
         Ok((!self.no_tox).then(|| ToxOptions {
             nodes: if is_public {
                 ourspace_tox::public_nodes()
@@ -90,15 +90,9 @@ impl Arguments {
 
     /// Refuses the options that ask for connections outside Tor.
     fn check_tor_only(&self) -> Result<(), Failure> {
-        let network = &self.network;
-        let direct = [
-            ("--tox-node", self.tox_nodes.len()),
-            ("--external-address", network.external_addresses.len()),
-            ("--ipfs-peer", network.ipfs.ipfs_peers.len()),
-            ("--dht-node", network.meeting.dht_nodes.len()),
-        ];
-        match direct.iter().find(|(_, given)| *given > 0) {
-            Some((option, _)) => Err(Failure::usage(format!(
+        let tox = (!self.tox_nodes.is_empty()).then_some("--tox-node");
+        match tox.or(self.network.direct_option()) {
+            Some(option) => Err(Failure::usage(format!(
                 "{option} cannot be used, because this data directory is Tor-only"
             ))),
             None => Ok(()),
@@ -120,148 +114,6 @@ impl Arguments {
     }
 }
 
-/// What a person says of the network.
-#[derive(Debug, Default, PartialEq, Eq, Args)]
-#[group(skip)]
-pub(crate) struct Network {
-    /// Port for peer connections [default: 4011, or any free port]
-    #[arg(long, value_name = "PORT", value_parser = parse::port, help_heading = "Network options")]
-    node_port: Option<u16>,
-    /// Connect to this peer at startup (repeatable)
-    #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer)]
-    #[arg(help_heading = "Network options")]
-    peers: Vec<String>,
-    /// Also serve your feed at an onion address, and connect to those of others, during this run
-    /// (`ourspace tor on` makes it permanent)
-    #[arg(long, help_heading = "Network options")]
-    tor: bool,
-    /// Only listen on this computer (loopback), and don't search for peers
-    #[arg(long, help_heading = "Network options")]
-    local: bool,
-    /// Don't search for peers on the local network
-    #[arg(long, help_heading = "Peer discovery options")]
-    no_mdns: bool,
-    /// Don't ask the router to forward a port
-    #[arg(long, help_heading = "Network options")]
-    no_upnp: bool,
-    /// Don't act as a relay for other peers
-    #[arg(long, help_heading = "Network options")]
-    no_relay: bool,
-    /// Public address for port forwarding: IP or HOST (add :PORT if it differs from --node-port),
-    /// or a multiaddr (repeatable)
-    #[arg(
-        long = "external-address",
-        value_name = "ADDRESS",
-        help_heading = "Network options"
-    )]
-    external_addresses: Vec<String>,
-    #[command(flatten)]
-    ipfs: IpfsOptions,
-    #[command(flatten)]
-    meeting: Meet,
-}
-
-/// Options for the public IPFS network.
-#[derive(Debug, Default, PartialEq, Eq, Args)]
-#[group(skip)]
-struct IpfsOptions {
-    /// Join IPFS through this peer instead of the standard bootstrap list (repeatable)
-    #[arg(long = "ipfs-peer", value_name = "MULTIADDR", value_parser = parse::peer)]
-    #[arg(help_heading = "Peer discovery options")]
-    ipfs_peers: Vec<String>,
-    /// Don't use the IPFS DHT. Behind NAT, others can then only find you through a reachable
-    /// OurSpace peer that you both know
-    #[arg(
-        long,
-        conflicts_with = "ipfs_peers",
-        help_heading = "Peer discovery options"
-    )]
-    no_ipfs: bool,
-}
-
-/// What a person says of meeting a first node.
-#[derive(Debug, Default, PartialEq, Eq, Args)]
-#[group(skip)]
-struct Meet {
-    /// Don't use BitTorrent's Mainline DHT to find peers or announce your feed (announcing reveals
-    /// your IP address to anyone who looks it up)
-    #[arg(long, help_heading = "Peer discovery options")]
-    no_rendezvous: bool,
-    /// Join the Mainline DHT through this node (repeatable)
-    #[arg(long = "dht-node", value_name = "HOST:PORT", value_parser = parse::host_and_port)]
-    #[arg(help_heading = "Peer discovery options")]
-    dht_nodes: Vec<String>,
-    /// Never contact the built-in bootstrap hosts of IPFS, Mainline and Tox
-    #[arg(long, help_heading = "Peer discovery options")]
-    no_well_known_hosts: bool,
-}
-
-impl Meet {
-    fn options(&self, local: bool) -> MainlineOptions {
-        MainlineOptions {
-            on: !self.no_rendezvous,
-            dht_nodes: self.dht_nodes.clone(),
-            well_known: !local && !self.no_well_known_hosts,
-            private: local,
-        }
-    }
-}
-
-impl Network {
-    fn internet(&self) -> Result<Internet, Failure> {
-        let IpfsOptions {
-            ipfs_peers,
-            no_ipfs,
-        } = &self.ipfs;
-        let ruled_out = self.local || *no_ipfs || self.meeting.no_well_known_hosts;
-        let standard = IPFS_BOOTSTRAP
-            .iter()
-            .filter(|_| !ruled_out && ipfs_peers.is_empty());
-        let mut external = Vec::new();
-        for text in &self.external_addresses {
-            let expanded = external_addresses(text, self.node_port.unwrap_or(wiring::PORT));
-            external.extend(expanded.map_err(|error| {
-                Failure::usage(match error {
-                    NodeError::Address(_, why) => format!("--external-address {text:?}: {why}"),
-                    error => error.to_string(),
-                })
-            })?);
-        }
-        Ok(Internet {
-            ipfs_peers: ipfs_peers.clone(),
-            fallback_ipfs_peers: standard.map(|peer| (*peer).to_owned()).collect(),
-            external_addresses: external,
-            ..Internet::default()
-        })
-    }
-
-    fn options(&self) -> Result<NetworkOptions, Failure> {
-        let mut switches = match self.local {
-            true => wiring::loopback(),
-            false => Switches {
-                mdns: !self.no_mdns,
-                upnp: !self.no_upnp,
-                relay: !self.no_relay,
-                ..Switches::default()
-            },
-        };
-        if self.ipfs.no_ipfs {
-            switches.ipfs = Ipfs::Off;
-        }
-        // A forwarded port leads to this one, so any other free port would be of no use.
-        let forwarded = (!self.external_addresses.is_empty()).then_some(wiring::PORT);
-        Ok(NetworkOptions {
-            local: self.local,
-            port: self.node_port.or(forwarded),
-            internet: self.internet()?,
-            peers: self.peers.clone(),
-            switches,
-            meeting: self.meeting.options(self.local),
-            tor: self.tor,
-        })
-    }
-}
-
 /// What it answers, on one line.
 #[derive(Debug, Serialize)]
 struct Answer<'a> {
@@ -274,6 +126,9 @@ struct Answer<'a> {
     /// The feed's URL in Tor.
     #[serde(skip_serializing_if = "Option::is_none")]
     onion: Option<String>,
+    /// The feed's URL for `git clone`, while GitTorrent is on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gittorrent: Option<String>,
     /// The app; the address lets a browser in.
     app: &'a str,
 }
@@ -353,6 +208,7 @@ async fn serve(
         Some(_) => Some(wiring::start(&home, options)?),
         None => None,
     };
+    let gittorrent = super::gittorrent::start(context, node.as_ref()).await?;
     let url = pages
         .open(
             Arc::clone(&home),
@@ -376,6 +232,7 @@ async fn serve(
         account: Some(home.account()?),
         listen,
         onion: tor.and_then(TorSwitch::address).map(Onion::url),
+        gittorrent,
     };
     tell(context, &answer)?;
     if let Some(tor) = tor {
@@ -384,13 +241,17 @@ async fn serve(
     }
     pages.ended().await;
     if let Some(node) = node {
-        let served = Arc::clone(&node.served);
-        node.stop().await;
-        // Old versions that are given to others are read from snapshots, which hold on to the log.
-        served.forget_past();
-        crate::daemon::shutdown::truncate_log(&home);
+        shut_down(node, &home).await;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn shut_down(node: wiring::Running, home: &Home) {
+    let served = Arc::clone(&node.served);
+    node.stop().await;
+    // Old versions that are given to others are read from snapshots, which hold on to the log.
+    served.forget_past();
+    crate::daemon::shutdown::truncate_log(home);
 }
 
 /// Ends with the first signal that asks for it.
@@ -423,6 +284,7 @@ async fn begin(
         account: None,
         listen: Vec::new(),
         onion: None,
+        gittorrent: None,
     };
     tell(context, &answer)?;
     tokio::select! {
@@ -452,6 +314,12 @@ fn tell(context: &Context, answer: &Answer<'_>) -> Result<(), Failure> {
     );
     if let Some(onion) = &answer.onion {
         push(&mut text, format_args!("Your feed in Tor:\n{onion}\n"));
+    }
+    if let Some(url) = &answer.gittorrent {
+        push(
+            &mut text,
+            format_args!("Your feed for `git clone`:\n{url}\n"),
+        );
     }
     if !answer.listen.is_empty() {
         let all = answer.listen.join("\n");

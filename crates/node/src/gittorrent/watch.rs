@@ -1,0 +1,73 @@
+//! Keeps one public follow up to date over GitTorrent, while that is useful.
+
+use std::{sync::Arc, time::Duration};
+
+use ourspace_protocol::{account::Account, gittorrent::request::WAIT_SECONDS};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep, timeout},
+};
+
+use super::follower::Follower;
+
+/// The first and the longest pause after a sync that brought nothing.
+const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(15 * 60));
+/// The least time between two syncs.
+const PAUSE: Duration = Duration::from_millis(100);
+/// How often the record of an account that is not on GitTorrent is checked again.
+const RECHECK: Duration = Duration::from_secs(60);
+
+/// What a watcher depends on. Any change ends a pause.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Conditions {
+    /// Whether this node seeds, and so wants every history.
+    pub(super) seeding: bool,
+    /// Mirrors that are connected over libp2p. Without seeding, GitTorrent is only a fallback.
+    pub(super) mirrors: usize,
+    /// Counts the changes of the feed, and the user's requests for it.
+    pub(super) changes: u64,
+}
+
+impl Conditions {
+    fn need_gittorrent(&self) -> bool {
+        self.seeding || self.mirrors == 0
+    }
+}
+
+/// Runs until the sender of `conditions` is dropped.
+pub(super) async fn watch(
+    follower: Arc<Follower>,
+    account: Account,
+    mut conditions: watch::Receiver<Conditions>,
+) {
+    let (mut backoff, mut notifier) = (BACKOFF.0, None);
+    while conditions.has_changed().is_ok() {
+        let is_needed = conditions.borrow_and_update().need_gittorrent();
+        if !is_needed || follower.is_listed(account) == Some(false) {
+            drop(timeout(RECHECK, conditions.changed()).await);
+            backoff = BACKOFF.0;
+            continue;
+        }
+        let from = notifier.take();
+        let progressed = follower.sync(account, from).await;
+        let started = Instant::now();
+        // A seeder that has reported a commit in vain is not asked again before a pause.
+        if progressed || from.is_none() {
+            notifier = tokio::select! {
+                seeder = follower.wait(account) => seeder,
+                _ = conditions.wait_for(|now| !now.need_gittorrent()) => None,
+            };
+        }
+        let has_waited = started.elapsed() >= Duration::from_secs(WAIT_SECONDS / 2);
+        if progressed || has_waited {
+            backoff = BACKOFF.0;
+        }
+        if notifier.is_none() && !has_waited {
+            sleep(BACKOFF.0).await;
+            drop(timeout(backoff - BACKOFF.0, conditions.changed()).await);
+            backoff = BACKOFF.1.min(backoff * 2);
+        } else {
+            sleep(PAUSE.saturating_sub(started.elapsed())).await;
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! `ourspace gittorrent`: shows GitTorrent's status, turns it on or off, and prints magnet links.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use ourspace_node::{api::Who, item_ref};
+use ourspace_web::Explain;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, format, parse, prompt},
+    daemon::{control, wiring::Running},
+    failure::Failure,
+};
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+With GitTorrent on, your feed is also a git history that is seeded over BitTorrent, and your node
+seeds the feeds that you follow. Anyone can then run `git clone gittorrent://ADDRESS`.
+
+Examples:
+  ourspace gittorrent
+  ourspace gittorrent on
+  ourspace gittorrent magnet
+  ourspace gittorrent magnet k3qx")]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    action: Option<Action>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Publish and seed, now and in later runs
+    On {
+        /// Don't ask for confirmation
+        #[arg(long, short)]
+        yes: bool,
+    },
+    /// Stop publishing and seeding, and delete your feed's git history
+    Off,
+    /// Print magnet links for a post's attachments, or for a feed
+    Magnet {
+        /// A post's ID (at least the first 4 characters) or link [default: your feed]
+        post: Option<String>,
+        /// The feed of an account that you follow
+        #[arg(long, value_name = "ADDRESS|NAME", value_parser = parse::who, conflicts_with = "post")]
+        account: Option<Who>,
+    },
+}
+
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let (node, explain) = (context.read_only_node()?, Explain::english());
+    let status =
+        || Ok::<_, Failure>(node.gittorrent(&control::network(&context.home)?.connectivity)?);
+    match &arguments.action {
+        Some(Action::Magnet { post, account }) => {
+            return magnet(context, post.as_deref(), account.as_ref());
+        }
+        Some(Action::On { yes }) => {
+            if status()?.available {
+                context.output.say(explain.gittorrent_warning());
+                if !yes && context.can_ask() && !prompt::yes("Turn on GitTorrent?")? {
+                    return Err(Failure::refused("canceled; nothing was changed"));
+                }
+            }
+            node.set_gittorrent(true)?;
+        }
+        Some(Action::Off) => node.set_gittorrent(false)?,
+        None => {}
+    }
+    // The status reports a port that cannot be opened.
+    drop(context.notify_daemon());
+    let view = status()?;
+    let findings = explain.gittorrent(&view, context.now()?).into_iter();
+    let mut lines: Vec<String> = findings.map(|it| format::harmless(&it.text)).collect();
+    lines.extend(view.url.iter().map(|url| format!("git clone {url}")));
+    context.output.answer(&view, lines.join("\n"))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn magnet(context: &Context, post: Option<&str>, account: Option<&Who>) -> Outcome {
+    let node = context.read_only_node()?;
+    let magnets = match post {
+        Some(post) => {
+            let (account, id) = item_ref::item(node.home(), post)?;
+            node.magnets(account, Some(id))?
+        }
+        None => node.magnets(
+            context
+                .optional_account(account)?
+                .unwrap_or(node.home().account()?),
+            None,
+        )?,
+    };
+    let links: Vec<&str> = magnets.iter().map(|magnet| magnet.link.as_str()).collect();
+    context.output.answer(&magnets, links.join("\n"))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Starts seeding if the node is set to, after a warning if only `--gittorrent` asks for it. Returns
+/// the feed's URL then.
+pub(super) async fn start(
+    context: &Context,
+    node: Option<&Running>,
+) -> Result<Option<String>, Failure> {
+    let Some((uplink, switch)) =
+        node.and_then(|it| Some((&it.uplink, it.uplink.gittorrent.as_ref()?)))
+    else {
+        return Ok(None);
+    };
+    let is_enabled = switch.view().enabled;
+    if uplink.options.gittorrent.on && !is_enabled {
+        context.output.say(Explain::english().gittorrent_warning());
+    }
+    if uplink.options.gittorrent.on || is_enabled {
+        switch.set(true).await?;
+    }
+    Ok(switch.view().url)
+}

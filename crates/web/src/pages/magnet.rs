@@ -1,0 +1,53 @@
+//! Magnet links for a feed, or for a post's attachments.
+
+use askama::Template;
+use axum::{Form, response::Response};
+use ourspace_node::gittorrent::{GitTorrentError, Magnet};
+use ourspace_protocol::{account::Account, feed::model::ItemId};
+use serde::Deserialize;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, html},
+};
+
+#[derive(Template)]
+#[template(path = "magnet.html")]
+struct Page {
+    shell: Shell,
+    /// `None` while GitTorrent is off.
+    magnets: Option<Vec<Magnet>>,
+    is_feed: bool,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Wanted {
+    account: Account,
+    post: Option<ItemId>,
+}
+
+/// A form, because the node announces the torrents from then on.
+pub(super) async fn create(request: PageRequest, Form(wanted): Form<Wanted>) -> Response {
+    request
+        .answer(move |request| {
+            let magnets = match request.node().magnets(wanted.account, wanted.post) {
+                Ok(magnets) => Some(magnets),
+                Err(GitTorrentError::Off) => None,
+                Err(GitTorrentError::TorOnly) => {
+                    return Err(PageError::known("gittorrent-tor-only"));
+                }
+                Err(error) => return Err(PageError::known("magnet-unavailable").because(&error)),
+            };
+            let snapshot = request.snapshot()?;
+            html(&Page {
+                shell: request.shell(
+                    &request.view(&snapshot)?,
+                    "network",
+                    request.words.t("magnet"),
+                )?,
+                magnets,
+                is_feed: wanted.post.is_none(),
+            })
+        })
+        .await
+}
