@@ -4,6 +4,7 @@
 //! and runs them in sequence. Each measures OurSpace and its baseline in the same run and prints
 //! the ratio, which varies far less between machines than absolute figures do.
 
+pub mod browser;
 pub mod orders;
 pub mod place;
 pub mod program;

@@ -8,6 +8,7 @@
 pub mod dag;
 pub mod encryption;
 pub mod feed;
+pub mod gittorrent;
 pub mod import;
 pub mod media;
 pub mod mirror;
@@ -126,6 +127,22 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "range",
         run: network::range,
+    },
+    Target {
+        name: "git-manifest",
+        run: gittorrent::manifest,
+    },
+    Target {
+        name: "git-entries",
+        run: gittorrent::entries,
+    },
+    Target {
+        name: "git-object",
+        run: gittorrent::object,
+    },
+    Target {
+        name: "git-request",
+        run: gittorrent::request,
     },
     Target {
         name: "import",

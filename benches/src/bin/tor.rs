@@ -3,8 +3,7 @@
 
 use std::{
     fs,
-    io::{BufRead as _, BufReader, Write as _},
-    net::TcpStream,
+    io::BufRead as _,
     path::{Path, PathBuf},
     thread,
     time::{Duration, Instant, SystemTime},
@@ -12,7 +11,9 @@ use std::{
 
 use anyhow::{Context as _, Result, bail, ensure};
 use ourspace_bench::{
-    Goal, TABLE, line, median, place,
+    Goal, TABLE,
+    browser::Browser,
+    line, median, place,
     program::{self, NAMED_PEERS_ONLY, Running},
 };
 use ourspace_testkit::lab::{Host, TorNetwork, Weather};
@@ -214,35 +215,6 @@ fn fetches(bench: &Bench, host: &Host, reader: &Host) -> Result<()> {
     node.stop()
 }
 
-/// Sends a request to a node's app as a signed-in browser, and returns the response.
-fn request(host: &Host, node: &Running, line: &str, body: &str) -> Result<BufReader<TcpStream>> {
-    let link = node.app.trim_start_matches("http://");
-    let (app, enter) = link.split_once('/').context("no link")?;
-    let send = |line: &str, cookie: &str, body: &str| -> Result<_> {
-        let mut stream = host.connect(app)?;
-        let request = format!(
-            "{line} HTTP/1.1\r\nHost: {app}\r\nCookie: {cookie}\r\nSec-Fetch-Site: same-origin\r\n\
-             Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
-            body.len()
-        );
-        stream.write_all(request.as_bytes())?;
-        Ok(BufReader::new(stream))
-    };
-    let mut headers = send(&format!("GET /{enter}"), "", "")?
-        .lines()
-        .map_while(Result::ok);
-    let cookie = headers.find_map(|line| {
-        Some(
-            line.strip_prefix("set-cookie: ")?
-                .split(';')
-                .next()?
-                .to_owned(),
-        )
-    });
-    send(line, &cookie.context("no cookie")?, body)
-}
-
-/// A post from its author's API to the follower's event stream, with both far from their guards.
 fn posts(bench: &Bench) -> Result<()> {
     let weather = Weather {
         delay: DELAY,
@@ -262,13 +234,15 @@ fn posts(bench: &Bench) -> Result<()> {
     // Both delayed links, both ways. The relays only add to it.
     let round_trip = 4e3 * DELAY.as_secs_f64();
     thread::sleep(Duration::from_secs(5));
+    let writer = Browser::enter(ada.host, &author)?;
+    let reader = Browser::enter(bea.host, &follower)?;
     let mut times = Vec::new();
     for at in 0..POSTS {
-        let mut events = request(bea.host, &follower, "GET /api/v1/events", "")?.lines();
+        let mut events = reader.send("GET /api/v1/events", "")?.lines();
         thread::sleep(Duration::from_secs(1));
         let body = format!(r#"{{"text":"Post {at}"}}"#);
         let began = Instant::now();
-        let _response = request(ada.host, &author, "POST /api/v1/items", &body)?;
+        let _response = writer.send("POST /api/v1/items", &body)?;
         while !events
             .next()
             .context("the events ended")??

@@ -4,6 +4,7 @@
 
 // Shared fixtures.
 mod chain;
+mod gittorrent;
 mod homes;
 mod nodes;
 mod observed;
@@ -11,7 +12,6 @@ mod schema;
 mod served;
 mod support;
 mod tor;
-mod tor_settings;
 mod tox;
 
 // Tests. Modules named `peers_*` need third-party programs.
@@ -38,6 +38,7 @@ mod compat_release;
 mod demo;
 mod flooded;
 mod follows;
+mod gittorrent_settings;
 mod kept;
 mod meeting;
 mod message_files;
@@ -50,6 +51,9 @@ mod peers_api;
 mod peers_app;
 mod peers_disk;
 mod peers_friends;
+mod peers_gittorrent;
+mod peers_gittorrent_hostile;
+mod peers_gittorrent_lab;
 mod peers_hostile;
 mod peers_http;
 mod peers_init;
@@ -70,3 +74,4 @@ mod peers_tox;
 mod peers_tox_calls;
 mod returning;
 mod serve;
+mod tor_settings;

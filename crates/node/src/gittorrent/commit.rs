@@ -11,6 +11,7 @@ use ourspace_protocol::{
         pack::HISTORY_BYTES,
     },
     record::SignedRecord,
+    seams::Signer as _,
     time::Millis,
     verify::{Context, Verified},
 };
@@ -169,7 +170,9 @@ impl Builder<'_> {
         let Identity { device, grant, .. } = &self.identity;
         let is_foreign = self.record.signer() != device.address();
         let grant = is_foreign.then(|| grant.get().to_bytes());
-        let bytes = manifest.sign(self.record.get(), grant.as_deref(), device)?;
+        let bytes = manifest.sign(self.record.get(), grant.as_deref(), |hash| {
+            device.sign(hash)
+        })?;
         let context = Context {
             now: self.now.max(self.record.record().timestamp),
             highest_epoch: 0,

@@ -102,6 +102,7 @@ impl MediaReader {
     /// Starts a download with the first piece hashes that arrive. The request also makes each
     /// seeder load the torrent, so the slower ones go on.
     async fn start(&mut self, path: &Arc<str>, limit: u64) -> Option<Open> {
+        self.follower.library.quarantine().ok()?;
         let seeders = lock(&self.seeders).clone();
         for seeders in seeders.chunks(SEEDERS) {
             let ask = |seeder: &SocketAddr| {

@@ -43,3 +43,4 @@ pub use server::Server;
 pub use service::GitTorrent;
 pub(crate) use settings::set_enabled;
 pub use settings::{FailureView, GitTorrentView, HistoryView, Magnet};
+pub use validate::last_commit;

@@ -17,7 +17,7 @@ use ourspace_protocol::{
 use tokio::{
     sync::{Notify, broadcast::error::RecvError, watch},
     task::{JoinSet, spawn_blocking},
-    time::{interval, sleep},
+    time::{Instant, interval, sleep},
 };
 
 use super::{
@@ -44,6 +44,9 @@ use crate::{
 const PRESENCE_INTERVAL: Duration = Duration::from_secs(1);
 /// How often all histories are checked against the deadlines and limits.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(5 * 60);
+/// The least pause after a review, and the factor on its duration: many histories take long.
+const REVIEW_PAUSE: Duration = Duration::from_secs(1);
+const REVIEW_PAUSE_FACTOR: u32 = 20;
 /// How often the user's location and history are checked without an event.
 const PUBLISH_INTERVAL: Duration = Duration::from_secs(10);
 /// The least time between two passes over the catalog.
@@ -135,7 +138,7 @@ impl GitTorrent {
         *lock(&self.0.problem) = problem;
     }
 
-    /// Applies changed deny-lists and quotas now.
+    /// Applies changed follows, deny-lists and quotas soon.
     pub fn review(&self) {
         self.0.review.notify_one();
     }
@@ -254,6 +257,7 @@ impl GitTorrent {
         loop {
             drop(tokio::time::timeout(REVIEW_INTERVAL, self.0.review.notified()).await);
             let (follower, now) = (Arc::clone(&self.0.follower), self.now());
+            let started = Instant::now();
             let mut reviewed = blocking(move || {
                 follower.library.review(now)?;
                 follower.forget_finished()
@@ -266,7 +270,7 @@ impl GitTorrent {
                 tracing::warn!(%error, "could not clean up GitTorrent's files");
             }
             self.0.catalog.notify_one();
-            sleep(PRESENCE_INTERVAL).await;
+            sleep(REVIEW_PAUSE.max(started.elapsed() * REVIEW_PAUSE_FACTOR)).await;
         }
     }
 

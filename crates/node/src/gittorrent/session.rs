@@ -18,7 +18,7 @@ use ourspace_protocol::{
 use tokio::{
     sync::{Notify, OnceCell, mpsc},
     task::JoinSet,
-    time::timeout,
+    time::{Instant, timeout},
 };
 
 use super::{
@@ -33,6 +33,8 @@ use crate::mirror;
 const WORKERS: usize = 4;
 /// A download ends when nothing of it was wanted for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
+/// After a search without seeders, blocks count as missing for this long.
+const SEARCH_PAUSE: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
 pub(super) struct Adapter(pub(super) Arc<Follower>);
@@ -104,7 +106,8 @@ impl Adapter {
                 queue: Mutex::default(),
                 queued: Notify::new(),
                 synced: OnceCell::new(),
-                seeders: OnceCell::new(),
+                seeders: Arc::default(),
+                searched: tokio::sync::Mutex::default(),
                 sender,
             }),
             wanted: HashSet::new(),
@@ -130,7 +133,9 @@ struct Shared {
     queue: Mutex<Queue>,
     queued: Notify,
     synced: OnceCell<bool>,
-    seeders: OnceCell<Arc<Mutex<Vec<SocketAddr>>>>,
+    seeders: Arc<Mutex<Vec<SocketAddr>>>,
+    /// When the last search for them ended.
+    searched: tokio::sync::Mutex<Option<Instant>>,
     sender: mpsc::Sender<Arrival>,
 }
 
@@ -255,12 +260,14 @@ impl Shared {
         reader: &mut Option<MediaReader>,
     ) -> Option<Block> {
         let follower = &self.follower;
-        let seeders = self.seeders.get_or_init(|| async {
+        let mut searched = self.searched.lock().await;
+        if lock(&self.seeders).is_empty() && searched.is_none_or(|at| at.elapsed() > SEARCH_PAUSE) {
             let offers = follower.search(account).await.unwrap_or_default();
-            let seeders = offers.into_iter().flat_map(|offer| offer.seeders);
-            Arc::new(Mutex::new(seeders.collect()))
-        });
-        let seeders = Arc::clone(seeders.await);
+            lock(&self.seeders).extend(offers.into_iter().flat_map(|offer| offer.seeders));
+            *searched = Some(Instant::now());
+        }
+        drop(searched);
+        let seeders = Arc::clone(&self.seeders);
         let new = || MediaReader::new(Arc::clone(follower), account, seeders);
         reader.get_or_insert_with(new).block(want).await
     }

@@ -5,6 +5,7 @@
 use std::collections::{HashMap, HashSet};
 
 use ourspace_protocol::{
+    account::Account,
     feed::tree::link_of,
     gittorrent::{
         manifest::{Manifest, VerifiedManifest},
@@ -34,15 +35,11 @@ pub(super) fn validate(
             return Err(GitTorrentError::Mismatch);
         }
     }
-    let mut walk = Walk {
-        objects: match base {
-            Some(base) => base.objects(log, end)?,
-            None => Objects::new(log, Vec::new(), end),
-        },
-        unreferenced: HashSet::new(),
-        sizes: HashMap::new(),
-    };
-    let head = walk.commits(&manifest, old.map(|old| old.head))?;
+    let mut walk = Walk::new(match base {
+        Some(base) => base.objects(log, end)?,
+        None => Objects::new(log, Vec::new(), end),
+    });
+    let head = walk.commits(manifest.account(), end, old.map(|old| old.head))?;
     let mut objects = walk.objects;
     if head != Some(new.head) || !packs_match(new, &objects) {
         return Err(invalid("the packs do not match their manifest"));
@@ -59,6 +56,20 @@ pub(super) fn validate(
     Ok(Draft::new(base, objects, files, manifest))
 }
 
+/// Validates bytes as the entries of an account's history, without a manifest, and returns the last
+/// commit. For fuzzing.
+///
+/// # Errors
+/// [`GitTorrentError::Invalid`], or those of a temporary file.
+pub fn last_commit(entries: &[u8], account: Account) -> Result<Option<Id>> {
+    let (log, end) = (
+        Log::EMPTY.extended(&std::env::temp_dir())?,
+        entries.len() as u64,
+    );
+    log.write_at(0, entries)?;
+    Walk::new(Objects::new(log, Vec::new(), end)).commits(account, end, None)
+}
+
 struct Walk {
     objects: Objects,
     /// Objects since the last commit that no tree has named yet.
@@ -68,9 +79,16 @@ struct Walk {
 }
 
 impl Walk {
+    fn new(objects: Objects) -> Self {
+        Self {
+            objects,
+            unreferenced: HashSet::new(),
+            sizes: HashMap::new(),
+        }
+    }
+
     /// Reads all new entries, and returns the last commit.
-    fn commits(&mut self, manifest: &VerifiedManifest, mut head: Option<Id>) -> Result<Option<Id>> {
-        let end = manifest.get().bytes();
+    fn commits(&mut self, account: Account, end: u64, mut head: Option<Id>) -> Result<Option<Id>> {
         while self.objects.end() < end {
             let object = self.objects.read_next(end)?;
             if !self.objects.is_within_limits(end) {
@@ -80,7 +98,7 @@ impl Walk {
                 self.unreferenced.insert(object.id);
                 continue;
             }
-            let commit = Commit::parse(&self.objects.read(object.id)?, manifest.account())?;
+            let commit = Commit::parse(&self.objects.read(object.id)?, account)?;
             if commit.parent != head.replace(object.id) {
                 return Err(invalid("a commit does not follow the one before it"));
             }

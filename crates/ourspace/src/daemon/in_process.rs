@@ -72,9 +72,7 @@ impl Daemon for InProcess {
         if why == Wake::Purged {
             self.control.served.forget_past();
         }
-        if why != Wake::Changed {
-            self.control.uplink.review();
-        }
+        self.control.uplink.review();
         self.tell(match why {
             Wake::Changed => Input::Changed,
             Wake::Resync | Wake::Purged => Input::Again,

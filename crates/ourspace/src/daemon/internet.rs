@@ -118,7 +118,7 @@ impl Uplink {
         }
     }
 
-    /// Applies changed deny-lists and quotas to what GitTorrent keeps.
+    /// Applies changed follows, deny-lists and quotas to what GitTorrent keeps.
     pub(crate) fn review(&self) {
         if let Some(switch) = &self.gittorrent {
             switch.service.review();

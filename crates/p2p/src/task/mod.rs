@@ -82,6 +82,12 @@ pub struct Task {
     ipfs: ipfs::Side,
 }
 
+/// The state of the request-response protocols.
+struct Requests {
+    ranges: Ranges,
+    gittorrent: gittorrent::Ports,
+}
+
 /// Small things that the task remembers.
 struct Desk {
     counts: BTreeMap<&'static str, u64>,
@@ -94,7 +100,7 @@ struct Desk {
     sessions: BTreeMap<u64, Option<Account>>,
     /// Sessions that wanted providers before it was known whose feed they fetch.
     early: BTreeSet<u64>,
-    ranges: Ranges,
+    requests: Requests,
     /// Nodes of crowded regions that are asked for rows as soon as they speak.
     unasked: Vec<Unasked>,
     leases: conn_limit::Leases,
@@ -136,7 +142,7 @@ impl Task {
                 },
                 event = self.swarm.select_next_some() => self.swarm_event(event),
                 Some(checked) = self.ipfs.checks.join_next() => self.checked(checked),
-                Some(Ok(read)) = self.desk.ranges.reads.join_next() => self.send_range(read),
+                Some(Ok(read)) = self.desk.requests.ranges.reads.join_next() => self.send_range(read),
                 Some(Ok(found)) = self.desk.reach.external.lookups.join_next() => {
                     self.names_resolved(&found);
                 }

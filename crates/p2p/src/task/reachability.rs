@@ -54,7 +54,6 @@ pub(super) struct Reach {
     /// Who is in the same private networks.
     pub(super) neighbours: Neighbours,
     pub(super) onions: Onions,
-    pub(super) gittorrent: super::gittorrent::Ports,
 }
 
 #[derive(Debug, Default)]

@@ -136,7 +136,10 @@ fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, Desk
         house_at: 0,
         sessions: BTreeMap::new(),
         early: BTreeSet::new(),
-        ranges: Ranges::new(config.blocks.clone()),
+        requests: super::Requests {
+            ranges: Ranges::new(config.blocks.clone()),
+            gittorrent: Default::default(),
+        },
         unasked: Vec::new(),
         leases: conn_limit::Leases::beside(config.budget.connections as usize),
         memory: built.memory,

@@ -11,7 +11,6 @@ use crate::{
     hash::keccak256,
     limits,
     record::SignedRecord,
-    seams::{Signer, SignerError},
     signature::Signature,
     time::Millis,
     verify::{Context, KnownGrants, Verified, verify, verify_grant},
@@ -95,13 +94,13 @@ impl Manifest {
     /// Encodes and signs it. `grant` is the signer's, if another device has signed the record.
     ///
     /// # Errors
-    /// [`SignerError`].
-    pub fn sign(
+    /// Those of `sign`, which signs a hash.
+    pub fn sign<E>(
         &self,
         record: &SignedRecord,
         grant: Option<&[u8]>,
-        signer: &dyn Signer,
-    ) -> Result<Vec<u8>, SignerError> {
+        sign: impl FnOnce(&[u8; 32]) -> Result<Signature, E>,
+    ) -> Result<Vec<u8>, E> {
         let mut body = Writer::new();
         body.array(7);
         body.uint(1);
@@ -120,7 +119,7 @@ impl Manifest {
             body.bytes(&pack.infohash.0);
         }
         let body = body.finish();
-        let signature = signer.sign(&signing_hash(&body))?;
+        let signature = sign(&signing_hash(&body))?;
         Ok([body.as_slice(), &signature.0].concat())
     }
 

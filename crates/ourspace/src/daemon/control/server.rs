@@ -121,6 +121,7 @@ impl Control {
             Request::Changed => {
                 self.messenger.wake();
                 self.messenger.notify();
+                self.uplink.review();
                 self.input(Input::Changed).await
             }
             Request::Chat | Request::HangUp => {

@@ -1,0 +1,248 @@
+//! GitTorrent on loopback, with stock git and libtorrent.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::{
+    chain::text,
+    gittorrent::{
+        catches_up, checked, clone, git, has_media, history, import, libtorrent, magnet, recording,
+        restart_later, seeder, status,
+    },
+    messages::without_tox,
+    nodes::{Node, until},
+    support::Place,
+};
+
+fn author_and_follower() -> (Node, Node) {
+    let (ada, bea) = (seeder(Place::new()), seeder(Place::new()));
+    bea.follow(&ada.account, &ada);
+    catches_up(&bea, &ada);
+    (ada, bea)
+}
+
+fn commits(place: &Place, folder: &str) -> String {
+    git(place, &format!("-C {folder} rev-list --count HEAD"))
+        .ok()
+        .trim()
+        .to_owned()
+}
+
+#[test]
+fn git_clones_and_pulls_from_the_author_and_then_from_a_follower() {
+    let (mut ada, bea) = author_and_follower();
+    import(&ada.place, 200);
+    assert!(clone(&ada.place, &ada.account, "own").contains("Imported 199"));
+    assert_eq!(commits(&ada.place, "own"), "2");
+
+    // Cat follows nobody, and has GitTorrent off.
+    let mut cat = without_tox(Place::new());
+    cat.dial(&bea);
+    until("a peer", || {
+        cat.place.json(&["peers"])[0]["ourspace"] == true
+    });
+    clone(&cat.place, &ada.account, "clone");
+    let first = ada.post(&["Before the edit"]);
+    ada.place.run(&["edit", &first, "After the edit"]).ok();
+    for number in 0..18 {
+        ada.post(&[&format!("Post {number}")]);
+        magnet(&ada, &[]);
+    }
+    catches_up(&bea, &ada);
+    let kept = history(&bea, &ada.account);
+    assert!(
+        kept["packs"].as_array().unwrap().len() < 10 && kept["commits"].as_u64() > Some(20),
+        "{kept}"
+    );
+
+    ada.stop();
+    git(&cat.place, "-C clone pull").ok();
+    assert!(checked(&cat.place, "clone").contains("Post 17"));
+    let older = cat
+        .place
+        .folder()
+        .join(format!("clone/posts/{first}/history.json"));
+    assert!(
+        fs::read_to_string(&older)
+            .unwrap()
+            .contains("Before the edit")
+    );
+    assert!(git(&cat.place, "-C clone push").err.contains("read-only"));
+
+    cat.stop();
+    clone(&cat.place, &ada.account, "without-node");
+    assert_eq!(
+        commits(&cat.place, "without-node"),
+        kept["commits"].to_string()
+    );
+
+    fs::write(cat.place.folder().join("clone/extra.json"), "{}").unwrap();
+    assert!(
+        cat.place
+            .run(&["verify", "clone"])
+            .out
+            .contains("extra.json")
+    );
+    let feed = cat.place.folder().join("without-node/feed.json");
+    fs::write(
+        &feed,
+        fs::read_to_string(&feed)
+            .unwrap()
+            .replace("Post 17", "Post 71"),
+    )
+    .unwrap();
+    assert_eq!(cat.place.run(&["verify", "without-node"]).code, 1);
+}
+
+#[test]
+fn a_deleted_post_leaves_every_pack_within_a_day() {
+    let (mut ada, mut bea) = author_and_follower();
+    let posts = ["First regret", "Second regret"].map(|words| ada.post(&[words]));
+    ada.post(&["--audience", "friends", "Only for friends"]);
+    let all = clone(&ada.place, &ada.account, "old");
+    assert!(all.contains("First regret") && !all.contains("Only for friends"));
+    let (old_magnet, old_packs) = (
+        magnet(&ada, &[]),
+        history(&ada, &ada.account)["packs"].clone(),
+    );
+
+    ada.place.run(&["delete", &posts[0], "--yes"]).ok();
+    catches_up(&bea, &ada);
+    assert_ne!(history(&bea, &ada.account)["packs"][0], old_packs[0]);
+    assert!(!clone(&bea.place, &ada.account, "new").contains("First regret"));
+    let catalog = ada.place.home().join("gittorrent/magnets.json");
+    until("the end of the old magnet link", || {
+        !fs::read_to_string(&catalog)
+            .unwrap()
+            .contains(text(&old_magnet["infohash"]))
+    });
+    let pull = git(&ada.place, "-C old pull");
+    assert!(
+        pull.code != 0 && pull.err.contains("git reset --hard @{upstream}"),
+        "{}",
+        pull.err
+    );
+    git(&ada.place, "-C old reset --hard @{upstream}").ok();
+    assert_eq!(commits(&ada.place, "old"), "1");
+
+    // The second deletion of a day waits.
+    ada.place.run(&["delete", &posts[1], "--yes"]).ok();
+    catches_up(&bea, &ada);
+    assert!(status(&ada)["restart_at"].is_u64());
+    assert!(clone(&bea.place, &ada.account, "waiting").contains("Second regret"));
+    ada.stop();
+    restart_later(&mut bea, 22 * 60);
+    assert_eq!(history(&bea, &ada.account)["commits"], 2);
+    restart_later(&mut bea, 23 * 60 + 45);
+    assert_eq!(history(&bea, &ada.account), Value::Null);
+    assert!(
+        !bea.place
+            .home()
+            .join("gittorrent")
+            .join(&ada.account)
+            .exists()
+    );
+
+    restart_later(&mut ada, 23 * 60 + 45);
+    bea.dial(&ada);
+    catches_up(&bea, &ada);
+    assert!(!clone(&bea.place, &ada.account, "later").contains("regret"));
+}
+
+#[test]
+fn quotas_blocks_and_quiet_follows_limit_what_is_seeded() {
+    let (ada, bea) = author_and_follower();
+    let (account, file) = (ada.account.as_str(), recording(&ada.place, 40_000));
+    let post = ada.post(&["A recording", "--media", file.to_str().unwrap()]);
+    let post = format!("ourspace:{account}/{post}");
+    until("the media", || has_media(&bea, account));
+    let name = magnet(&bea, &[&post])["name"].clone();
+    bea.place
+        .run(&["purge", text(&name).trim_end_matches(".wav")])
+        .ok();
+    assert!(
+        bea.place
+            .run(&["gittorrent", "magnet", &post])
+            .refused(1)
+            .contains("does not have")
+    );
+
+    bea.place.run(&["mirror", account, "--quota", "1000"]).ok();
+    until("the eviction", || history(&bea, account).is_null());
+    ada.post(&["Too much"]);
+    until("the reason", || {
+        status(&bea)["failures"]
+            .to_string()
+            .contains("storage limits")
+    });
+    bea.place
+        .run(&["mirror", account, "--quota", "1000000"])
+        .ok();
+    ada.post(&["Room again"]);
+    catches_up(&bea, &ada);
+
+    bea.place.run(&["follow", account, "--quiet"]).ok();
+    until("the end of seeding", || {
+        history(&bea, account)["seeding"] == false
+    });
+    let url = format!(
+        "gittorrent://{account}?peer=127.0.0.1:{}",
+        status(&bea)["port"]
+    );
+    assert!(
+        git(&bea.place, &format!("ls-remote {url}"))
+            .err
+            .contains("no seeder")
+    );
+
+    bea.place.run(&["purge", account]).ok();
+    assert!(!bea.place.home().join("gittorrent").join(account).exists());
+    until("the removal", || history(&bea, account).is_null());
+}
+
+#[test]
+fn libtorrent_downloads_a_feed_and_files_around_multiples_of_the_piece_length() {
+    const PIECE: usize = 1 << 20;
+    let (mut ada, mut bea) = author_and_follower();
+    let sizes = [1_000, PIECE - 2, PIECE, PIECE + 2, 3 * PIECE];
+    let files = sizes.map(|size| recording(&ada.place, size));
+    let post = |file: &std::path::PathBuf| {
+        let id = ada.post(&["A recording", "--media", file.to_str().unwrap()]);
+        format!("ourspace:{}/{id}", ada.account)
+    };
+    let posts = files.each_ref().map(post);
+    let links = |node| {
+        let feed = magnet(node, &["--account", &ada.account]);
+        posts
+            .iter()
+            .map(|post| magnet(node, &[post]))
+            .chain([feed])
+            .collect::<Vec<_>>()
+    };
+    catches_up(&bea, &ada);
+    until("the media", || has_media(&bea, &ada.account));
+    let (own, mut mirrored) = (links(&ada), links(&bea));
+
+    // Magnet links outlive the author's node, and a crash of the seeder.
+    ada.stop();
+    let port = format!(":{}", status(&bea)["port"]);
+    bea.kill();
+    bea.start();
+    for (mirrored, own) in mirrored.iter_mut().zip(&own) {
+        assert_eq!(mirrored["infohash"], own["infohash"]);
+        let link = text(&mirrored["link"])
+            .strip_suffix(&port)
+            .unwrap()
+            .to_owned();
+        mirrored["link"] = json!(format!("{link}:{}", status(&bea)["port"]));
+    }
+    let reader = Place::empty();
+    libtorrent(&reader, &mirrored);
+    for (magnet, file) in mirrored.iter().zip(&files) {
+        let downloaded = fs::read(reader.folder().join(text(&magnet["name"]))).unwrap();
+        assert!(downloaded == fs::read(file).unwrap(), "{magnet}");
+    }
+    git(&reader, &format!("clone {}.bundle feed", ada.account)).ok();
+    assert!(checked(&reader, "feed").contains("A recording"));
+}

@@ -1,0 +1,312 @@
+//! GitTorrent in network namespaces, with a DHT of libtorrent nodes, and beside the other transports.
+
+use std::{
+    fs,
+    net::{SocketAddr, UdpSocket},
+    ops::Range,
+    sync::Arc,
+    time::{Duration, UNIX_EPOCH},
+};
+
+use ourspace_testkit::{
+    lab::{Host, Lab, Nat, TorNetwork, Weather},
+    peers::MainlineNodes,
+};
+use ourspace_torrent::keys;
+
+use crate::{
+    chain::text,
+    gittorrent::{
+        catches_up, clone, command, has_media, history, import, magnet, post_photo, recording,
+        seeder,
+    },
+    messages::without_tox,
+    nodes::{Node, within},
+    served::Guest,
+    support::{Done, Place},
+    tor::{self, arrives, host, link, online, soon},
+};
+
+/// A home on a host whose node knows only the lab's Mainline DHT.
+fn place_on(host: Host, dht: &MainlineNodes) -> Place {
+    let mut place = Place::new();
+    place.host = Some(Arc::new(host));
+    let options = [
+        "--no-ipfs",
+        "--no-mdns",
+        "--no-upnp",
+        "--no-well-known-hosts",
+        "--dht-node",
+    ];
+    place.run_options = options.map(str::to_owned).to_vec();
+    place.run_options.push(dht.bootstrap());
+    place
+}
+
+/// Replaces a host's firewall rules, which apply in both directions.
+fn firewall(place: &Place, rules: &[&str]) {
+    let chain = |hook| {
+        format!(
+            "chain {hook} {{ type filter hook {hook} priority 0; {}; }}",
+            rules.join("; ")
+        )
+    };
+    let script = format!(
+        "flush ruleset; table inet test {{ {}; {}; }}",
+        chain("input"),
+        chain("output")
+    );
+    Done::of(&host(place).command("nft").arg(script).output().unwrap()).ok();
+}
+
+/// Lets a host reach only one port of a node's host, after some other rules.
+fn only_port(place: &Place, of: &Node, port: u16, first: &[&str]) {
+    let ip = host(&of.place).address();
+    let to = format!("ip daddr {ip} th dport != {port} drop");
+    let from = format!("ip saddr {ip} th sport != {port} drop");
+    firewall(place, &[first, &[&to, &from]].concat());
+}
+
+const NO_LIBP2P: [&str; 2] = ["th sport 4011 drop", "th dport 4011 drop"];
+
+/// What the Network page says has come.
+fn downloaded(node: &Node) -> String {
+    let page = host(&node.place).within(|| Guest::enter(&node.app).page("/network"));
+    let page = page.unwrap();
+    let line = page
+        .lines()
+        .find(|line| line.contains("Downloaded this session"));
+    line.unwrap_or_default().to_owned()
+}
+
+/// Announces ports at which nothing answers under an account's key, at every DHT node (BEP 5).
+fn announce_junk(from: &Host, dht: &MainlineNodes, account: &str, ports: Range<u16>) {
+    let now = UNIX_EPOCH.elapsed().unwrap().as_millis() as u64;
+    let key = keys::of_seeders(account.parse().unwrap(), keys::week(now));
+    let socket = from
+        .within(|| UdpSocket::bind("0.0.0.0:0"))
+        .unwrap()
+        .unwrap();
+    socket
+        .set_read_timeout(Some(Duration::from_secs(10)))
+        .unwrap();
+    let ask = |node: SocketAddr, method: &str, more: &[u8]| {
+        let tail = format!("e1:q{}:{method}1:t2:aa1:y1:qe", method.len());
+        let query = [
+            b"d1:ad2:id20:",
+            &[7; 20][..],
+            b"9:info_hash20:",
+            &key,
+            more,
+            tail.as_bytes(),
+        ];
+        socket.send_to(&query.concat(), node).unwrap();
+        loop {
+            let mut reply = vec![0; 2_000];
+            let length = socket.recv(&mut reply).unwrap();
+            // Nodes also send queries of their own.
+            if !reply[..length].ends_with(b"1:y1:qe") {
+                assert!(
+                    reply[..length].ends_with(b"1:y1:re"),
+                    "{}",
+                    String::from_utf8_lossy(&reply)
+                );
+                return reply;
+            }
+        }
+    };
+    let first: SocketAddr = dht.bootstrap().parse().unwrap();
+    for node in (0..8).map(|at| SocketAddr::new(first.ip(), first.port() + at)) {
+        let reply = ask(node, "get_peers", b"");
+        let token = &reply[memchr::memmem::find(&reply, b"5:token4:").unwrap()..][..13];
+        for port in ports.clone() {
+            ask(
+                node,
+                "announce_peer",
+                &[format!("4:porti{port}e").as_bytes(), token].concat(),
+            );
+        }
+    }
+}
+
+#[test]
+fn a_node_follows_and_seeds_over_bittorrent_alone_and_stock_programs_need_only_the_dht() {
+    let mut lab = Lab::new(Weather::FINE).unwrap();
+    let dht = MainlineNodes::start(lab.host(Nat::Open).unwrap()).unwrap();
+    let [ada, bea, cat] = [Nat::Open, Nat::Open, Nat::Symmetric].map(|nat| {
+        let place = place_on(lab.host(nat).unwrap(), &dht);
+        firewall(&place, &NO_LIBP2P);
+        place
+    });
+    import(&ada, 150);
+    let (mut ada, bea) = (seeder(ada), seeder(bea));
+    let first = ada.post(&[
+        "A recording",
+        "--media",
+        recording(&ada.place, 5 << 20).to_str().unwrap(),
+    ]);
+    ada.place.run(&["edit", &first, "An edited recording"]).ok();
+    bea.place.run(&["follow", &ada.account]).ok();
+    arrives(&bea, &ada.account, "An edited recording");
+    soon("the recording", || has_media(&bea, &ada.account));
+    post_photo(&ada, "A photo");
+    arrives(&bea, &ada.account, "A photo");
+    soon("the photo", || has_media(&bea, &ada.account));
+    catches_up(&bea, &ada);
+    assert_eq!(bea.place.json(&["verify"])["valid"], true);
+    let way = downloaded(&bea);
+    assert!(
+        way.contains("over GitTorrent") && !way.contains("IPFS"),
+        "{way}"
+    );
+    let mut link = magnet(&bea, &[&format!("ourspace:{}/{first}", ada.account)]);
+    link["link"] = text(&link["link"]).split("&x.pe").next().into();
+
+    // With the author off, Cat follows from behind NAT, without turning GitTorrent on.
+    ada.stop();
+    let cat = without_tox(cat);
+    cat.place.run(&["follow", &ada.account]).ok();
+    arrives(&cat, &ada.account, "A photo");
+    soon("the media", || has_media(&cat, &ada.account));
+    assert_eq!(history(&cat, &ada.account)["seeding"], false);
+
+    let mut stranger = Place::empty();
+    stranger.host = Some(Arc::new(lab.host(Nat::PortRestricted).unwrap()));
+    stranger.env.push(("OURSPACE_DHT_NODES", dht.bootstrap()));
+    assert!(clone(&stranger, &ada.account, "clone").contains("Imported 149"));
+    let mut aria2 = command(&stranger, "aria2c");
+    aria2.args([
+        "--seed-time=0",
+        "--bt-stop-timeout=120",
+        "--disable-ipv6",
+        "--dht-entry-point",
+    ]);
+    Done::of(
+        &aria2
+            .args([&dht.bootstrap(), text(&link["link"])])
+            .output()
+            .unwrap(),
+    )
+    .ok();
+    let downloaded = fs::read(stranger.folder().join(text(&link["name"]))).unwrap();
+    assert!(downloaded == fs::read(recording(&stranger, 5 << 20)).unwrap());
+}
+
+#[test]
+fn a_seeder_is_found_among_hundreds_of_junk_announcers() {
+    let mut lab = Lab::new(Weather::FINE).unwrap();
+    let dht = MainlineNodes::start(lab.host(Nat::Open).unwrap()).unwrap();
+    let [ada, junk] = [(); 2].map(|()| place_on(lab.host(Nat::Open).unwrap(), &dht));
+    let ada = seeder(ada);
+    ada.post(&["Among the junk"]);
+    firewall(&junk, &["tcp dport 20000-30000 drop"]);
+    announce_junk(host(&junk), &dht, &ada.account, 20_000..20_400);
+    let mut reader = Place::empty();
+    reader.host = Some(Arc::new(lab.host(Nat::Open).unwrap()));
+    reader.env.push(("OURSPACE_DHT_NODES", dht.bootstrap()));
+    assert!(clone(&reader, &ada.account, "clone").contains("Among the junk"));
+    // The DHT lookup puts off addresses that share a host. These come before the seeder.
+    let peer = |port| format!("peer={}:{port}&", host(&junk).address());
+    let peers: String = (20_000..20_300).map(peer).collect();
+    let url = format!(
+        "{}?{peers}peer={}:4012",
+        ada.account,
+        host(&ada.place).address()
+    );
+    assert!(clone(&reader, &url, "last").contains("Among the junk"));
+}
+
+#[test]
+fn each_of_the_four_transports_alone_carries_a_feed_and_a_new_photo() {
+    let network = TorNetwork::start().unwrap();
+    let dht = MainlineNodes::start(network.host().unwrap()).unwrap();
+    let place = || {
+        let place = place_on(network.host().unwrap(), &dht);
+        let host = Arc::clone(place.host.as_ref().unwrap());
+        tor::on(place, &network, &host)
+    };
+    let mut ada = place();
+    ada.run_options.push("--tor".to_owned());
+    let (ada, public) = (seeder(ada), "The first post");
+    ada.post(&[public]);
+    let ip = host(&ada.place).address();
+    let share = || Guest::enter(&ada.app).send("/network/public", &[("on", "1")]);
+    assert_eq!(host(&ada.place).within(share).unwrap().status, 303);
+    let site = format!("http://{ip}:7880/");
+    let onion = online(&ada);
+    for (shown, port, target) in [
+        ("from peers (IPFS)", 4011, vec![link(&ada)]),
+        (
+            "from websites",
+            7880,
+            vec![ada.account.clone(), "--at".into(), site],
+        ),
+        (
+            "through Tor",
+            1,
+            vec![ada.account.clone(), "--at".into(), onion],
+        ),
+        ("over GitTorrent", 4012, vec![ada.account.clone()]),
+    ] {
+        let mut reader = place();
+        only_port(&reader, &ada, port, &[]);
+        reader
+            .run_options
+            .extend((port == 1).then(|| "--tor".to_owned()));
+        let reader = without_tox(reader);
+        let target = target.iter().map(String::as_str);
+        reader
+            .place
+            .run(&["follow"].into_iter().chain(target).collect::<Vec<_>>())
+            .ok();
+        arrives(&reader, &ada.account, public);
+        post_photo(&ada, shown);
+        if port == 7880 {
+            // A web host cannot push, and is polled every quarter of an hour.
+            reader.place.run(&["resolve", &ada.account]).ok();
+        }
+        arrives(&reader, &ada.account, shown);
+        soon(shown, || has_media(&reader, &ada.account));
+        let ways = downloaded(&reader);
+        let named = ["(IPFS)", "websites", "Tor<", "Tor,", "GitTorrent"]
+            .iter()
+            .filter(|it| ways.contains(**it));
+        assert!(
+            ways.contains(shown) && named.count() == 1,
+            "{shown}: {ways}"
+        );
+    }
+}
+
+#[test]
+fn a_transport_that_dies_halfway_through_a_large_file_hands_over() {
+    const SIZE: u64 = 200_000_000;
+    let mut lab = Lab::new(Weather::FINE).unwrap();
+    let dht = MainlineNodes::start(lab.host(Nat::Open).unwrap()).unwrap();
+    let ada = seeder(place_on(lab.host(Nat::Open).unwrap(), &dht));
+    ada.post(&[
+        "Large",
+        "--media",
+        recording(&ada.place, SIZE as usize).to_str().unwrap(),
+    ]);
+    for dying in [4011, 4012] {
+        let reader = place_on(lab.host(Nat::Open).unwrap(), &dht);
+        let dies = format!("th sport {dying} quota over {} bytes drop", SIZE / 2);
+        only_port(&reader, &ada, dying, &[&dies]);
+        let reader = without_tox(reader);
+        let bytes = || host(&reader.place).bytes().unwrap();
+        reader.place.run(&["follow", &ada.account]).ok();
+        soon("half of the file", || bytes() > SIZE / 2);
+        firewall(&reader.place, &[&format!("th sport {dying} drop")]);
+        reader.place.run(&["peers", "--dial", &ada.listen]).ok();
+        within(Duration::from_secs(120), "the rest", || {
+            has_media(&reader, &ada.account)
+        });
+        let ways = downloaded(&reader);
+        assert!(
+            ways.contains("MB from peers") && ways.contains("MB over GitTorrent"),
+            "{ways}"
+        );
+        assert!(bytes() < SIZE * 14 / 10, "{} bytes: {ways}", bytes());
+    }
+}
