@@ -9,7 +9,6 @@ use std::{
 };
 
 use ourspace_protocol::{
-    account::Account,
     dag::{Cid, update_tree},
     feed::{all, error::Budget, set::Changes, state::MemoryState, tree::merge},
     gittorrent::{
