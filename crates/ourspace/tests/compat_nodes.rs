@@ -52,7 +52,9 @@ fn follow_and_mirror(mut author: Node, follower: &Node, newcomer: &Node) {
 
 #[test]
 fn a_released_node_follows_and_mirrors_a_current_one() {
-    follow_and_mirror(Node::new(), &Node::of(released()), &Node::new());
+    // Its records have a location that the release does not know.
+    let author = crate::gittorrent::seeder(Place::new());
+    follow_and_mirror(author, &Node::of(released()), &Node::new());
 }
 
 #[test]

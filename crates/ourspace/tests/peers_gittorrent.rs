@@ -170,7 +170,6 @@ fn quotas_blocks_and_quiet_follows_limit_what_is_seeded() {
 
     bea.place.run(&["mirror", account, "--quota", "1000"]).ok();
     until("the eviction", || history(&bea, account).is_null());
-    ada.post(&["Too much"]);
     until("the reason", || {
         status(&bea)["failures"]
             .to_string()
@@ -179,7 +178,11 @@ fn quotas_blocks_and_quiet_follows_limit_what_is_seeded() {
     bea.place
         .run(&["mirror", account, "--quota", "1000000"])
         .ok();
-    ada.post(&["Room again"]);
+    catches_up(&bea, &ada);
+
+    ada.place.run(&["gittorrent", "off"]).ok();
+    until("the withdrawal", || history(&bea, account).is_null());
+    ada.place.run(&["gittorrent", "on"]).ok();
     catches_up(&bea, &ada);
 
     bea.place.run(&["follow", account, "--quiet"]).ok();

@@ -216,13 +216,11 @@ impl Explain {
         let seeded = view.histories.iter().filter(|it| it.seeding).count();
         let mut all = match view.port {
             _ if !view.available => vec![words.t("gittorrent-tor-only")],
-            Some(port) => vec![
-                words.x("gittorrent-seeding", &port.to_string()),
-                words.n("gittorrent-feeds", seeded),
-            ],
+            Some(port) => vec![words.x("gittorrent-seeding", &port.to_string())],
             None if view.enabled => vec![words.t("gittorrent-with-node")],
             None => vec![words.t("gittorrent-is-off")],
         };
+        all.extend((seeded > 0).then(|| words.n("gittorrent-feeds", seeded)));
         let hours = |at: Millis| at.saturating_sub(now).div_ceil(60 * 60 * 1000);
         all.extend(
             view.restart_at

@@ -39,14 +39,14 @@ pub enum GitTorrentError {
         /// What it may use.
         free: u64,
     },
-    /// The history has content that was deleted, revoked or blocked.
-    #[error("the history contains deleted or blocked content, so it is not kept")]
+    /// The history has content that was deleted, revoked or blocked, or its author has withdrawn it.
+    #[error("the history was withdrawn, or contains deleted or blocked content, so it is not kept")]
     Withdrawn,
     /// The home is Tor-only.
     #[error("this data directory is Tor-only, and BitTorrent would reveal your IP address")]
     TorOnly,
     /// No node seeds.
-    #[error("GitTorrent is not running; run `ourspace gittorrent on` and start your node")]
+    #[error("this needs a running node (`ourspace`) with GitTorrent on (`ourspace gittorrent on`)")]
     Off,
     /// What was asked for cannot be seeded. The text is for users.
     #[error("{0}")]

@@ -17,7 +17,9 @@ use ourspace_protocol::{
         manifest::{VerifiedManifest, Version},
         request::{Request, WAIT_SECONDS},
     },
+    record::SignedRecord,
     seams::Push,
+    verify::Verified,
 };
 use tokio::sync::{Semaphore, mpsc};
 
@@ -75,6 +77,8 @@ pub(super) struct Feed {
     pub(super) problem: Option<String>,
     /// An invalid history, which is not downloaded again.
     rejected: Option<(VerifiedManifest, gittorrent::Invalid)>,
+    /// The last history that the storage limits left no room for.
+    over_quota: Option<VerifiedManifest>,
     /// A version that was skipped once, because a newer one is expected.
     skipped: Option<Version>,
     /// Held during a sync.
@@ -169,6 +173,11 @@ impl Follower {
                         let rejected = (offer.manifest.clone(), why.clone());
                         self.feed(account, |feed| feed.rejected = Some(rejected));
                     }
+                    if let GitTorrentError::Quota { .. } = error {
+                        self.feed(account, |feed| {
+                            feed.over_quota = Some(offer.manifest.clone())
+                        });
+                    }
                     first_error.get_or_insert(error);
                 }
             }
@@ -182,14 +191,15 @@ impl Follower {
             return Ok(false);
         };
         let root = kept.manifest.record().record().root;
-        let is_built =
-            self.feed(account, |feed| feed.rebuilt.as_ref().map(|it| it.root)) == Some(root);
-        let wanted = mirror::wanted(&self.library.home, account)?;
-        if is_built || !wanted.iter().any(|head| head.record().root == root) {
+        let built = self.feed(account, |feed| feed.rebuilt.as_ref().map(|it| it.root));
+        if built == Some(root) || !self.is_awaited(account)? {
             return Ok(false);
         }
         let rebuilt = Rebuilt::of(&kept.draft()?, &self.library.quarantine()?)?;
         self.feed(account, |feed| feed.rebuilt = Some(Arc::new(rebuilt)));
+        if let Ok(news) = Announcement::of(kept.manifest.record().clone(), None) {
+            self.send(Input::News(Arc::new(news)));
+        }
         self.send(Input::Find(account, Vec::new()));
         Ok(true)
     }
@@ -238,14 +248,15 @@ impl Follower {
         let news = news.ok().map(Arc::new);
         let applied = !import::is_stored(home.store(), &draft)? && import::apply(home, &draft)?;
         let is_stored = import::is_stored(home.store(), &draft)?;
-        if !is_stored {
-            let rebuilt = Rebuilt::of(&draft, &self.library.quarantine()?)?;
-            self.feed(account, |feed| feed.rebuilt = Some(Arc::new(rebuilt)));
-        }
+        let rebuilt = match is_stored {
+            true => None,
+            false => Some(Arc::new(Rebuilt::of(&draft, &self.library.quarantine()?)?)),
+        };
         if let Some(outputs) = self.outputs.get().filter(|_| applied) {
             (outputs.transfers).came(account, NAME, draft.new_bytes() as usize);
         }
         self.library.save(draft, now)?;
+        self.feed(account, |feed| feed.rebuilt = rebuilt);
         if let Some(news) = news.clone().filter(|_| !applied) {
             self.send(Input::News(news));
         }
@@ -262,8 +273,8 @@ impl Follower {
         }
     }
 
-    /// Waits until a seeder has a newer history, and returns it. `None` if none can be asked, or
-    /// none has reported one in time.
+    /// Waits until a seeder has a newer history, and returns it. `None` if none can be asked,
+    /// none has reported one in time, or the kept history is dropped.
     pub(super) async fn wait(&self, account: Account) -> Option<SocketAddr> {
         let request = Request::Wait(account, self.library.get(account)?.manifest.version());
         let limits = (1, Duration::from_secs(WAIT_SECONDS) + STALL_TIMEOUT);
@@ -277,7 +288,11 @@ impl Follower {
         };
         let waits: Vec<_> = free.take(WAITS).map(wait).collect();
         let waits = Some(waits).filter(|waits| !waits.is_empty())?;
-        select_ok(waits).await.ok().map(|((seeder, _), _)| seeder)
+        let mut kept = self.library.subscribe();
+        tokio::select! {
+            answer = select_ok(waits) => answer.ok().map(|((seeder, _), _)| seeder),
+            _ = kept.wait_for(|all| !all.contains_key(&account)) => None,
+        }
     }
 
     /// One of a seeder's slots, which is free again when it is dropped.
@@ -288,28 +303,42 @@ impl Follower {
         (Arc::strong_count(slots) <= SEEDER_WAITS).then(|| Arc::clone(slots))
     }
 
+    /// Whether the mirror lacks the tree of the kept history, or has yet to hear of its record.
+    fn is_awaited(&self, account: Account) -> Result<bool> {
+        let Some(kept) = self.library.get(account) else {
+            return Ok(false);
+        };
+        let (home, record) = (&self.library.home, kept.manifest.record());
+        let heads = home.store().read()?.heads(account)?;
+        let is_it = |head: &Verified<SignedRecord>| head.record().root == record.record().root;
+        Ok(heads.iter().all(|head| head.order() < record.order())
+            || mirror::wanted(home, account)?.iter().any(is_it))
+    }
+
+    /// The accounts whose history had no room, and has now. Each is returned once.
+    pub(super) fn now_within_quota(&self) -> Vec<Account> {
+        let now = (self.client.clock)();
+        let fits =
+            |it: &mut VerifiedManifest| self.library.admit(it, &Checkout::new(), now).is_ok();
+        let mut feeds = lock(&self.feeds);
+        let admitted = feeds
+            .values_mut()
+            .filter_map(|feed| feed.over_quota.take_if(fits));
+        admitted.map(|manifest| manifest.account()).collect()
+    }
+
     /// Drops rebuilt trees that the mirror has taken, and all about accounts that are not followed.
     pub(super) fn forget_finished(&self) -> Result<()> {
         let accounts: Vec<Account> = lock(&self.feeds).keys().copied().collect();
         for account in accounts {
-            let reader = self.library.home.store().read()?;
-            if reader.follow(account)?.is_none() {
+            if self.library.home.store().read()?.follow(account)?.is_none() {
                 lock(&self.feeds).remove(&account);
-            } else if let Some(kept) = self.library.get(account) {
-                let record = kept.manifest.record();
-                let is_known = reader
-                    .heads(account)?
-                    .iter()
-                    .any(|it| it.order() >= record.order());
-                let wanted = mirror::wanted(&self.library.home, account)?;
-                if is_known
-                    && !wanted
-                        .iter()
-                        .any(|it| it.record().root == record.record().root)
-                {
-                    let is_done = |it: &mut Arc<Rebuilt>| it.root == record.record().root;
-                    drop(self.feed(account, |feed| feed.rebuilt.take_if(is_done)));
-                }
+            } else if let Some(rebuilt) = self.feed(account, |feed| feed.rebuilt.clone())
+                && !self.is_awaited(account)?
+            {
+                self.feed(account, |feed| {
+                    feed.rebuilt.take_if(|it| Arc::ptr_eq(it, &rebuilt))
+                });
             }
         }
         Ok(())

@@ -7,7 +7,13 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use ourspace_protocol::{account::Account, gittorrent::manifest::VerifiedManifest, time::Millis};
+use ourspace_protocol::{
+    account::Account,
+    gittorrent::{self, manifest::VerifiedManifest},
+    record::SignedRecord,
+    time::Millis,
+    verify::Verified,
+};
 use tokio::sync::watch;
 
 use super::{
@@ -161,7 +167,12 @@ impl Library {
         if account == self.own {
             return Ok(true);
         }
-        let mut is_denied = reader.denies_account(account)?;
+        let has_opted_out = |newest: &Verified<SignedRecord>| {
+            newest.order() > of.record().order()
+                && !gittorrent::is_listed(&newest.record().locations)
+        };
+        let mut is_denied = reader.denies_account(account)?
+            || reader.heads(account)?.newest().is_some_and(has_opted_out);
         for (_, cid) in files.values() {
             is_denied |= reader.denies(cid)?;
         }

@@ -17,7 +17,7 @@ use ourspace_protocol::{
 use tokio::{
     sync::{Notify, broadcast::error::RecvError, watch},
     task::{JoinSet, spawn_blocking},
-    time::{Instant, interval, sleep},
+    time::{Instant, sleep, timeout},
 };
 
 use super::{
@@ -40,8 +40,10 @@ use crate::{
     network::{Input, NodeEvent},
 };
 
-/// How often the public follows and their connected mirrors are read.
-const PRESENCE_INTERVAL: Duration = Duration::from_secs(1);
+/// How often the public follows and their connected mirrors are read: right after the user has
+/// changed something, and when idle.
+const PRESENCE_INTERVAL: (Duration, Duration) =
+    (Duration::from_millis(100), Duration::from_secs(10));
 /// How often all histories are checked against the deadlines and limits.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(5 * 60);
 /// The least pause after a review, and the factor on its duration: many histories take long.
@@ -67,6 +69,7 @@ struct Shared {
     publish: Notify,
     review: Notify,
     catalog: Notify,
+    presence: Notify,
 }
 
 impl GitTorrent {
@@ -84,6 +87,7 @@ impl GitTorrent {
             publish: Notify::new(),
             review: Notify::new(),
             catalog: Notify::new(),
+            presence: Notify::new(),
         })))
     }
 
@@ -123,6 +127,7 @@ impl GitTorrent {
         let server = Arc::new(Server::new(torrents, port, self.0.follower.client.clone()));
         self.0.server.send_replace(Some(Arc::clone(&server)));
         self.set_problem(None);
+        self.0.presence.notify_one();
         self.0.publish.notify_one();
         server
     }
@@ -141,6 +146,7 @@ impl GitTorrent {
     /// Applies changed follows, deny-lists and quotas soon.
     pub fn review(&self) {
         self.0.review.notify_one();
+        self.0.presence.notify_one();
     }
 
     /// Ends the pause before the next search for a followed account.
@@ -180,11 +186,11 @@ impl GitTorrent {
                 Ok(NodeEvent::Feed(account)) => {
                     self.retry(account);
                     if self.library().get(account).is_some() {
-                        self.review();
+                        self.0.review.notify_one();
                     }
                 }
                 Ok(_) => {}
-                Err(RecvError::Lagged(_)) => self.review(),
+                Err(RecvError::Lagged(_)) => self.0.review.notify_one(),
                 Err(RecvError::Closed) => return,
             }
         }
@@ -215,24 +221,30 @@ impl GitTorrent {
                     self.set_problem(committed.err().map(|error| error.to_string()).or(located));
                 }
                 if changed {
-                    self.review();
+                    self.0.review.notify_one();
                 }
             }
-            drop(tokio::time::timeout(PUBLISH_INTERVAL, self.0.publish.notified()).await);
+            drop(timeout(PUBLISH_INTERVAL, self.0.publish.notified()).await);
         }
     }
 
     /// Runs a watcher for each public follow.
     async fn keep_watching(&self, connected: Connected) {
-        let (mut tasks, mut ticks) = (JoinSet::new(), interval(PRESENCE_INTERVAL));
-        ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-        while let (_, Some(mut presence)) = (ticks.tick().await, connected().await) {
+        let (mut tasks, mut pause) = (JoinSet::new(), PRESENCE_INTERVAL.0);
+        loop {
+            pause = match timeout(pause, self.0.presence.notified()).await {
+                Ok(()) => PRESENCE_INTERVAL.0,
+                Err(_) => PRESENCE_INTERVAL.1.min(pause * 2),
+            };
+            let Some(mut presence) = connected().await else {
+                return;
+            };
             while tasks.try_join_next().is_some() {}
             presence.accounts.remove(&self.library().own);
             let (seeding, mut watchers) = (self.server().is_some(), lock(&self.0.watchers));
             if !watchers.keys().eq(presence.accounts.keys()) {
                 watchers.retain(|account, _| presence.accounts.contains_key(account));
-                self.review();
+                self.0.review.notify_one();
             }
             for (account, mirrors) in presence.accounts {
                 let current = |changes| Conditions {
@@ -255,7 +267,7 @@ impl GitTorrent {
 
     async fn keep_reviewing(&self) {
         loop {
-            drop(tokio::time::timeout(REVIEW_INTERVAL, self.0.review.notified()).await);
+            drop(timeout(REVIEW_INTERVAL, self.0.review.notified()).await);
             let (follower, now) = (Arc::clone(&self.0.follower), self.now());
             let started = Instant::now();
             let mut reviewed = blocking(move || {
@@ -270,6 +282,9 @@ impl GitTorrent {
                 tracing::warn!(%error, "could not clean up GitTorrent's files");
             }
             self.0.catalog.notify_one();
+            let follower = Arc::clone(&self.0.follower);
+            let admitted = blocking(move || Ok(follower.now_within_quota())).await;
+            admitted.into_iter().flatten().for_each(|it| self.retry(it));
             sleep(REVIEW_PAUSE.max(started.elapsed() * REVIEW_PAUSE_FACTOR)).await;
         }
     }
@@ -313,7 +328,7 @@ impl GitTorrent {
         let mut view = GitTorrentView::stored(&library.home)?;
         view.url = view.url.or(port.map(|_| gittorrent::url(library.own)));
         (view.port, view.problem) = (port, lock(&self.0.problem).clone());
-        if let Some(own) = library.get(library.own) {
+        if let Some(own) = library.get(library.own).filter(|_| port.is_some()) {
             let restart_at = expiry::restart_at(&library.home.store().read()?, &own)?;
             view.restart_at = restart_at.filter(|at| *at > self.now());
         }
@@ -383,11 +398,12 @@ fn sources(
             library.commit(now)?;
         }
         let why = "this node does not seed that feed; it seeds accounts that you follow publicly \
-                   and that have GitTorrent on";
+                   and that have GitTorrent on, within its storage limits";
         let history = library.public(account).ok_or_else(|| unavailable(why))?;
         return Ok(vec![Source::bundle(&history.manifest)]);
     };
     let item = library.home.store().read()?.item(account, id)?;
+    let item = item.filter(|item| item.kind.is_post());
     let item = item.ok_or_else(|| unavailable("only public posts have magnet links"))?;
     if item.attachments.is_empty() {
         return Err(unavailable("this post has no attachments"));

@@ -51,7 +51,7 @@ fn find_extras(
         if object::is_allowed(&path, Kind::Tree) && matches!(folder.find(&path)?, Found::Folder) {
             return find_extras(folder, &path, signed, faults);
         }
-        if !signed.contains_key(&path) && path != RECORD && path != ".git" {
+        if !signed.contains_key(&path) && path != RECORD && path != ".git" && name != ".DS_Store" {
             faults.add_extra(&path);
         }
         Ok(())

@@ -36,7 +36,10 @@ pub(super) async fn create(request: PageRequest, Form(wanted): Form<Wanted>) -> 
                 Err(GitTorrentError::TorOnly) => {
                     return Err(PageError::known("gittorrent-tor-only"));
                 }
-                Err(error) => return Err(PageError::known("magnet-unavailable").because(&error)),
+                Err(GitTorrentError::Unavailable(_)) => {
+                    return Err(PageError::known("magnet-unavailable"));
+                }
+                Err(error) => return Err(PageError::failed(error)),
             };
             let snapshot = request.snapshot()?;
             html(&Page {

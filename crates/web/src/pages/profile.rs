@@ -110,6 +110,11 @@ enum Away {
 }
 
 impl About {
+    /// Whether the feed is one that the node seeds with GitTorrent on.
+    fn may_be_seeded(&self) -> bool {
+        self.own || self.follow.is_some_and(|follow| !follow.quiet)
+    }
+
     fn muted(&self) -> bool {
         self.away == Away::Muted
     }

@@ -46,7 +46,7 @@ impl Remote {
         let malformed = |why: &dyn std::fmt::Display| Failure::usage(format!("{url:?}: {why}"));
         let peer = |pair: &str| {
             let peer = pair.strip_prefix("peer=").and_then(|it| it.parse().ok());
-            peer.ok_or_else(|| malformed(&"the only option is peer=IP:PORT"))
+            peer.ok_or_else(|| malformed(&"expected peer=IP:PORT, such as peer=192.0.2.1:4012"))
         };
         Ok(Self {
             account: account.parse().map_err(|error| malformed(&error))?,
