@@ -13,6 +13,7 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
+    thread,
     time::Duration,
 };
 
@@ -31,7 +32,11 @@ use ourspace_protocol::{
     },
     seams::{BoxFuture, Content, Download, Downloader, Seeder},
 };
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncSeek, AsyncSeekExt as _};
+use tokio::{
+    io::{AsyncRead, AsyncReadExt as _, AsyncSeek, AsyncSeekExt as _},
+    runtime::{Builder, Handle},
+    sync::oneshot,
+};
 
 /// Connected peers of one torrent.
 const PEERS: usize = 32;
@@ -50,13 +55,38 @@ fn options() -> SessionOptions {
     }
 }
 
-/// A librqbit session that ends when it is dropped.
-struct Running(Arc<Session>);
+/// A librqbit session on a thread of its own, which ends when this is dropped.
+///
+/// On a multi-threaded runtime, librqbit hands the worker over to another thread for every 16 KiB
+/// that it reads or writes. Here it does that in place.
+struct Running {
+    session: Arc<Session>,
+    runtime: Handle,
+    _stop: oneshot::Sender<()>,
+}
 
 impl Running {
     async fn start(options: SessionOptions) -> io::Result<Self> {
-        let session = Session::new_with_opts(PathBuf::new(), options).await;
-        session.map(Self).map_err(io::Error::other)
+        let (sender, started) = oneshot::channel();
+        let run = async move {
+            let (stop, stopped) = oneshot::channel();
+            let session = Session::new_with_opts(PathBuf::new(), options).await;
+            drop(sender.send(session.map(|session| Self {
+                session,
+                runtime: Handle::current(),
+                _stop: stop,
+            })));
+            drop(stopped.await);
+        };
+        let thread = thread::Builder::new().name("bittorrent".to_owned());
+        thread.spawn(|| {
+            Builder::new_current_thread()
+                .enable_all()
+                .build()
+                .map(|it| it.block_on(run))
+        })?;
+        let running = started.await.map_err(io::Error::other)?;
+        running.map_err(io::Error::other)
     }
 
     async fn add(
@@ -72,22 +102,18 @@ impl Running {
             ..AddTorrentOptions::default()
         };
         let torrent = AddTorrent::from_bytes(torrent.to_bytes());
-        let added = self.0.add_torrent(torrent, Some(options)).await?;
+        let session = Arc::clone(&self.session);
+        let add = async move { session.add_torrent(torrent, Some(options)).await };
+        let added = self.runtime.spawn(add).await??;
         let handle = added.into_handle().context("the torrent was not added")?;
         handle.wait_until_initialized().await?;
         Ok(handle)
     }
 }
 
-impl Drop for Running {
-    fn drop(&mut self) {
-        self.0.cancellation_token().cancel();
-    }
-}
-
 /// A client that seeds on a loopback port.
 pub struct Seeding {
-    session: Running,
+    running: Running,
     address: SocketAddr,
 }
 
@@ -110,13 +136,16 @@ impl Seeding {
             ipv4_only: true,
             ..ListenerOptions::default()
         };
-        let session = Running::start(SessionOptions {
+        let running = Running::start(SessionOptions {
             listen: Some(listen),
             ..options()
         });
-        let session = session.await?;
-        let address = session.0.listen_addr().ok_or(io::ErrorKind::NotConnected)?;
-        Ok(Self { session, address })
+        let running = running.await?;
+        let address = running
+            .session
+            .listen_addr()
+            .ok_or(io::ErrorKind::NotConnected)?;
+        Ok(Self { running, address })
     }
 }
 
@@ -131,7 +160,7 @@ impl Seeder for Seeding {
         content: Arc<dyn Content>,
     ) -> BoxFuture<'a, io::Result<()>> {
         Box::pin(async move {
-            let added = self.session.add(torrent, Storage::Seeded(content), &[]);
+            let added = self.running.add(torrent, Storage::Seeded(content), &[]);
             if added.await.map_err(io::Error::other)?.stats().finished {
                 return Ok(());
             }
@@ -144,7 +173,7 @@ impl Seeder for Seeding {
     fn remove(&self, infohash: Id) -> BoxFuture<'_, ()> {
         let id = TorrentIdOrHash::Hash(Id20::new(infohash.0));
         // It fails if the torrent is gone already.
-        Box::pin(async move { drop(self.session.0.delete(id, false).await) })
+        Box::pin(async move { drop(self.running.session.delete(id, false).await) })
     }
 }
 
@@ -264,7 +293,7 @@ impl TorrentStorage for Storage {
         };
         let piece_end = (offset / PIECE_BYTES + 1) * PIECE_BYTES;
         if (piece_end..u64::MAX).contains(&target.first_read.load(Ordering::Relaxed)) {
-            std::thread::sleep(UNWANTED_PAUSE);
+            thread::sleep(UNWANTED_PAUSE);
         }
         Ok(target.file.write_all_at(bytes, offset)?)
     }

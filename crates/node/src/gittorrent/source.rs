@@ -31,7 +31,7 @@ use super::{
 };
 
 /// Pieces of media that stay in memory, because peers ask for 16 KiB at a time.
-const CACHED_PIECES: usize = 24;
+const CACHED_PIECES: usize = 16;
 
 /// A file that can be seeded.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -175,7 +175,8 @@ struct MediaFile {
 }
 
 impl MediaFile {
-    fn piece(&self, start: u64) -> io::Result<Arc<Vec<u8>>> {
+    /// The piece at an offset. `keep` caches it for the reads that follow.
+    fn piece(&self, start: u64, keep: bool) -> io::Result<Arc<Vec<u8>>> {
         let key = (self.cid, start);
         if let Some((_, piece)) = lock(&self.pieces).iter().find(|(it, _)| *it == key) {
             return Ok(Arc::clone(piece));
@@ -185,9 +186,11 @@ impl MediaFile {
             .chunks(&*self.served, start..start + PIECE_BYTES);
         let piece = chunks.next().ok_or(io::ErrorKind::UnexpectedEof)?;
         let piece = Arc::new(piece.map_err(io::Error::other)?);
-        let mut pieces = lock(&self.pieces);
-        pieces.truncate(CACHED_PIECES - 1);
-        pieces.push_front((key, Arc::clone(&piece)));
+        if keep {
+            let mut pieces = lock(&self.pieces);
+            pieces.truncate(CACHED_PIECES - 1);
+            pieces.push_front((key, Arc::clone(&piece)));
+        }
         Ok(piece)
     }
 }
@@ -196,7 +199,7 @@ impl Content for MediaFile {
     /// Reads within one piece, which is all that BitTorrent does.
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
         let within = offset % PIECE_BYTES;
-        let piece = self.piece(offset - within)?;
+        let piece = self.piece(offset - within, (buffer.len() as u64) < PIECE_BYTES)?;
         let part = piece
             .get(within as usize..)
             .and_then(|it| it.get(..buffer.len()));
