@@ -10,7 +10,7 @@ use crate::{
         catches_up, checked, clone, git, has_media, history, import, libtorrent, magnet, recording,
         restart_later, seeder, status,
     },
-    messages::without_tox,
+    messages::{second_device, without_tox},
     nodes::{Node, until},
     support::Place,
 };
@@ -93,6 +93,21 @@ fn git_clones_and_pulls_from_the_author_and_then_from_a_follower() {
     )
     .unwrap();
     assert_eq!(cat.place.run(&["verify", "without-node"]).code, 1);
+}
+
+#[test]
+fn the_history_has_the_posts_of_the_account_s_other_devices() {
+    let mut place = Place::new();
+    place.run_options.push("--gittorrent-port=0".to_owned());
+    let first = without_tox(place);
+    first.place.run(&["gittorrent", "on"]).ok();
+    clone(&first.place, &first.account, "clone");
+    let second = second_device(&first);
+    crate::messages::catches_up(&second, &first, "From the desktop");
+    crate::messages::catches_up(&first, &second, "From the laptop");
+    git(&first.place, "-C clone pull").ok();
+    assert!(checked(&first.place, "clone").contains("From the laptop"));
+    assert_eq!(history(&second, &first.account), Value::Null);
 }
 
 #[test]
