@@ -13,10 +13,14 @@ use crate::{
     messages::{second_device, without_tox},
     nodes::{Node, until},
     support::Place,
+    tor::locations,
 };
 
 fn author_and_follower() -> (Node, Node) {
     let (ada, bea) = (seeder(Place::new()), seeder(Place::new()));
+    until("the first commit", || {
+        !history(&ada, &ada.account).is_null()
+    });
     bea.follow(&ada.account, &ada);
     catches_up(&bea, &ada);
     (ada, bea)
@@ -93,6 +97,26 @@ fn git_clones_and_pulls_from_the_author_and_then_from_a_follower() {
     )
     .unwrap();
     assert_eq!(cat.place.run(&["verify", "without-node"]).code, 1);
+}
+
+#[test]
+fn restarts_add_no_commit_and_a_run_without_the_flag_removes_the_location() {
+    let mut ada = seeder(Place::new());
+    until("the first commit", || {
+        !history(&ada, &ada.account).is_null()
+    });
+    let first = magnet(&ada, &[])["infohash"].clone();
+    for _ in 0..5 {
+        ada.kill();
+        ada.start();
+        assert_eq!(magnet(&ada, &[])["infohash"], first);
+    }
+    ada.stop();
+    ada.place
+        .run_options
+        .retain(|option| option != "--gittorrent");
+    ada.start();
+    until("the removal", || locations(&ada).get(0).is_none());
 }
 
 #[test]

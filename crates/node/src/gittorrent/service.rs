@@ -70,6 +70,8 @@ struct Shared {
     review: Notify,
     catalog: Notify,
     presence: Notify,
+    /// Signals that seeding was started or stopped.
+    switched: Notify,
 }
 
 impl GitTorrent {
@@ -88,6 +90,7 @@ impl GitTorrent {
             review: Notify::new(),
             catalog: Notify::new(),
             presence: Notify::new(),
+            switched: Notify::new(),
         })))
     }
 
@@ -128,6 +131,7 @@ impl GitTorrent {
         self.0.server.send_replace(Some(Arc::clone(&server)));
         self.set_problem(None);
         self.0.presence.notify_one();
+        self.0.switched.notify_one();
         self.0.publish.notify_one();
         server
     }
@@ -135,6 +139,7 @@ impl GitTorrent {
     /// Stops seeding, removes the location from the record, and deletes the user's history.
     pub fn stop_seeding(&self) {
         self.0.server.send_replace(None);
+        self.0.switched.notify_one();
         self.0.publish.notify_one();
     }
 
@@ -198,6 +203,8 @@ impl GitTorrent {
 
     /// Keeps the location in the record, and the user's history up to date.
     async fn keep_published(&self, outputs: &Outputs) {
+        // Until the switch is set at startup, "off" would withdraw the history from its followers.
+        self.0.switched.notified().await;
         let mut was_on = false;
         loop {
             let (library, now, on) = (self.library(), self.now(), self.server().is_some());

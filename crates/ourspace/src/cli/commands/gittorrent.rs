@@ -112,8 +112,8 @@ pub(super) async fn start(
     if uplink.options.gittorrent.on && !is_enabled {
         context.output.say(Explain::english().gittorrent_warning());
     }
-    if uplink.options.gittorrent.on || is_enabled {
-        switch.set(true).await?;
-    }
+    switch
+        .set(uplink.options.gittorrent.on || is_enabled)
+        .await?;
     Ok(switch.view().url)
 }
