@@ -5,6 +5,7 @@
 //! allocate based on an untrusted length. This crate's tests replay each target's corpus, intact
 //! and with thousands of mutations; `cargo xtask fuzz` runs coverage-guided fuzzing.
 
+pub mod contacts;
 pub mod dag;
 pub mod encryption;
 pub mod feed;
@@ -127,6 +128,18 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "range",
         run: network::range,
+    },
+    Target {
+        name: "address-book",
+        run: contacts::address_book,
+    },
+    Target {
+        name: "contact-entry",
+        run: contacts::entry,
+    },
+    Target {
+        name: "starter-pack",
+        run: contacts::starter_pack,
     },
     Target {
         name: "git-manifest",

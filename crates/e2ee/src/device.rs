@@ -49,7 +49,7 @@ impl DeviceKey {
         created: Millis,
     ) -> Result<Vec<u8>, Invalid> {
         sign(
-            (Type::DeviceKey, LABEL),
+            (Type::DeviceKey as u8, LABEL),
             &public_key(secret)?,
             (grant, device),
             created,
@@ -65,7 +65,7 @@ impl DeviceKey {
     /// Verifies a payload. The caller checks the account, the epoch and the expiry.
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
         let is_key = |public: &[u8]| <XWing as Kem>::PublicKey::from_bytes(public).is_ok();
-        verify((Type::DeviceKey, LABEL), payload, is_key)
+        verify((Type::DeviceKey as u8, LABEL), payload, is_key)
     }
 }
 
@@ -95,7 +95,7 @@ impl ToxDevice {
         created: Millis,
     ) -> Result<Vec<u8>, Invalid> {
         sign(
-            (Type::ToxDevice, TOX_LABEL),
+            (Type::ToxDevice as u8, TOX_LABEL),
             id.as_bytes(),
             (grant, device),
             created,
@@ -105,7 +105,7 @@ impl ToxDevice {
     /// Verifies a payload. The caller checks the account, the epoch and the expiry.
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
         let is_id = |id: &[u8]| ToxId::from_bytes(id).is_ok();
-        let signed = verify((Type::ToxDevice, TOX_LABEL), payload, is_id)?;
+        let signed = verify((Type::ToxDevice as u8, TOX_LABEL), payload, is_id)?;
         Ok(Self {
             account: signed.account,
             device: signed.device,
@@ -117,8 +117,9 @@ impl ToxDevice {
     }
 }
 
-fn sign(
-    (kind, label): (Type, &[u8]),
+/// A statement of a device about `public`, with its grant, behind the byte `kind`.
+pub(crate) fn sign(
+    (kind, label): (u8, &[u8]),
     public: &[u8],
     (grant, device): (&SignedGrant, &dyn Signer),
     created: Millis,
@@ -126,7 +127,7 @@ fn sign(
     let grant = grant.to_bytes();
     let signed: [&[u8]; 4] = [label, &created.to_be_bytes(), public, &grant];
     let mut writer = Writer::new();
-    writer.raw(&[kind as u8]);
+    writer.raw(&[kind]);
     writer.array(4);
     writer.bytes(&grant);
     writer.bytes(public);
@@ -135,12 +136,12 @@ fn sign(
     Ok(writer.finish())
 }
 
-fn verify(
-    (kind, label): (Type, &[u8]),
+pub(crate) fn verify(
+    (kind, label): (u8, &[u8]),
     payload: &[u8],
     is_valid: impl Fn(&[u8]) -> bool,
 ) -> Result<DeviceKey, Invalid> {
-    let mut reader = Reader::new(kind.strip(payload)?);
+    let mut reader = Reader::new(payload.strip_prefix(&[kind]).ok_or(Invalid::Format)?);
     reader.array_of(4)?;
     let (grant, public, created) = (reader.bytes()?, reader.bytes()?, reader.uint()?);
     let signature = reader.array_bytes()?;

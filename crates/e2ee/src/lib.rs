@@ -7,11 +7,13 @@
 //! audience key  sent in an envelope; encrypts posts                    `post`
 //! file key      sent in a post; encrypts one media file                `file`
 //! outbox        envelopes with direct messages (`spec/12-messages.md`)  `chat`
+//! contact key   a slow hash of identifiers (`spec/14-contacts.md`)   `contact`
 //! ```
 //!
 //! Like `protocol`, this crate does no I/O. The caller seeds the [`Rng`] and supplies the time.
 
 pub mod chat;
+pub mod contact;
 pub mod device;
 mod encoding;
 pub mod envelope;

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
 
+mod contact_vectors;
 mod encryption_vectors;
 mod formats;
 mod judge;

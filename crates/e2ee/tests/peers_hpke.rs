@@ -53,3 +53,9 @@ fn the_python_reader_agrees_with_every_vector() {
     let report = python(&["reader/encryption.py", "vectors/encryption.json"]);
     assert_eq!(report.trim(), format!("{} vectors agree", vectors.len()));
 }
+
+#[test]
+fn the_python_reader_derives_the_same_contact_keys() {
+    let report = python(&["reader/contacts.py", "vectors/contacts.json"]);
+    assert_eq!(report.trim(), "7 vectors agree");
+}

@@ -123,7 +123,7 @@ pub fn follow(
             return Err(FollowError::Denied(account));
         }
         if let Some(identity) = &identity {
-            list(writer, identity, now, (account, public, options.title))?;
+            list(writer, identity, now, &[(account, public, options.title)])?;
         }
         let known = writer.follow(account)?;
         let follow = Follow {
@@ -134,6 +134,29 @@ pub fn follow(
             ..known.unwrap_or_else(|| Follow::new(account, now))
         };
         Ok(writer.put_follow(&follow)?)
+    })
+}
+
+/// Follows accounts publicly, in one transaction. The caller leaves out the user, blocked accounts
+/// and existing follows.
+pub(crate) fn follow_all(
+    home: &Home,
+    now: Millis,
+    accounts: &[Account],
+) -> Result<(), FollowError> {
+    /// So many follows fit in one delta, which carries their notifications.
+    const PER_VERSION: usize = 25;
+    let identity = Identity::load(home)?;
+    let rows: Vec<_> = accounts
+        .iter()
+        .map(|account| (*account, true, None))
+        .collect();
+    home.store().write(|writer| {
+        for rows in rows.chunks(PER_VERSION) {
+            list(writer, &identity, now, rows)?;
+        }
+        let mut follows = accounts.iter().map(|account| Follow::new(*account, now));
+        Ok(follows.try_for_each(|follow| writer.put_follow(&follow))?)
     })
 }
 
@@ -181,7 +204,7 @@ pub fn unfollow(home: &Home, now: Millis, account: Account) -> Result<(), Follow
     };
     home.store().write(|writer| {
         if let Some(identity) = &identity {
-            list(writer, identity, now, (account, false, None))?;
+            list(writer, identity, now, &[(account, false, None)])?;
         }
         Ok(writer.forget(account)?)
     })
@@ -197,7 +220,7 @@ pub fn unlist(home: &Home, now: Millis, account: Account) -> Result<(), FollowEr
     }
     let identity = Identity::load(home)?;
     home.store()
-        .write(|writer| Ok(list(writer, &identity, now, (account, false, None))?))
+        .write(|writer| Ok(list(writer, &identity, now, &[(account, false, None)])?))
 }
 
 /// Notes up to which dates the posts of accounts were read, as a part of a larger change: what was read makes room
@@ -286,34 +309,40 @@ fn is_listed(home: &Home, account: Account) -> Result<bool, FollowError> {
     Ok(row.is_some_and(|row| row.value.following))
 }
 
-/// Says in the own feed whether an account is followed, and what it is called: as the follower wishes, as before, or,
-/// where this begins, as they call themselves, for friends of the follower may know no other name.
+/// Publishes, for each account, whether it is followed and its title. Without a title, a row keeps
+/// its old one; a new follow gets the name that the account announced, because the user's
+/// followers may know no other.
 fn list(
     writer: &Writer<'_>,
     identity: &Identity,
     now: Millis,
-    (account, following, title): (Account, bool, Option<&str>),
+    rows: &[(Account, bool, Option<&str>)],
 ) -> Result<(), PublishError> {
-    let who = Followee::Account(account);
-    let known = writer.told_name(account)?.unwrap_or_default();
+    let announced = rows.iter().map(|(account, ..)| writer.told_name(*account));
+    let announced = announced.collect::<Result<Vec<_>, _>>()?;
     let change = |feed: &Feed<'_>| {
-        let old = feed.follows()?.remove(&who);
-        let before = old.as_ref().map_or(0, |old| old.written);
-        let kept = old.as_ref().and_then(|old| old.value.title.clone());
-        let title = match title {
-            Some(title) => title.to_owned(),
-            None if old.as_ref().is_some_and(|old| old.value.following) => kept.unwrap_or_default(),
-            None => kept.unwrap_or(known),
-        };
-        let title = title.trim();
-        let value = PublicFollow {
-            following,
-            title: (following && !title.is_empty()).then(|| title.to_owned()),
-        };
-        let mut follows = Follows::new();
-        if old.is_none_or(|old| old.value != value) {
-            let written = now.max(before.saturating_add(1));
-            follows.insert(who.clone(), Stamped { value, written });
+        let (mut current, mut follows) = (feed.follows()?, Follows::new());
+        for (&(account, following, title), announced) in rows.iter().zip(announced) {
+            let who = Followee::Account(account);
+            let old = current.remove(&who);
+            let before = old.as_ref().map_or(0, |old| old.written);
+            let kept = old.as_ref().and_then(|old| old.value.title.clone());
+            let title = match title {
+                Some(title) => title.to_owned(),
+                None if old.as_ref().is_some_and(|old| old.value.following) => {
+                    kept.unwrap_or_default()
+                }
+                None => kept.or(announced).unwrap_or_default(),
+            };
+            let title = title.trim();
+            let value = PublicFollow {
+                following,
+                title: (following && !title.is_empty()).then(|| title.to_owned()),
+            };
+            if old.is_none_or(|old| old.value != value) {
+                let written = now.max(before.saturating_add(1));
+                follows.insert(who, Stamped { value, written });
+            }
         }
         Ok(Changes {
             follows,

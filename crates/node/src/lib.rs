@@ -9,6 +9,7 @@
 //! | writing | `compose`, `attach`, `import`, `publish`, `site` |
 //! | reading | `read`, `view`, `item_ref`, `sources`, `moderation` |
 //! | following | `follows`, `mirror`, `reservation`, `webfeeds` |
+//! | finding people | `contacts`, `preview`, `starter_pack` |
 //! | friends-only posts | `friends` |
 //! | notifications | `notices`, `mailbox` |
 //! | payments and names | `payments`, `chains`, `names`, `warning`, `services` |
@@ -28,6 +29,7 @@ pub mod chains;
 mod compat;
 pub mod compose;
 pub mod connectivity;
+pub mod contacts;
 pub mod devices;
 pub mod discovery;
 pub mod follows;
@@ -46,6 +48,7 @@ pub mod network;
 pub mod notices;
 pub mod orphaned_posts;
 pub mod payments;
+pub mod preview;
 pub mod publish;
 pub mod read;
 pub mod recover;
@@ -56,6 +59,7 @@ pub mod running;
 pub mod services;
 pub mod site;
 pub mod sources;
+pub mod starter_pack;
 pub mod status;
 mod successors;
 pub mod tor;

@@ -11,6 +11,7 @@ mod place;
 mod user;
 
 // Tests. Modules named `peers_*` need third-party programs.
+mod address_books;
 mod attach;
 mod backups;
 mod compose;

@@ -30,7 +30,9 @@ pub(crate) fn begin() {
         // It repeats each minute that nobody answers, which `doctor` says in plain words.
         .with_target("mainline", level.unwrap_or(LevelFilter::OFF))
         // It reports peers' faults as errors. The prefix covers all of its crates.
-        .with_target("librqbit", level.unwrap_or(LevelFilter::OFF));
+        .with_target("librqbit", level.unwrap_or(LevelFilter::OFF))
+        // It logs the phone numbers that it parses.
+        .with_target("rlibphonenumber", LevelFilter::OFF);
     let log = tracing_subscriber::fmt()
         .with_max_level(own)
         .with_writer(io::stderr)

@@ -4,6 +4,7 @@
 use std::{env, fs};
 
 use crate::{
+    contacts,
     nodes::{self, Node, until},
     observed,
     support::Place,
@@ -112,4 +113,40 @@ fn an_upgraded_node_reads_the_request_and_the_posts_that_it_stored_before() {
     until("its file", || {
         new.followed(&ada.account)["media_bytes"].as_u64() > Some(0)
     });
+}
+
+#[test]
+fn released_nodes_are_unaffected_by_contact_discovery_and_show_starter_packs() {
+    let hub = Node::of(released());
+    let (holder, old) = (contacts::joined(&hub), Node::of(released()));
+    hub.post(&["From the release"]);
+    old.follow(&hub.account, &hub);
+    let (ada, _) = contacts::find_each_other(&hub);
+
+    let preview = ada.place.json(&["preview", &hub.account]);
+    assert_eq!(preview["items"][0]["content_text"], "From the release");
+    ada.place
+        .run(&["pack", "share", "Pack", &holder.account])
+        .ok();
+    old.follow(&ada.account, &ada);
+    hub.post(&["Afterwards"]);
+    until("the posts", || {
+        old.texts(&hub.account).len() == 2
+            && old.texts(&ada.account).concat().contains(&holder.account)
+    });
+    for node in [&hub, &old] {
+        let counts = node.place.json(&["status"])["counts"].clone();
+        for name in [
+            "rows_forged",
+            "rows_refused",
+            "peers_silenced",
+            "lines_faulty",
+        ] {
+            assert!(counts[name].is_null(), "{counts}");
+        }
+        assert_eq!(
+            fs::read_to_string(node.place.folder().join("node.log")).unwrap(),
+            ""
+        );
+    }
 }

@@ -4,6 +4,7 @@
 
 // Shared fixtures.
 mod chain;
+mod contacts;
 mod gittorrent;
 mod homes;
 mod nodes;
@@ -35,6 +36,7 @@ mod cli_texts;
 mod cli_write;
 mod compat_nodes;
 mod compat_release;
+mod contacts_local;
 mod demo;
 mod flooded;
 mod follows;
@@ -49,11 +51,13 @@ mod nodes_killed;
 mod notices;
 mod peers_api;
 mod peers_app;
+mod peers_contacts;
 mod peers_disk;
 mod peers_friends;
 mod peers_gittorrent;
 mod peers_gittorrent_hostile;
 mod peers_gittorrent_lab;
+mod peers_handles;
 mod peers_hostile;
 mod peers_http;
 mod peers_init;
@@ -72,6 +76,7 @@ mod peers_tor_limits;
 mod peers_tor_only;
 mod peers_tox;
 mod peers_tox_calls;
+mod people;
 mod returning;
 mod serve;
 mod tor_settings;

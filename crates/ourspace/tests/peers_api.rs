@@ -50,7 +50,10 @@ impl Api {
     }
 
     fn program(&self) -> Program<'_> {
-        Program::new(&self.guest, &[("name", "test"), ("writes", "1")])
+        Program::new(
+            &self.guest,
+            &[("name", "test"), ("writes", "1"), ("address_book", "1")],
+        )
     }
 }
 

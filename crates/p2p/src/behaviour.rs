@@ -86,7 +86,7 @@ pub(crate) struct Limits {
     memory: Toggle<memory_connection_limits::Behaviour>,
 }
 
-/// What makes a node behind a router reachable.
+/// NAT traversal, and the protocols that only some features use.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Reach {
     pub(crate) addresses: AddressBook,
@@ -97,6 +97,7 @@ pub(crate) struct Reach {
     pub(crate) dcutr: Toggle<dcutr::Behaviour>,
     pub(crate) ranges: ranges::Behaviour,
     pub(crate) gittorrent: gittorrent::Behaviour,
+    pub(crate) contacts: dht::contacts::Behaviour,
 }
 
 impl Behaviour {
@@ -181,6 +182,7 @@ impl Reach {
             dcutr: (!tor_only).then(|| dcutr::Behaviour::new(own)).into(),
             ranges: ranges::behaviour(),
             gittorrent: gittorrent::behaviour(),
+            contacts: dht::contacts::behaviour(own, config.clock.clone(), tor_only),
         }
     }
 }

@@ -6,13 +6,14 @@ use libp2p::PeerId;
 use ourspace_protocol::{
     account::Account,
     announcement::Announcement,
+    contact::DhtKey,
     heads::Heads,
     link::{self, Address},
     message::Mail,
     onion::Onion,
     record::SignedRecord,
     seams::{
-        BoxFuture, Candidate, Lookup, Mailer, Member, Presence, Push, Resolver, Session, Stream,
+        BoxFuture, Candidate, ContactLookup, Mailer, Member, Presence, Push, Session, Stream,
         Transport,
     },
     verify::Verified,
@@ -79,6 +80,14 @@ pub(crate) enum Command {
     Post(Post),
     Tor(TorCommand),
     GitTorrent(GitTorrentCommand),
+    Contact(ContactCommand),
+}
+
+/// A query of the contact DHT.
+#[derive(Debug)]
+pub(crate) enum ContactCommand {
+    Get(DhtKey, oneshot::Sender<ContactLookup>),
+    Put(DhtKey, Vec<u8>, oneshot::Sender<usize>),
 }
 
 /// What a node is asked to do for GitTorrent.
@@ -168,13 +177,13 @@ impl Node {
         }
     }
 
-    async fn ask(&self, command: Command) -> Result<(), NodeError> {
+    pub(crate) async fn ask(&self, command: Command) -> Result<(), NodeError> {
         let sent = self.commands.send(command).await;
         sent.map_err(|_| NodeError::Stopped)
     }
 
     /// Sends a command and waits for its answer.
-    async fn call<T>(
+    pub(crate) async fn call<T>(
         &self,
         command: impl FnOnce(oneshot::Sender<T>) -> Command,
     ) -> Result<T, NodeError> {
@@ -314,24 +323,6 @@ impl Node {
         }
         Box::new(session)
     }
-
-    /// The way by the DHT.
-    #[must_use]
-    pub fn dht(&self) -> impl Resolver + use<> {
-        ByNode {
-            node: self.clone(),
-            way: Way::Dht,
-        }
-    }
-
-    /// The way by connected peers that follow the account.
-    #[must_use]
-    pub fn swarm(&self) -> impl Resolver + use<> {
-        ByNode {
-            node: self.clone(),
-            way: Way::Swarm,
-        }
-    }
 }
 
 impl Push for Node {
@@ -432,57 +423,9 @@ impl Transport for Node {
 }
 
 /// Nodes that a record names, as multiaddrs with a peer id at the end: the first few.
-fn nodes(locations: &[String]) -> Vec<String> {
+pub(crate) fn nodes(locations: &[String]) -> Vec<String> {
     let nodes = locations
         .iter()
         .filter(|one| one.parse::<Address>().is_ok());
     nodes.take(link::PEERS).cloned().collect()
-}
-
-struct ByNode {
-    node: Node,
-    way: Way,
-}
-
-impl Resolver for ByNode {
-    fn name(&self) -> &'static str {
-        match self.way {
-            Way::Dht => "dht",
-            Way::Swarm => "swarm",
-        }
-    }
-
-    fn resolve(&self, account: Account, locations: &[String]) -> Box<dyn Lookup> {
-        let (found, come) = mpsc::channel(FOUND);
-        let command = Command::Resolve(account, self.way, found);
-        let mut begin = vec![command];
-        // Once is enough, for both ways.
-        if self.way == Way::Swarm {
-            begin.extend(nodes(locations).into_iter().map(Command::Meet));
-            let onions = Onion::among(locations).into_iter().take(link::PEERS);
-            begin.extend(onions.map(|onion| Command::Tor(TorCommand::Connect(onion, None))));
-        }
-        Box::new(Pending {
-            begin: Some((self.node.clone(), begin)),
-            come,
-        })
-    }
-}
-
-struct Pending {
-    begin: Option<(Node, Vec<Command>)>,
-    come: mpsc::Receiver<Candidate>,
-}
-
-impl Lookup for Pending {
-    fn next(&mut self) -> BoxFuture<'_, Option<Candidate>> {
-        Box::pin(async {
-            if let Some((node, commands)) = self.begin.take() {
-                for command in commands {
-                    node.ask(command).await.ok()?;
-                }
-            }
-            self.come.recv().await
-        })
-    }
 }

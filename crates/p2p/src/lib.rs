@@ -7,7 +7,7 @@
 //!
 //! | area | modules |
 //! |---|---|
-//! | interface | `config`, `handle`, `status`, `internet`, `error` |
+//! | interface | `config`, `handle`, `resolvers`, `contact_dht`, `status`, `internet`, `error` |
 //! | event loop (bootstrap, gossip, providers, reconnect backoff) | `task`, `behaviour` |
 //! | protocols | `dht`, `peer_protocol`, `bitswap`, `ranges`, `range_session`, `gittorrent` |
 //! | transports | `transport`, `tor_transport`, `dns`, `lingering`, `latency`, `metering` |
@@ -22,6 +22,7 @@ mod behaviour;
 pub mod bitswap;
 mod circuits;
 mod config;
+mod contact_dht;
 mod dht;
 mod dial_filter;
 mod dns;
@@ -41,6 +42,7 @@ mod ranges;
 mod relay_client;
 mod relay_server;
 mod request_rate_limit;
+mod resolvers;
 mod status;
 mod task;
 mod token_bucket;

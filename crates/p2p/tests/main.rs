@@ -9,6 +9,7 @@ mod support;
 // Tests. Modules named `peers_*` need third-party programs.
 mod bitswap;
 mod bitswap_hostile;
+mod contacts;
 mod full;
 mod net;
 mod peers_bitswap;

@@ -14,6 +14,7 @@ pub mod call;
 pub mod carrier;
 pub mod cbor;
 mod compat;
+pub mod contact;
 pub mod dag;
 pub mod delta;
 pub mod eip712;

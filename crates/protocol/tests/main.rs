@@ -6,6 +6,7 @@
 mod support;
 
 // Tests. Modules named `peers_*` need third-party programs.
+mod contact_entries;
 mod feed_rs;
 mod feed_tree;
 mod golden_feed;

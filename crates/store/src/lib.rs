@@ -37,9 +37,11 @@ pub use feeds::{
     thread::Answer,
     timeline::{Cursor, Timeline},
 };
-pub use net::{locations::Named, network::NetworkStore};
+pub use net::{contact_entries::ContactEntryStore, locations::Named, network::NetworkStore};
 pub use private::{
     Private,
+    address_book::{BookEntry, OwnIdentifier},
+    contact_topics::{ContactClaim, ContactProgress, ContactTopic, Withdrawal},
     contacts::{Contact, ContactState},
     files::PrivateFile,
     items::{PrivateItem, Relay},

@@ -19,7 +19,7 @@ const JS: &str = "text/javascript; charset=utf-8";
 const SVG: &str = "image/svg+xml";
 
 /// Each by its name, with its type.
-static FILES: [(&str, &str, &[u8]); 16] = [
+static FILES: [(&str, &str, &[u8]); 17] = [
     ("app.css", CSS, include_bytes!("../assets/app.css")),
     ("app.js", JS, include_bytes!("../assets/app.js")),
     ("live.js", JS, include_bytes!("../assets/live.js")),
@@ -27,6 +27,7 @@ static FILES: [(&str, &str, &[u8]); 16] = [
     ("edit.js", JS, include_bytes!("../assets/edit.js")),
     ("scan.js", JS, include_bytes!("../assets/scan.js")),
     ("wallet.js", JS, include_bytes!("../assets/wallet.js")),
+    ("contacts.js", JS, include_bytes!("../assets/contacts.js")),
     ("messages.js", JS, include_bytes!("../assets/messages.js")),
     ("ring.js", JS, include_bytes!("../assets/ring.js")),
     ("call.js", JS, include_bytes!("../assets/call.js")),

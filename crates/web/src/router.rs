@@ -2,7 +2,7 @@
 
 use std::{
     path::PathBuf,
-    sync::{Arc, PoisonError, RwLock},
+    sync::{Arc, Mutex, PoisonError, RwLock},
 };
 
 use axum::{
@@ -73,6 +73,7 @@ impl AppRouter {
             site,
             auth,
             import_export,
+            contact_search: Mutex::default(),
         });
         tokio::spawn(network::go_on_sharing(Arc::clone(&app)));
         let api = api::router(Arc::clone(&app));

@@ -1,8 +1,11 @@
 //! The state that the app and the HTTP API share.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
-use ourspace_node::api::Node;
+use ourspace_node::{
+    api::Node,
+    contacts::{ContactMatch, Identifier},
+};
 
 use crate::{auth::Auth, import_export::ImportExport, site::Site};
 
@@ -13,4 +16,6 @@ pub(crate) struct AppState {
     pub(crate) auth: Auth,
     /// The running or last import or export.
     pub(crate) import_export: ImportExport,
+    /// The last search for one identifier. It is kept here so that no URL contains the identifier.
+    pub(crate) contact_search: Mutex<Option<(Identifier, Vec<ContactMatch>)>>,
 }

@@ -20,7 +20,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         ],
         &["ourspace-protocol"],
     ),
-    (&["hpke", "hkdf", "chacha20"], &["ourspace-e2ee"]),
+    (&["hpke", "hkdf", "chacha20", "argon2"], &["ourspace-e2ee"]),
     (&["rusqlite", "zstd"], &["ourspace-store"]),
     (
         &[
@@ -47,7 +47,15 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     ),
     (&["image"], &["ourspace-media", "ourspace"]),
     (
-        &["feed-rs", "quick-xml", "htmd", "zip", "tar"],
+        &[
+            "feed-rs",
+            "quick-xml",
+            "htmd",
+            "zip",
+            "tar",
+            "csv",
+            "rlibphonenumber",
+        ],
         &["ourspace-node"],
     ),
     (

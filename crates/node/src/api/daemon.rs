@@ -1,6 +1,6 @@
 //! The running daemon, as the API sees it.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use ourspace_protocol::{
     account::Account, dag::Cid, feed::model::ItemId, link::Address, seams::BoxFuture, time::Millis,
@@ -8,10 +8,12 @@ use ourspace_protocol::{
 
 use crate::{
     connectivity::Connectivity,
+    contacts::{ContactError, Identifier, SearchState, Sighting},
     discovery::Discovery,
     gittorrent::{GitTorrentError, Magnet},
     messages::{CallError, ChatStatus, Messenger},
     network::{EventBus, Playing, Transfer},
+    preview::{Depth, Preview, PreviewError, Previews},
     services::Services,
     webfeeds::Linked,
 };
@@ -98,6 +100,37 @@ pub trait Daemon: Send + Sync + 'static {
     /// [`GitTorrentError::Off`] if the node does not seed.
     fn magnets(&self, _of: Account, _post: Option<ItemId>) -> Result<Vec<Magnet>, GitTorrentError> {
         Err(GitTorrentError::Off)
+    }
+
+    /// The condition of the background search for contacts.
+    fn contact_search_state(&self) -> SearchState {
+        SearchState::Stopped
+    }
+
+    /// Looks up one email address or phone number. This method blocks.
+    ///
+    /// # Errors
+    /// [`ContactError`].
+    fn search_contact(&self, _identifier: &Identifier) -> Result<Vec<Sighting>, ContactError> {
+        Err(ContactError::NotRunning)
+    }
+
+    /// The cache of previews, if it is in this process.
+    fn previews(&self) -> Option<&Arc<Previews>> {
+        None
+    }
+
+    /// Fetches a preview of an account. This method blocks.
+    ///
+    /// # Errors
+    /// [`PreviewError`].
+    fn preview(&self, _account: Account, _depth: Depth) -> Result<Arc<Preview>, PreviewError> {
+        Err(PreviewError::NotRunning)
+    }
+
+    /// Fetches the display names of accounts that are not followed. This method blocks briefly.
+    fn display_names(&self, _accounts: &[Account]) -> BTreeMap<Account, String> {
+        BTreeMap::new()
     }
 
     /// The port of the public web server, while it runs.

@@ -19,8 +19,9 @@ use crate::{
     home::HomeError,
     mirror::{self, MirrorError},
     names::{LookupError, Source, cache, check, sources::Lookup},
+    services::Online,
     warning::Warning,
-    webfeeds::{self, WebFeedError, WebFeedOptions},
+    webfeeds::{self, WebFeedError, WebFeedOptions, handles},
 };
 
 use crate::friends::FriendError;
@@ -135,7 +136,13 @@ impl Node {
             FollowTarget::Account(account) => {
                 self.writable(|node| node.follow_account(*account, options))
             }
-            FollowTarget::Name(name, peers) => self.follow_name(name, peers, options),
+            FollowTarget::Name(name, peers) => {
+                self.follow_name(name, peers, options, || website(name))
+            }
+            FollowTarget::Handle(name) => match self.followed_bluesky_feed(name)? {
+                Some(url) => self.follow(&FollowTarget::WebFeed(url), options),
+                None => self.follow_name(name, &[], options, || self.feed_of_handle(name)),
+            },
             FollowTarget::Invite(link) => {
                 self.daemon().dial(link.peers().to_vec());
                 let mut options = options.clone();
@@ -150,13 +157,14 @@ impl Node {
         }
     }
 
-    /// Follows the account of a name, or else the domain's website. An existing follow stays bound
-    /// to its address, whatever the name says now.
+    /// Follows the account of a name, or else the web feed that `fallback` gives. An existing follow
+    /// stays bound to its address, whatever the name says now.
     fn follow_name(
         &self,
         name: &Name,
         peers: &[Address],
         options: &FollowOptions,
+        fallback: impl FnOnce() -> String,
     ) -> Result<Followed, FollowsError> {
         let (url, mut options) = (website(name), options.clone());
         let bound = cache::followed(&self.home().store().read()?, name)?;
@@ -181,7 +189,7 @@ impl Node {
                 let unsure = !matches!(error, LookupError::NotFound(_));
                 return Ok(Followed {
                     lookup_error: unsure.then(|| error.to_string()),
-                    ..self.follow(&FollowTarget::WebFeed(url), &options)?
+                    ..self.follow(&FollowTarget::WebFeed(fallback()), &options)?
                 });
             }
             (None, Err(error)) => return Err(error.into()),
@@ -197,6 +205,22 @@ impl Node {
             warnings,
             ..followed
         })
+    }
+
+    /// The Bluesky feed of a domain that is a handle there, or else its website.
+    fn feed_of_handle(&self, name: &Name) -> String {
+        let ask = |online: Online<'_>| {
+            online.wait(handles::is_bluesky_handle(&*online.services.dns, name))
+        };
+        match self.online().and_then(ask) {
+            Ok(true) => handles::bluesky_feed(name),
+            _ => website(name),
+        }
+    }
+
+    fn followed_bluesky_feed(&self, name: &Name) -> Result<Option<String>, FollowsError> {
+        let url = handles::bluesky_feed(name);
+        Ok(webfeeds::options_of(self.home(), &url)?.map(|_| url))
     }
 
     fn follow_account(
@@ -257,8 +281,13 @@ impl Node {
             }
             FollowTarget::Account(account) => Followee::Account(*account),
             FollowTarget::Invite(link) => Followee::Account(link.account),
-            FollowTarget::Name(name, _) => cache::followed(&home.store().read()?, name)?
-                .map_or_else(|| Followee::Feed(website(name) + "/"), Followee::Account),
+            FollowTarget::Handle(name) if let Some(url) = self.followed_bluesky_feed(name)? => {
+                Followee::Feed(url)
+            }
+            FollowTarget::Name(name, _) | FollowTarget::Handle(name) => {
+                cache::followed(&home.store().read()?, name)?
+                    .map_or_else(|| Followee::Feed(website(name) + "/"), Followee::Account)
+            }
         };
         match &followee {
             Followee::Feed(url) => webfeeds::unfollow(home, now, url)?,
@@ -304,10 +333,13 @@ impl Node {
             FollowTarget::Account(account) => return Ok(Followee::Account(*account)),
             FollowTarget::Invite(link) => return Ok(Followee::Account(link.account)),
             FollowTarget::WebFeed(url) => url.clone(),
-            FollowTarget::Name(name, _) => match self.account_of(&Who::Name(name.clone())) {
+            FollowTarget::Name(name, _) | FollowTarget::Handle(name) => match self
+                .account_of(&Who::Name(name.clone()))
+            {
                 Ok(account) => return Ok(Followee::Account(account)),
                 Err(error @ LookupError::Conflict(..)) => return Err(error.into()),
                 Err(error) if name.is_ens() => return Err(error.into()),
+                Err(_) if matches!(target, FollowTarget::Handle(_)) => self.feed_of_handle(name),
                 Err(_) => website(name),
             },
         };

@@ -1,8 +1,8 @@
 //! Friends and audiences.
 
-use ourspace_protocol::{account::Account, feed::model::Followee};
+use ourspace_protocol::account::Account;
 
-use super::{FollowTarget, FollowsError, Node, Snapshot, Wake};
+use super::{FollowTarget, FollowsError, LookError, Node, Snapshot, Wake};
 use crate::{
     friends::{
         AudienceView, FriendError, FriendState, FriendStats, FriendView, GroupEdit, manage,
@@ -16,17 +16,9 @@ use crate::{
 impl Node {
     /// The account that an address, a name or an invite link stands for. A link's peers are dialed.
     pub fn friend_target(&self, target: &FollowTarget) -> Result<Account, FollowsError> {
-        match target {
-            FollowTarget::Invite(link) => self.daemon().dial(link.peers().to_vec()),
-            FollowTarget::Name(name, peers) => {
-                self.daemon().dial(peers.clone());
-                return Ok(self.account_of(&super::Who::Name(name.clone()))?);
-            }
-            FollowTarget::Account(_) | FollowTarget::WebFeed(_) => {}
-        }
-        match self.followee(target)? {
-            Followee::Account(account) => Ok(account),
-            Followee::Feed(_) => Err(FriendError::NotAPerson.into()),
+        match self.locate(target) {
+            Err(LookError::Name(error)) => Err(error.into()),
+            located => located.map_err(|_| FriendError::NotAPerson.into()),
         }
     }
 

@@ -8,6 +8,7 @@
 
 mod background;
 mod composer;
+mod contacts;
 mod daemon;
 mod demo;
 mod follows;
@@ -26,6 +27,8 @@ mod public;
 mod read_position;
 pub mod settings;
 mod snapshot;
+mod starter_packs;
+mod suggestions;
 mod target;
 mod timelines;
 mod tokens;
@@ -49,6 +52,8 @@ pub use private::EncryptedFile;
 pub use public::{Content, FindError, Found, PublicFiles, Resource};
 pub use read_position::{ReadPosition, Visit};
 pub use snapshot::Snapshot;
+pub use starter_packs::{PackError, SharedPack};
+pub use suggestions::{LookError, NamedAccount, SuggestedAccount, SuggestionGroup};
 pub use target::{FollowTarget, TargetError, Who};
 pub use timelines::AccountQuery;
 pub use tokens::{Scope, Scopes, Token};

@@ -14,6 +14,7 @@ use serde::Serialize;
 
 use super::{PostView, Snapshot, settings::HIDDEN_NOTIFICATIONS};
 use crate::{
+    contacts::{NOTICE_ID, NOTICE_REASON},
     notices::{self, NotificationView},
     payments::{PaymentView, tips::Received},
     read::{self, ReadError},
@@ -25,7 +26,7 @@ const MAX_EXAMINED: usize = 1_000;
 /// A notification. That of a tip has the reason `like`, which is how older clients show it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Notification {
-    /// The sender and the reason, which can also be `friend_request` or `friend_accept`.
+    /// The sender and the reason, which can also be `friend_request`, `friend_accept` or `contact`.
     #[serde(flatten)]
     pub view: NotificationView,
     /// The sender's item.
@@ -37,7 +38,7 @@ pub struct Notification {
 }
 
 /// The reasons of private notices.
-const REASONS: [&str; 7] = [
+const REASONS: [&str; 8] = [
     "reply",
     "like",
     "quote",
@@ -45,7 +46,13 @@ const REASONS: [&str; 7] = [
     "mention",
     "friend_request",
     "friend_accept",
+    NOTICE_REASON,
 ];
+
+/// Whether a private notice is about its sender, and not about an item.
+fn has_no_item(id: ItemId) -> bool {
+    id == REQUEST || id == NOTICE_ID
+}
 
 impl Snapshot<'_> {
     /// Notifications, newest first.
@@ -129,7 +136,7 @@ impl Snapshot<'_> {
             if shown.len() >= limit {
                 break;
             }
-            let exists = notice.key.1 == REQUEST || self.private_item(notice.key)?.is_some();
+            let exists = has_no_item(notice.key.1) || self.private_item(notice.key)?.is_some();
             if exists
                 && !self.reader.denies_account(notice.key.0)?
                 && notifies(&notice.reason, notice.key)?
@@ -154,7 +161,7 @@ impl Snapshot<'_> {
             about: notice.about.map(|id| Target::Item(self.own, id)),
             item: None,
         };
-        let item = if id == REQUEST {
+        let item = if has_no_item(id) {
             None
         } else {
             self.view(account, id)?

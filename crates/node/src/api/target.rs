@@ -11,6 +11,8 @@ use ourspace_protocol::{
     payment::{PaymentRequest, RequestError},
 };
 
+use crate::{contacts::Identifier, webfeeds::handles};
+
 /// Something that can be followed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FollowTarget {
@@ -21,8 +23,10 @@ pub enum FollowTarget {
     /// A domain or ENS name, with the peers of an invite link that has it in place of the address.
     /// A domain that names no account stands for its website.
     Name(Name, Vec<Address>),
+    /// `@example.org`: the domain's account, or else its Bluesky account, or else its website.
+    Handle(Name),
     /// The URL of a website or its feed. Without a scheme, `https://` is assumed, or `http://`
-    /// for an onion service.
+    /// for an onion service. A Mastodon or `.bsky.social` handle stands for its RSS feed.
     WebFeed(String),
 }
 
@@ -46,6 +50,11 @@ pub enum TargetError {
         "not an address: expected 0x followed by 40 hexadecimal digits, or a name like example.org"
     )]
     NoAccount,
+    /// It is an email address or a phone number.
+    #[error(
+        "that looks like an email address or a phone number: search for it with `ourspace contacts find`, or write a Mastodon handle as @name@host"
+    )]
+    Contact,
     /// It is a link to a post by this account.
     #[error("that is a link to a post; its author is {0}")]
     Post(Account),
@@ -91,6 +100,9 @@ impl FromStr for FollowTarget {
         if Link::is_meant(text) {
             return invite(text);
         }
+        if let Some(feed) = handles::feed_of(text) {
+            return Ok(Self::WebFeed(feed));
+        }
         let onion = Onion::of_url(text)?;
         if text.contains("://") {
             return Ok(Self::WebFeed(text.to_owned()));
@@ -99,10 +111,13 @@ impl FromStr for FollowTarget {
         if onion.is_some() {
             return Ok(Self::WebFeed(format!("http://{text}")));
         }
-        if let Ok(name) = text.parse() {
-            return Ok(Self::Name(name, Vec::new()));
+        match text.parse::<Name>() {
+            Ok(name) if text.starts_with('@') && !name.is_ens() => return Ok(Self::Handle(name)),
+            Ok(name) => return Ok(Self::Name(name, Vec::new())),
+            Err(_) if Identifier::is_meant(text) => return Err(TargetError::Contact),
+            Err(_) => {}
         }
-        // `name@host` is an email or fediverse address, not a website.
+        // `name@host` is no website.
         let host = text.split('/').next().unwrap_or(text);
         let is_site =
             host.contains('.') && !host.contains('@') && !text.contains(char::is_whitespace);
@@ -138,10 +153,9 @@ impl FromStr for Who {
         match text.parse() {
             Ok(FollowTarget::Account(account)) => Ok(Self::Account(account)),
             Ok(FollowTarget::Invite(link)) => Ok(Self::Account(link.account)),
-            Ok(FollowTarget::Name(name, _)) => Ok(Self::Name(name)),
-            Ok(FollowTarget::WebFeed(_)) | Err(TargetError::Unrecognized) => {
-                Err(TargetError::NoAccount)
-            }
+            Ok(FollowTarget::Name(name, _) | FollowTarget::Handle(name)) => Ok(Self::Name(name)),
+            Ok(FollowTarget::WebFeed(_))
+            | Err(TargetError::Unrecognized | TargetError::Contact) => Err(TargetError::NoAccount),
             Err(error) => Err(error),
         }
     }
@@ -172,6 +186,23 @@ mod tests {
             ("example.org/", "https://example.org/"),
             ("0xdata.org/@ada.rss", "https://0xdata.org/@ada.rss"),
             ("http://localhost:8080/a", "http://localhost:8080/a"),
+            ("@Nina@Mastodon.social", "https://mastodon.social/@nina.rss"),
+            (
+                "@nina.bsky.social",
+                "https://bsky.app/profile/nina.bsky.social/rss",
+            ),
+            (
+                "Nina.bsky.social",
+                "https://bsky.app/profile/nina.bsky.social/rss",
+            ),
+            (
+                "https://bsky.app/profile/nina.example/",
+                "https://bsky.app/profile/nina.example/rss",
+            ),
+            (
+                "https://bsky.app/profile/did:plc:a1/rss",
+                "https://bsky.app/profile/did:plc:a1/rss",
+            ),
         ] {
             assert_eq!(parse(text).unwrap(), FollowTarget::WebFeed(url.to_owned()));
         }
@@ -179,11 +210,20 @@ mod tests {
 
     #[test]
     fn mistakes_are_named() {
-        for text in ["", "Ada", "see example.org", "@nina@mastodon.social"] {
+        for text in [
+            "",
+            "Ada",
+            "see example.org",
+            "@nina@mastodon.social/x?y",
+            "@a b@example.org",
+        ] {
             assert!(
                 matches!(parse(text), Err(TargetError::Unrecognized)),
                 "{text}"
             );
+        }
+        for text in ["nina@example.org", "+1 202 555 0143", "202.555.0143"] {
+            assert!(matches!(parse(text), Err(TargetError::Contact)), "{text}");
         }
         let token = parse("ethereum:ADA@1/transfer?address=ADA&uint256=1");
         assert!(matches!(token, Err(TargetError::TokenRequest { .. })));

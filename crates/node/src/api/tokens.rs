@@ -25,6 +25,8 @@ pub struct Scopes {
     pub friends: bool,
     /// Direct messages and contacts.
     pub messages: bool,
+    /// The address book and contact discovery.
+    pub address_book: bool,
 }
 
 /// A stored API token.
@@ -40,6 +42,9 @@ pub struct Token {
     /// Whether it also covers direct messages and contacts.
     #[serde(default)]
     pub messages: bool,
+    /// Whether it also covers the address book and contact discovery.
+    #[serde(default)]
+    pub address_book: bool,
     /// When it was created; this also identifies it.
     pub made: Millis,
     hash: [u8; 32],
@@ -71,14 +76,15 @@ impl Node {
     pub fn add_token(
         &self,
         name: &str,
-        (scope, Scopes { friends, messages }): (Scope, Scopes),
+        (scope, scopes): (Scope, Scopes),
         secret: &str,
     ) -> Result<(), HomeError> {
         let token = Token {
             name: name.to_owned(),
             scope,
-            friends,
-            messages,
+            friends: scopes.friends,
+            messages: scopes.messages,
+            address_book: scopes.address_book,
             made: self.now(),
             hash: sha256(secret.as_bytes()),
         };

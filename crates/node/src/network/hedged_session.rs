@@ -13,7 +13,7 @@ use ourspace_protocol::{
 const SILENCE: Duration = Duration::from_millis(750);
 
 /// A block session that hedges requests across several transports.
-pub(super) struct HedgedSession {
+pub(crate) struct HedgedSession {
     sessions: Vec<Box<dyn Session>>,
     /// Index of the session that delivered the last block.
     best: usize,
@@ -29,7 +29,7 @@ struct Wanted {
 }
 
 impl HedgedSession {
-    pub(super) fn new(sessions: Vec<Box<dyn Session>>) -> Self {
+    pub(crate) fn new(sessions: Vec<Box<dyn Session>>) -> Self {
         Self {
             sessions,
             best: 0,

@@ -22,6 +22,7 @@ mod streaming;
 mod transfers;
 
 pub use adapters::{Adapters, Clock, EventBus, Input, NodeEvent};
+pub(crate) use hedged_session::HedgedSession;
 pub use resolver::{Found, ResolverKind, resolve};
 pub use runtime::Runtime;
 pub use streaming::{Player, Playing};

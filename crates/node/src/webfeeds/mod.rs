@@ -14,6 +14,7 @@ mod discover;
 mod episodes;
 mod error;
 mod follow;
+pub(crate) mod handles;
 mod person;
 mod poll;
 mod schedule;

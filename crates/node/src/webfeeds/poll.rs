@@ -14,7 +14,7 @@ use super::{
     discover::discover,
     episodes::fetch as fetch_episodes,
     error::WebFeedError,
-    person, schedule,
+    handles, person, schedule,
     take::{Taken, take},
 };
 use crate::{
@@ -69,7 +69,20 @@ pub async fn poll(
 ) -> Result<Polled, WebFeedError> {
     let feed = home.store().read()?.web_feed(account)?;
     let feed = feed.ok_or_else(|| WebFeedError::Unknown(account.to_string()))?;
-    let (outcome, came) = ask(home, web, &feed, now).await?;
+    let (mut outcome, mut came) = ask(home, web, &feed, now).await?;
+    if matches!(outcome, Outcome::Failed { wait: None, .. })
+        && let Some(at) = handles::profile_page(web, &feed.at, feed.private).await
+    {
+        let page = WebFeed {
+            at,
+            etag: None,
+            modified: None,
+            ..feed.clone()
+        };
+        if let found @ (Outcome::Fine { .. }, _) = ask(home, web, &page, now).await? {
+            (outcome, came) = found;
+        }
+    }
     let feed = outcome.onto(feed, now);
     let posts = came.as_ref().map_or(0, |taken| taken.posts);
     let episodes = came.map(|taken| taken.episodes).unwrap_or_default();

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::{Command, builder::StyledStr};
 
 /// Each heading with its commands.
-const GROUPS: [(&str, &[&str]); 9] = [
+const GROUPS: [(&str, &[&str]); 10] = [
     (
         "Getting started",
         &["run", "init", "demo", "whoami", "invite"],
@@ -19,6 +19,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
         "Following",
         &["follow", "unfollow", "follows", "mirror", "purge"],
     ),
+    ("Finding people", &["contacts", "people", "preview", "pack"]),
     ("Friends and messages", &["friend", "audience", "message"]),
     (
         "Payments and names",

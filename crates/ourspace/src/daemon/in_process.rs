@@ -1,6 +1,7 @@
 //! The in-process `Daemon`, which gives the web app access to the clock and the running node.
 
 use std::{
+    collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -8,10 +9,12 @@ use std::{
 use ourspace_node::{
     api::{Daemon, NetworkView, PeerView, Wake},
     connectivity::Connectivity,
+    contacts::{ContactError, Identifier, SearchState, Sighting},
     discovery::Discovery,
     gittorrent::{GitTorrentError, Magnet},
     messages::Messenger,
     network::{EventBus, Input, Player, Playing},
+    preview::{Depth, Preview, PreviewError, Previews},
     services::Services,
     webfeeds::{Linked, card},
 };
@@ -55,6 +58,13 @@ impl InProcess {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Blocks on a future. `None` if the node stops first.
+    fn wait<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        self.services
+            .runtime
+            .block_on(self.services.stop.run_until_cancelled(work))
+    }
+
     /// A node that does not keep up looks at its home every other second anyway.
     fn tell(&self, input: Input) {
         if self.control.inputs.try_send(input).is_err() {
@@ -71,6 +81,7 @@ impl Daemon for InProcess {
     fn wake(&self, why: Wake) {
         if why == Wake::Purged {
             self.control.served.forget_past();
+            self.control.uplink.people.previews.clear();
         }
         self.control.uplink.review();
         self.tell(match why {
@@ -229,6 +240,29 @@ impl Daemon for InProcess {
     ) -> Result<Vec<Magnet>, GitTorrentError> {
         let magnets = self.control.uplink.gittorrent()?.magnets(account, post);
         self.services.runtime.block_on(magnets)
+    }
+
+    fn contact_search_state(&self) -> SearchState {
+        self.control.uplink.people.contacts.state()
+    }
+
+    fn search_contact(&self, identifier: &Identifier) -> Result<Vec<Sighting>, ContactError> {
+        let search = self.control.uplink.people.contacts.search(identifier);
+        self.wait(search).unwrap_or(Err(ContactError::NotRunning))
+    }
+
+    fn previews(&self) -> Option<&Arc<Previews>> {
+        Some(&self.control.uplink.people.previews)
+    }
+
+    fn preview(&self, account: Account, depth: Depth) -> Result<Arc<Preview>, PreviewError> {
+        let preview = self.control.uplink.people.previews.get(account, depth);
+        self.wait(preview).unwrap_or(Err(PreviewError::NotRunning))
+    }
+
+    fn display_names(&self, accounts: &[Account]) -> BTreeMap<Account, String> {
+        self.wait(self.control.uplink.people.previews.names(accounts))
+            .unwrap_or_default()
     }
 
     fn public_port(&self) -> Option<u16> {

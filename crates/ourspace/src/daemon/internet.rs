@@ -20,6 +20,7 @@ use crate::daemon::{
     bootstrap::{Bootstrap, MainlineOptions},
     gittorrent::{GitTorrentOptions, GitTorrentSwitch},
     invite_link::relayed,
+    people::People,
     services::doh_servers,
     status::NetworkView,
     tor::{OnionDirectory, TorSwitch},
@@ -86,6 +87,7 @@ pub(crate) struct Uplink {
     pub(crate) discovery: Discovery,
     pub(crate) options: Arc<NetworkOptions>,
     pub(crate) tor: TorSwitch,
+    pub(crate) people: People,
     /// `None` in a Tor-only home.
     pub(crate) gittorrent: Option<GitTorrentSwitch>,
 }
@@ -118,8 +120,9 @@ impl Uplink {
         }
     }
 
-    /// Applies changed follows, deny-lists and quotas to what GitTorrent keeps.
+    /// Applies changed follows, deny-lists and quotas to what GitTorrent keeps, and changed contacts.
     pub(crate) fn review(&self) {
+        self.people.contacts.wake();
         if let Some(switch) = &self.gittorrent {
             switch.service.review();
         }

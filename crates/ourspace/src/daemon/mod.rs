@@ -10,6 +10,7 @@ pub(crate) mod internet;
 pub(crate) mod invite_link;
 pub(crate) mod known_peers;
 pub(crate) mod messages;
+pub(crate) mod people;
 pub(crate) mod port;
 pub(crate) mod public_server;
 pub(crate) mod resolve;

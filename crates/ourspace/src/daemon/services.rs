@@ -3,7 +3,10 @@
 use std::{env, fs, sync::Arc};
 
 use ourspace_dns::{DOH_SERVERS, Doh, Resolver};
-use ourspace_http::client::{Client, certificates};
+use ourspace_http::{
+    client::{Client, certificates},
+    site::Sites,
+};
 use ourspace_node::services::Services;
 use ourspace_protocol::{onion::Onion, seams::Dns};
 use tokio::runtime::Handle;
@@ -20,6 +23,16 @@ pub(crate) fn http_client(egress: &Egress, purpose: Purpose) -> Result<Client, F
     let pem = env::var_os("SSL_CERT_FILE").and_then(|path| fs::read(path).ok());
     let client = Client::new(egress.net(purpose), &certificates(&pem.unwrap_or_default()))?;
     Ok(client.through_tor(egress.tor_only))
+}
+
+/// Exported sites as a resolver and a transport.
+pub(crate) fn sites(client: Client, egress: &Egress) -> Arc<Sites> {
+    let sites = Sites::new(client, &[]);
+    Arc::new(if egress.local {
+        sites.in_private_networks()
+    } else {
+        sites
+    })
 }
 
 /// The DNS over HTTPS resolvers of a Tor-only home: the one in `OURSPACE_DOH`, or the built-in ones.

@@ -18,7 +18,7 @@ use ourspace_node::{
 };
 use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Switches, Task};
 use ourspace_protocol::{link::Address, seams::Mailer as _};
-use ourspace_store::NetworkStore;
+use ourspace_store::{ContactEntryStore, NetworkStore};
 use tokio::{runtime::Handle, sync::mpsc, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 
@@ -30,6 +30,7 @@ use crate::{
         internet::{NetworkOptions, Uplink, presence},
         invite_link::worth_dialling,
         known_peers::{REMEMBERED, keep_remembering, remember, remember_ipfs},
+        people::People,
         services, shutdown,
         tor::{TorSwitch, restore_peers, save_peers},
     },
@@ -75,7 +76,8 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
     restore_peers(home, &memory)?;
     let served = Arc::new(Served::new(Arc::clone(home))?);
     let config = config(options, &memory, &served)?;
-    let (node, events, task) = listen(options, &memory, config)?;
+    let (node, events, mut task) = listen(options, &memory, config)?;
+    task.persist_contact_entries(Arc::new(ContactEntryStore(Arc::clone(&memory))));
     let transfers = Arc::new(Transfers::default());
     let own = home.account()?;
     let meeting = Bootstrap::new(node.clone(), own, &options.meeting, Arc::clone(&memory))?;
@@ -84,12 +86,12 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
         .transpose()?;
     let parts = parts(home, &node, &tor.egress, &transfers, gittorrent.as_ref())?;
     let (runtime, inputs, happened) = Runtime::new(parts.clone())?;
-    let mailer = Arc::new(node.clone());
+    let (mailer, clock) = (Arc::new(node.clone()), Arc::new(now));
     let (notice_service, letters) = NoticeService::new(
-        Arc::clone(home),
-        Arc::clone(&memory),
+        home.clone(),
+        memory.clone(),
         mailer,
-        Arc::new(now),
+        clock,
         happened.clone(),
     );
     let uplink = Uplink {
@@ -97,6 +99,7 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
         meeting,
         discovery: Discovery::new(Arc::clone(home), inputs.clone(), Arc::new(now))?,
         options: Arc::new(options.clone()),
+        people: People::new(home, &node, &tor.egress, &happened)?,
         tor,
         gittorrent,
     };
@@ -197,11 +200,7 @@ fn parts(
 /// What asks web hosts, and feeds on them.
 pub(crate) fn web(egress: &Egress) -> Result<(Client, Arc<Sites>), Failure> {
     let client = services::http_client(egress, Purpose::Feeds)?;
-    let sites = match egress.local {
-        true => Sites::new(client.clone(), &[]).in_private_networks(),
-        false => Sites::new(client.clone(), &[]),
-    };
-    Ok((client, Arc::new(sites)))
+    Ok((client.clone(), services::sites(client, egress)))
 }
 
 /// Connects to nodes that links have named while no node ran, those that are worth it from where
@@ -312,6 +311,10 @@ impl Running {
                 stop.clone(),
             )),
         ];
+        let (contacts, until) = (Arc::clone(&uplink.people.contacts), stop.clone());
+        tasks.push(tokio::spawn(async move {
+            until.run_until_cancelled(Box::pin(contacts.run())).await;
+        }));
         if let Some(switch) = uplink.gittorrent.clone() {
             let outputs = Outputs {
                 inputs: self.inputs.clone(),

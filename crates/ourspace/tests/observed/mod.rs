@@ -46,7 +46,7 @@ pub(crate) fn befriend(one: &Node, other: &Node) {
 }
 
 /// A node of a program, with its input and output recorded in the file `trace` of its folder.
-fn traced(program: &Path, scripts: &Path) -> Node {
+pub(crate) fn traced(program: &Path, scripts: &Path) -> Node {
     let script = scripts.join(fs::read_dir(scripts).unwrap().count().to_string());
     let (program, trace) = (
         program.display(),
@@ -78,7 +78,8 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 
 /// The files that contain some bytes: raw, in Base64 at any offset, or as strace escapes either.
 pub(crate) fn containing(folder: &Path, bytes: &[u8]) -> Vec<String> {
-    let base64 = (0..3).map(|skip| BASE64_NOPAD.encode(&bytes[skip..skip + 15]).into_bytes());
+    let part = (bytes.len() - 2).min(15) / 3 * 3;
+    let base64 = (0..3).map(|skip| BASE64_NOPAD.encode(&bytes[skip..skip + part]).into_bytes());
     let mut forms: Vec<Vec<u8>> = base64.chain([bytes.to_vec()]).collect();
     let escape = |byte: &u8| format!("\\x{}", HEXLOWER.encode(&[*byte])).into_bytes();
     forms.extend(

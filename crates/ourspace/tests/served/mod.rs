@@ -213,6 +213,13 @@ impl Guest {
         self.get(path).ok().text()
     }
 
+    /// The text of a page that the user has navigated to.
+    pub(crate) fn visit(&self, path: &str) -> String {
+        self.ask(&format!("GET {path}"), &["Sec-Fetch-Mode: navigate"], b"")
+            .ok()
+            .text()
+    }
+
     /// Sends a form as a page of the app does.
     pub(crate) fn send(&self, path: &str, fields: &[(&str, &str)]) -> Reply {
         let body = url::form_urlencoded::Serializer::new(String::new())

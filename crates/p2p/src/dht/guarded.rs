@@ -1,4 +1,4 @@
-//! Kademlia that knows whose request it is handling, and lets nobody ask without end.
+//! Kademlia that rate limits inbound requests, and tells its store which peer sent each.
 
 use std::{
     ops::{Deref, DerefMut},
@@ -8,7 +8,7 @@ use std::{
 use libp2p::{
     Multiaddr, PeerId,
     core::{Endpoint, transport::PortUse},
-    kad::{self, KadPeer},
+    kad::{self, KadPeer, store::RecordStore},
     multiaddr::Protocol,
     swarm::{
         ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler, THandlerInEvent,
@@ -20,7 +20,7 @@ use ourspace_protocol::machine::{
     rows::{Key, thin_out},
 };
 
-use super::{RowStore, place};
+use super::{RowStore, place, rate_limit::Budgets};
 use crate::{ip_rate_limit::Meters, request_rate_limit::Paced};
 
 /// Questions of one part of the network: each costs up to a millisecond where few nodes are known,
@@ -33,16 +33,21 @@ const QUESTIONS: Rate = Rate {
 
 type Order = THandlerInEvent<kad::Behaviour<RowStore>>;
 
-/// Kademlia over a [`RowStore`].
-pub(crate) struct Guarded {
-    inner: kad::Behaviour<RowStore>,
+/// A record store with rate limits for its senders.
+pub(crate) trait Budgeted: RecordStore + Send + 'static {
+    fn budgets(&mut self) -> &mut Budgets;
+}
+
+/// Kademlia over such a store.
+pub(crate) struct Guarded<S = RowStore> {
+    inner: kad::Behaviour<S>,
     meters: Meters,
     /// Where this node stands.
     own: Key,
 }
 
-impl Guarded {
-    pub(crate) fn new(inner: kad::Behaviour<RowStore>, own: &PeerId) -> Self {
+impl<S> Guarded<S> {
+    pub(crate) fn new(inner: kad::Behaviour<S>, own: &PeerId) -> Self {
         Self {
             inner,
             meters: Meters::new(QUESTIONS),
@@ -51,23 +56,22 @@ impl Guarded {
     }
 }
 
-impl Deref for Guarded {
-    type Target = kad::Behaviour<RowStore>;
+impl<S> Deref for Guarded<S> {
+    type Target = kad::Behaviour<S>;
 
     fn deref(&self) -> &Self::Target {
         &self.inner
     }
 }
 
-impl DerefMut for Guarded {
+impl<S> DerefMut for Guarded<S> {
     fn deref_mut(&mut self) -> &mut Self::Target {
         &mut self.inner
     }
 }
 
-impl NetworkBehaviour for Guarded {
-    type ConnectionHandler =
-        Paced<<kad::Behaviour<RowStore> as NetworkBehaviour>::ConnectionHandler>;
+impl<S: Budgeted> NetworkBehaviour for Guarded<S> {
+    type ConnectionHandler = Paced<<kad::Behaviour<S> as NetworkBehaviour>::ConnectionHandler>;
     type ToSwarm = kad::Event;
 
     fn handle_pending_inbound_connection(
@@ -87,7 +91,7 @@ impl NetworkBehaviour for Guarded {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        self.inner.store_mut().budgets.connected(peer, remote);
+        self.inner.store_mut().budgets().connected(peer, remote);
         let inner = self
             .inner
             .handle_established_inbound_connection(connection, peer, local, remote)?;
@@ -113,7 +117,7 @@ impl NetworkBehaviour for Guarded {
         role: Endpoint,
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        self.inner.store_mut().budgets.connected(peer, address);
+        self.inner.store_mut().budgets().connected(peer, address);
         // Kademlia writes out addresses that it is told of with the peer id, and these as they
         // are: it would tell others both.
         let whole = address
@@ -130,7 +134,7 @@ impl NetworkBehaviour for Guarded {
         if let FromSwarm::ConnectionClosed(closed) = &event
             && closed.remaining_established == 0
         {
-            self.inner.store_mut().budgets.gone(&closed.peer_id);
+            self.inner.store_mut().budgets().gone(&closed.peer_id);
         }
         self.inner.on_swarm_event(event);
     }
@@ -141,10 +145,10 @@ impl NetworkBehaviour for Guarded {
         connection: ConnectionId,
         event: THandlerOutEvent<Self>,
     ) {
-        self.inner.store_mut().budgets.sender = Some(peer);
+        self.inner.store_mut().budgets().sender = Some(peer);
         self.inner
             .on_connection_handler_event(peer, connection, event);
-        self.inner.store_mut().budgets.sender = None;
+        self.inner.store_mut().budgets().sender = None;
     }
 
     fn poll(

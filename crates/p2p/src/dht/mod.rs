@@ -2,8 +2,9 @@
 //!
 //! [`store`] holds DHT entries and provider records. It verifies and merges in `put`, so nothing
 //! invalid is acknowledged. [`Guarded`] tells the store which peer's request is being handled,
-//! which Kademlia does not. [`ipfs`] is the separate IPFS DHT.
+//! which Kademlia does not. [`ipfs`] and [`contacts`] are separate DHTs.
 
+pub(crate) mod contacts;
 mod guarded;
 pub(crate) mod ipfs;
 mod providers;

@@ -21,7 +21,7 @@ const PART: Rate = Rate {
 };
 /// The budgets of all senders.
 #[derive(Debug)]
-pub(super) struct Budgets {
+pub(crate) struct Budgets {
     /// Whose request is being handled.
     pub(super) sender: Option<PeerId>,
     /// Rows that were not looked at, since it was last asked.
@@ -50,6 +50,11 @@ impl Budgets {
         if let Some(part) = Part::of(address) {
             self.places.insert(peer, part);
         }
+    }
+
+    /// The network that a connected peer is in; `None` on this machine.
+    pub(super) fn network(&self, peer: &PeerId) -> Option<Part> {
+        self.places.get(peer).copied()
     }
 
     /// A peer is gone.

@@ -17,7 +17,7 @@ use ourspace_protocol::{
     seams::DhtStore,
 };
 
-use super::{place, place_of_key, providers::Providers, rate_limit::Budgets};
+use super::{guarded::Budgeted, place, place_of_key, providers::Providers, rate_limit::Budgets};
 use crate::config::Clock;
 
 /// Refusals that wait to be looked at.
@@ -45,7 +45,7 @@ pub(crate) struct RowStore {
     spacing: Option<Spacing>,
     /// Keys of the accounts that this node follows in public.
     followed: BTreeSet<Key>,
-    pub(super) budgets: Budgets,
+    budgets: Budgets,
     refused: Vec<Refused>,
 }
 
@@ -147,6 +147,12 @@ impl RowStore {
             }
         }
         Ok(put)
+    }
+}
+
+impl Budgeted for RowStore {
+    fn budgets(&mut self) -> &mut Budgets {
+        &mut self.budgets
     }
 }
 

@@ -41,6 +41,7 @@ impl Task {
             self.upkeep_task(task);
         }
         self.tick_ipfs(now);
+        self.end_stalled_contact_queries(now);
         if self.desk.reach.again.wake().is_some_and(|at| at <= now) {
             self.dial_again(now);
         }
@@ -107,6 +108,7 @@ impl Task {
         self.forget_unasked(now);
         let before = now.saturating_sub(ROW_LIVES);
         self.rows().store_mut().expire(before);
+        self.contact_dht().store_mut().expire(now);
         self.keep_reach(now);
         self.check_public_address(now, false);
         let gossip = &self.gossip;

@@ -5,6 +5,7 @@
 
 mod backoff;
 mod conn_limit;
+mod contacts;
 mod external;
 mod gittorrent;
 mod gossip;
@@ -30,6 +31,7 @@ mod swarm;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -38,7 +40,7 @@ use ourspace_protocol::{
     account::Account,
     announcement::Announcement,
     machine::{rows, upkeep::Upkeep},
-    seams::Candidate,
+    seams::{Candidate, DhtStore},
     time::Millis,
 };
 use tokio::sync::mpsc;
@@ -70,7 +72,7 @@ const OVERDUE: Duration = Duration::from_millis(10);
 
 /// A node, before and while it runs.
 pub struct Task {
-    swarm: Swarm<Behaviour>,
+    swarm: Box<Swarm<Behaviour>>,
     commands: mpsc::Receiver<Command>,
     events: mpsc::Sender<Event>,
     clock: Clock,
@@ -86,6 +88,7 @@ pub struct Task {
 struct Requests {
     ranges: Ranges,
     gittorrent: gittorrent::Ports,
+    contacts: contacts::Queries,
 }
 
 /// Small things that the task remembers.
@@ -121,6 +124,11 @@ impl Task {
     #[must_use]
     pub fn peer(&self) -> String {
         self.swarm.local_peer_id().to_string()
+    }
+
+    /// Keeps the contact entries that this node stores for others across restarts.
+    pub fn persist_contact_entries(&mut self, disk: Arc<dyn DhtStore>) {
+        self.contact_dht().store_mut().persist_in(disk);
     }
 
     /// Runs until it is told to stop or every handle is gone.
@@ -161,6 +169,7 @@ impl Task {
             self.queries.wake(),
             self.upkeep.wake(),
             self.ipfs.wake(),
+            self.desk.requests.contacts.wake(),
             Some(self.desk.house_at),
             self.crowded(),
             self.desk.reach.again.wake(),
@@ -229,6 +238,7 @@ impl Task {
             Command::Range(peer, request, tell) => self.request_range(peer, request, tell),
             Command::Post(post) => self.post(post),
             Command::GitTorrent(command) => self.gittorrent_command(command),
+            Command::Contact(command) => self.contact_command(command),
             Command::Tor(command) => self.tor_command(command),
         }
     }

@@ -166,6 +166,7 @@ impl Task {
                 false => kad::Mode::Server,
             };
             self.rows().set_mode(Some(mode));
+            self.contact_dht().set_mode(Some(mode));
             tracing::info!(reachable = !dht_client, "reachability changed");
         }
         if std::mem::replace(&mut self.desk.reach.roles.relay, direct) != direct

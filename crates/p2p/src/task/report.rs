@@ -44,6 +44,9 @@ impl Task {
         counts.insert("named_away", away as u64);
         let provided = self.rows().store_mut().provided().count();
         counts.insert("keys_provided", provided as u64);
+        let contacts = self.contact_dht().store_mut();
+        counts.insert("contact_entries", contacts.count() as u64);
+        counts.insert("contact_entries_dropped", contacts.dropped);
         let peer_protocol = &self.swarm.behaviour().peer_protocol;
         let peers = self.peers.iter().map(|(id, peer)| status::Peer {
             peer: id.to_string(),

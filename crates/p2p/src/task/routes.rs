@@ -72,14 +72,29 @@ impl Task {
         let told = worth_telling(&usable, away);
         // A router may lead to it where it does not know of that itself.
         let dialled = dialled.filter(|address| !is_relayed(address));
+        self.update_routes(peer, info, (&told, dialled.as_ref()));
+        self.ipfs_identified((peer, link), info, dialled.as_ref());
+    }
+
+    /// Adds a peer to the routing tables of the DHTs that it serves, and removes it from the others.
+    fn update_routes(
+        &mut self,
+        peer: PeerId,
+        info: &identify::Info,
+        (told, dialled): (&[Multiaddr], Option<&Multiaddr>),
+    ) {
         if info.protocols.contains(&dht::NAME) {
-            route(self.rows(), peer, &told, dialled.as_ref());
+            route(self.rows(), peer, told, dialled);
             self.note_known();
         } else {
             // It may have found out that nobody gets through to it.
             self.rows().remove_peer(&peer);
         }
-        self.ipfs_identified((peer, link), info, dialled.as_ref());
+        if info.protocols.contains(&dht::contacts::NAME) {
+            route(self.contact_dht(), peer, told, dialled);
+        } else {
+            self.contact_dht().remove_peer(&peer);
+        }
     }
 
     /// Tells the store where the nodes stand that are known.

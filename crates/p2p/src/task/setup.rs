@@ -83,7 +83,7 @@ impl Task {
             rng.clone()
         };
         let mut task = Self {
-            swarm,
+            swarm: Box::new(swarm),
             commands: come,
             events,
             clock: config.clock.clone(),
@@ -139,6 +139,7 @@ fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, Desk
         requests: super::Requests {
             ranges: Ranges::new(config.blocks.clone()),
             gittorrent: Default::default(),
+            contacts: Default::default(),
         },
         unasked: Vec::new(),
         leases: conn_limit::Leases::beside(config.budget.connections as usize),

@@ -367,6 +367,7 @@ impl Task {
             }
             ReachEvent::Relay(event) => self.relay_event(&event),
             ReachEvent::Gittorrent(event) => self.gittorrent_event(event),
+            ReachEvent::Contacts(event) => self.contact_event(event),
             ReachEvent::Ranges(event) => self.range_event(event),
             _ => {}
         }

@@ -4,6 +4,7 @@
 //! randomness comes from a supplied seed. The same code therefore runs in production, in tests on
 //! virtual time, and in a simulation of 10,000 nodes.
 
+pub mod contact_entries;
 pub mod density;
 pub mod leases;
 pub mod lookup;

@@ -4,6 +4,7 @@
 //! verifies whatever they return.
 
 mod bittorrent;
+mod contact_dht;
 mod dht_store;
 mod dns;
 mod ethereum;
@@ -23,6 +24,7 @@ mod web;
 use std::{future::Future, pin::Pin};
 
 pub use bittorrent::{Content, Download, Downloader, PeerSearch, Seeder, Swarm, SwarmKey};
+pub use contact_dht::{ContactDht, ContactLookup};
 pub use dht_store::DhtStore;
 pub use dns::{Dns, DnsError};
 pub use ethereum::{

@@ -34,12 +34,14 @@ const MIGRATIONS: &[&str] = &[
     include_str!("../../migrations/0013_last_whole.sql"),
     ADDED[0],
     ADDED[1],
+    ADDED[2],
 ];
 
 /// The migrations since the release, which only add tables.
-const ADDED: [&str; 2] = [
+const ADDED: [&str; 3] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
+    include_str!("../../migrations/0016_address_book.sql"),
 ];
 /// The layout of release 0.1.0. It can be read without [`ADDED`].
 pub(crate) const RELEASED: i64 = 13;

@@ -25,6 +25,7 @@ const MAINLINE: usize = 64;
 
 const LAYOUT: &str = "
     CREATE TABLE IF NOT EXISTS row (key BLOB PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS contact_entry (id BLOB PRIMARY KEY, value BLOB NOT NULL) STRICT;
     CREATE TABLE IF NOT EXISTS node (address TEXT PRIMARY KEY, met INTEGER NOT NULL) STRICT;
     CREATE TABLE IF NOT EXISTS linked (address TEXT PRIMARY KEY) STRICT;
     CREATE TABLE IF NOT EXISTS mainline (address TEXT PRIMARY KEY) STRICT;
@@ -70,7 +71,7 @@ impl NetworkStore {
         })
     }
 
-    fn conn(&self) -> MutexGuard<'_, Connection> {
+    pub(super) fn conn(&self) -> MutexGuard<'_, Connection> {
         self.conn.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

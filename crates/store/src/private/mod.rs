@@ -1,6 +1,21 @@
-//! The tables behind friends-only posts and messages: friends, keys and plaintext. No public read touches them.
+//! The tables behind friends-only posts, messages and contact discovery: friends, keys, plaintext
+//! and the address book. No public read touches them.
 
+/// Implements `Debug` without the fields, for types that hold identifiers or names of contacts.
+#[macro_export]
+macro_rules! redacted_debug {
+    ($($name:ident),*) => {$(
+        impl std::fmt::Debug for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.debug_struct(stringify!($name)).finish_non_exhaustive()
+            }
+        }
+    )*};
+}
+
+pub(crate) mod address_book;
 mod carriers;
+pub(crate) mod contact_topics;
 pub(crate) mod contacts;
 pub(crate) mod files;
 mod friends;

@@ -6,6 +6,7 @@
 
 mod answer;
 mod call;
+mod contacts;
 mod describe;
 mod follow_options;
 mod friends;
@@ -18,6 +19,7 @@ mod people;
 mod personal;
 mod read;
 mod social;
+mod suggestions;
 mod tokens;
 mod tor;
 mod uploads;
@@ -121,6 +123,8 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(messages::ROUTES)
         .chain(tor::ROUTES)
         .chain(gittorrent::ROUTES)
+        .chain(contacts::ROUTES)
+        .chain(suggestions::ROUTES)
 }
 
 /// The API of a home.
@@ -210,6 +214,7 @@ async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) ->
             .map(|()| Access {
                 friends: true,
                 messages: true,
+                address_book: true,
             })
             .map_err(Problem::from),
     };

@@ -45,6 +45,7 @@ pub(super) fn allows(
         Some(token) if reads || token.scope == Scope::Write => Ok(super::Access {
             friends: token.friends,
             messages: token.messages,
+            address_book: token.address_book,
         }),
         Some(_) => Err(Problem::forbidden("this API token is read-only")),
         None => Err(Problem::new(

@@ -10,6 +10,7 @@ mod bookmarks;
 mod catch_up;
 mod chains;
 mod compose;
+mod contacts;
 mod demo;
 mod devices;
 mod edit;
@@ -31,6 +32,7 @@ mod payment;
 mod payment_errors;
 mod payments;
 mod people;
+mod preview;
 mod profile;
 mod read_position;
 mod request;
@@ -39,6 +41,7 @@ mod scan;
 mod search;
 mod settings;
 pub(crate) mod start;
+mod starter_packs;
 mod thread;
 mod timeline;
 mod upload;
@@ -147,6 +150,14 @@ fn import_and_export() -> Router<Arc<AppState>> {
 fn connecting() -> Router<Arc<AppState>> {
     Router::new()
         .route("/invite", get(invite::invite))
+        .merge(contacts::router())
+        .route("/previews", post(preview::fetch))
+        .route("/previews/{account}/{*path}", get(preview::image))
+        .route(
+            "/starter-packs",
+            get(starter_packs::page).post(starter_packs::share),
+        )
+        .route("/starter-packs/follow", post(starter_packs::follow))
         .route("/link.svg", get(people::qr))
         .route("/follows/retry", post(people::retry))
         .route("/network", get(network::network))
@@ -309,7 +320,8 @@ async fn elsewhere(method: Method, uri: Uri) -> Response {
         "friends" => "/friends",
         "messages" => "/messages",
         "payments" => "/payments",
-        "scan" | "follows" => "/people",
+        "contacts" => "/contacts",
+        "scan" | "follows" | "previews" | "starter-packs" => "/people",
         _ => "/",
     })
 }

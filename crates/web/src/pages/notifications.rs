@@ -100,6 +100,7 @@ fn alert(
     }
     let about = match &one.about {
         Some(Target::Item(account, id)) => Some(format!("/at/{account}/{id}")),
+        _ if one.reason == "contact" => Some("/contacts".to_owned()),
         _ => one
             .reason
             .starts_with("friend_")

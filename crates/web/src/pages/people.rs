@@ -1,4 +1,4 @@
-//! People: those whom one follows, and how to find more.
+//! The People page: follows, suggestions, starter packs, and the box that finds an account.
 
 use askama::Template;
 use axum::{
@@ -7,21 +7,25 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_media::Qr;
-use ourspace_node::api::FollowOptions;
-use ourspace_protocol::{
-    account::Account,
-    feed::model::{Followee, Target},
+use ourspace_node::{
+    api::{FollowOptions, LookError, SuggestionGroup, TargetError},
+    starter_pack::StarterPack,
 };
+use ourspace_protocol::{account::Account, feed::model::Target};
 use serde::Deserialize;
 
 use super::{
-    devices,
+    contacts, devices,
     error::PageError,
+    preview,
     request::{PageRequest, Shell, go, html},
 };
-use crate::view::{Person, View};
+use crate::{
+    explain::Explain,
+    view::{Person, View},
+};
 
-/// People who are suggested.
+/// Suggestions in each group, and starter packs.
 const SUGGESTED: usize = 8;
 /// Pending follows that are shown with their searches.
 const PENDING: usize = 20;
@@ -31,9 +35,11 @@ const PENDING: usize = 20;
 struct Page {
     shell: Shell,
     people: Vec<Followed>,
-    suggested: Vec<Suggested>,
-    /// Of whose posts people here speak.
-    spoken_of: Vec<Suggested>,
+    suggestions: Suggestions,
+    /// Starter packs with their authors.
+    packs: Vec<(StarterPack, Person)>,
+    /// The names of the user's lists.
+    lists: Vec<String>,
     /// Follows whose feed has never arrived, with what was tried.
     pending: Vec<(Person, Vec<String>)>,
 }
@@ -45,17 +51,26 @@ struct Followed {
     quiet: bool,
 }
 
-/// Somebody whom friends follow.
+struct Suggestions {
+    mutual: Vec<Suggested>,
+    popular: Vec<Suggested>,
+    /// Whether names and avatars are still on their way.
+    loading: bool,
+}
+
+/// A suggested account.
 struct Suggested {
     person: Person,
-    /// By whom, in words.
+    /// The reasons, in words.
     why: String,
 }
 
-/// Whom to follow: an address, a link, a page of the web.
-#[derive(Debug, Deserialize)]
+/// The box on the page.
+#[derive(Deserialize)]
 pub(super) struct Whom {
     whom: String,
+    /// Sent to open the account without following it.
+    look: Option<String>,
 }
 
 pub(super) async fn people(request: PageRequest) -> Response {
@@ -77,51 +92,51 @@ pub(super) async fn people(request: PageRequest) -> Response {
             for (account, tried) in request.pending().into_iter().take(PENDING) {
                 pending.push((view.person(account)?, tried));
             }
-            let suggested = suggested(&view)?;
+            let mut packs = Vec::new();
+            for pack in snapshot.starter_packs(SUGGESTED)? {
+                let author = view.person(pack.account)?;
+                packs.push((pack, author));
+            }
             html(&Page {
                 shell: request.shell(&view, "people", request.words.t("people"))?,
                 people,
-                spoken_of: spoken_of(&view, &suggested)?,
-                suggested,
+                suggestions: Suggestions::new(request, &view)?,
+                packs,
+                lists: snapshot.lists()?.into_keys().collect(),
                 pending,
             })
         })
         .await
 }
 
-/// Those whom friends follow, each by the name that a friend has for them where they are not known
-/// otherwise.
-fn suggested(view: &View<'_>) -> Result<Vec<Suggested>, PageError> {
-    let mut all = Vec::new();
-    for one in view.snapshot.suggestions(SUGGESTED)? {
-        let (mut person, friend) = (view.person(one.account)?, view.person(one.friend)?);
-        if person.name == person.short {
-            let follows = view.snapshot.public_follows(one.friend)?;
-            let row = follows.get(&Followee::Account(one.account));
-            let title = row.and_then(|row| row.value.title.clone());
-            person.name = title.unwrap_or(person.name);
+impl Suggestions {
+    fn new(request: &PageRequest, view: &View<'_>) -> Result<Self, PageError> {
+        let all = view.snapshot.suggested_accounts(SUGGESTED)?;
+        let vouched = all
+            .iter()
+            .filter(|one| one.is_vouched())
+            .map(|one| one.account);
+        let loading = preview::fetch_profiles(request, vouched);
+        let (mut mutual, mut popular) = (Vec::new(), Vec::new());
+        for one in all {
+            let (mut person, why) = (
+                view.person(one.account)?,
+                Explain(view.words).suggestion(&one),
+            );
+            if person.name == person.short && !one.display_name.is_empty() {
+                person.name = one.display_name;
+            }
+            match one.group {
+                SuggestionGroup::Mutual => mutual.push(Suggested { person, why }),
+                SuggestionGroup::Popular => popular.push(Suggested { person, why }),
+            }
         }
-        let why = match one.friends {
-            1 => view.words.x("followed-by", &friend.name),
-            friends => view.words.n("followed-by-some", friends),
-        };
-        all.push(Suggested { person, why });
+        Ok(Self {
+            mutual,
+            popular,
+            loading,
+        })
     }
-    Ok(all)
-}
-
-/// Those of whose posts people here speak, but for those who are suggested anyway.
-fn spoken_of(view: &View<'_>, suggested: &[Suggested]) -> Result<Vec<Suggested>, PageError> {
-    let known = |account| suggested.iter().any(|one| one.person.account == account);
-    let mut all = Vec::new();
-    for (account, people) in view.snapshot.talked_about(SUGGESTED)? {
-        if !known(account) {
-            let why = view.words.n("spoken-of-why", people);
-            let person = view.person(account)?;
-            all.push(Suggested { person, why });
-        }
-    }
-    Ok(all)
 }
 
 /// The own link as a QR code.
@@ -156,7 +171,7 @@ pub(super) async fn retry(request: PageRequest, Form(sent): Form<Retry>) -> Resp
         .await
 }
 
-/// Follows whoever was named.
+/// Follows or opens the target, or searches for an email address or phone number.
 pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Response {
     request
         .answer(move |request| {
@@ -166,10 +181,25 @@ pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Resp
             if let Some(address) = devices::address(sent.whom.trim()) {
                 return Ok(go(&address));
             }
-            let account = request
-                .node()
-                .follow(&sent.whom.parse()?, &FollowOptions::default())?
-                .account;
+            let target = match sent.whom.parse() {
+                Err(TargetError::Contact) => return contacts::search(request, &sent.whom),
+                target => target?,
+            };
+            let account = match sent.look {
+                Some(_) => request
+                    .node()
+                    .locate(&target)
+                    .map_err(|error| match error {
+                        LookError::Name(error) => error.into(),
+                        _ => PageError::known("preview-web-feed"),
+                    })?,
+                None => {
+                    request
+                        .node()
+                        .follow(&target, &FollowOptions::default())?
+                        .account
+                }
+            };
             Ok(go(&format!("/at/{account}")))
         })
         .await

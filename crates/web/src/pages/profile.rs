@@ -13,7 +13,7 @@ use ourspace_protocol::{
     account::Account,
     feed::{
         markdown,
-        model::{Followee, Item, Profile},
+        model::{Followee, Item, ItemId, Profile},
     },
 };
 use serde::Deserialize;
@@ -21,6 +21,7 @@ use serde::Deserialize;
 use super::{
     error::PageError,
     handles::{self, Handle},
+    preview,
     request::{GIGABYTE, PageRequest, Shell, go, html},
     thread,
     timeline::{BEFORE, Posts, cursor},
@@ -45,6 +46,8 @@ pub(super) struct Where {
     before: Option<String>,
     until: Option<String>,
     tab: Option<String>,
+    /// The post that a preview starts with.
+    post: Option<ItemId>,
 }
 
 #[derive(Template)]
@@ -55,14 +58,22 @@ struct Page {
     about: About,
     tab: Tab,
     posts: Posts,
-    /// Whether it begins with the newest.
-    newest: bool,
+    source: Source,
     /// Whom they follow, or who follows them.
     people: Vec<Person>,
     /// What was tried to find them, while their feed has never arrived.
     tried: Option<Vec<String>>,
     warnings: Vec<String>,
     handles: Vec<Handle>,
+}
+
+/// The origin of a page's posts.
+enum Source {
+    /// The stored feed, from its newest post on.
+    Newest,
+    /// The stored feed, from a cursor on.
+    Older,
+    Preview(preview::Section),
 }
 
 /// What is known of somebody.
@@ -212,19 +223,22 @@ pub(super) async fn profile(
                 name => return Ok(go(&format!("/at/{}", request.node().account_of(&name)?))),
             };
             let tab = Tab::of(place.tab.as_deref());
+            let is_preview = !matches!(tab, Tab::Follows | Tab::Followers)
+                && preview::applies(request, account)?;
+            if is_preview && request.visits {
+                preview::start(request, account, place.post);
+            }
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let posts = posts(&view, account, (tab, &place))?;
             if request.swaps && place.before.is_some() {
                 return html(&posts);
             }
-            let profile = snapshot.profile(account)?;
+            let profile = view.profile(account)?;
             let person = view.with_profile(account, &profile)?;
-            let tried = request
-                .pending()
-                .into_iter()
-                .find(|(who, _)| *who == account);
+            let tried = request.pending().into_iter().find(|one| one.0 == account);
             let warnings = snapshot.warnings(account)?;
+            let part = if account == request.own() { "own" } else { "" };
             html(&Page {
                 tried: tried.map(|(_, tried)| tried),
                 warnings: warnings
@@ -232,15 +246,19 @@ pub(super) async fn profile(
                     .map(|one| warning_text(request.words, one))
                     .collect(),
                 handles: handles::of(&profile),
-                shell: request.shell(
-                    &view,
-                    if account == request.own() { "own" } else { "" },
-                    person.name.clone(),
-                )?,
+                shell: request.shell(&view, part, person.name.clone())?,
                 about: about(&view, &person, &profile, tab)?,
                 tab,
                 posts,
-                newest: place.before.is_none(),
+                source: match &place.before {
+                    _ if is_preview => {
+                        Source::Preview(preview::section(&view, account, place.post, |item| {
+                            tab.has(item)
+                        })?)
+                    }
+                    None => Source::Newest,
+                    Some(_) => Source::Older,
+                },
                 people: match tab {
                     Tab::Follows => follows(&view, account)?,
                     Tab::Followers => followers(&view, account)?,

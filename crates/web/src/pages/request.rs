@@ -237,6 +237,7 @@ impl PageRequest {
         let mut view = View::new(snapshot, self.own(), (self.words, now))?;
         let discovery = self.app.node.daemon().discovery();
         view.relayed = discovery.map(Discovery::limited).unwrap_or_default();
+        view.previews = self.app.node.daemon().previews().cloned();
         Ok(view)
     }
 

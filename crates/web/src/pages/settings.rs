@@ -278,6 +278,7 @@ pub(super) struct TokenForm {
     friends: Option<String>,
     /// Sent if it also covers direct messages.
     messages: Option<String>,
+    address_book: Option<String>,
     /// When the one was made that is taken back.
     revoke: Option<Millis>,
 }
@@ -308,6 +309,7 @@ pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>)
                     Scopes {
                         friends: sent.friends.is_some(),
                         messages: sent.messages.is_some(),
+                        address_book: sent.address_book.is_some(),
                     },
                 ),
             )?;

@@ -15,7 +15,11 @@ use ourspace_node::{
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::Deserialize;
 
-use super::request::{PageRequest, Shell, html, item};
+use super::{
+    error::PageError,
+    preview,
+    request::{PageRequest, Shell, go, html, item},
+};
 use crate::{
     i18n::Locale,
     view::{Post, View},
@@ -92,6 +96,19 @@ pub(super) fn advice(view: &View<'_>, why: &Listing) -> Result<String, ReadError
     Ok(format!("{by} {}", why.reason))
 }
 
+/// Whether a post is by an account that is not followed, and nothing of its thread is stored.
+fn needs_preview(request: &PageRequest, (account, id): Named) -> Result<bool, PageError> {
+    let snapshot = request.snapshot()?;
+    let has_replies = || {
+        snapshot
+            .thread_outline(account, id)
+            .is_ok_and(|outline| !outline.replies.is_empty())
+    };
+    Ok(snapshot.item(account, id)?.is_none()
+        && !has_replies()
+        && preview::applies(request, account)?)
+}
+
 pub(super) async fn thread(
     request: PageRequest,
     Path((account, id)): Path<(String, String)>,
@@ -100,6 +117,9 @@ pub(super) async fn thread(
     request
         .answer(move |request| {
             let asked = item(&format!("{account}/{id}"))?;
+            if (request.visits || request.swaps) && needs_preview(request, asked)? {
+                return Ok(go(&format!("/at/{}?post={}", asked.0, asked.1)));
+            }
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let outline = snapshot.thread_outline(asked.0, asked.1)?;

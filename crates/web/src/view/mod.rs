@@ -8,18 +8,22 @@ mod media;
 mod payment;
 mod person;
 mod post;
+mod preview;
+mod starter_pack;
 
 use std::{
     cell::{Cell, RefCell},
     collections::HashMap,
+    sync::Arc,
 };
 
-use ourspace_node::{api::Snapshot, read::ReadError};
+use ourspace_node::{api::Snapshot, preview::Previews, read::ReadError};
 use ourspace_protocol::{account::Account, time::Millis};
 
 pub(crate) use payment::{PaymentRow, amount_error, status_text, warning_text};
 pub(crate) use person::Person;
 pub(crate) use post::{Body, Named, Post};
+pub(crate) use preview::PreviewPost;
 
 use crate::i18n::Locale;
 
@@ -36,6 +40,8 @@ pub(crate) struct View<'r> {
     reached: Cell<Millis>,
     /// Accounts that are reached only through relays that carry no media.
     pub(crate) relayed: Vec<Account>,
+    /// Cached profiles of accounts that are not followed.
+    pub(crate) previews: Option<Arc<Previews>>,
 }
 
 impl<'r> View<'r> {
@@ -51,6 +57,7 @@ impl<'r> View<'r> {
             now,
             people: RefCell::default(),
             relayed: Vec::new(),
+            previews: None,
             reached: Cell::new(snapshot.replicated_until()?.unwrap_or(Millis::MAX)),
         })
     }

@@ -37,10 +37,19 @@ impl View<'_> {
         if let Some(known) = self.people.borrow().get(&account) {
             return Ok(known.clone());
         }
-        let profile = self.snapshot.profile(account)?;
+        let profile = self.profile(account)?;
         let person = self.with_profile(account, &profile)?;
         self.people.borrow_mut().insert(account, person.clone());
         Ok(person)
+    }
+
+    /// An account's stored profile, or else that of its cached preview.
+    pub(crate) fn profile(&self, account: Account) -> Result<Profile, ReadError> {
+        let stored = self.snapshot.profile(account)?;
+        let preview = (stored.written() == 0)
+            .then(|| self.preview(account))
+            .flatten();
+        Ok(preview.map_or(stored, |preview| preview.profile.clone()))
     }
 
     /// Some people, in the order in which they are named.
@@ -73,7 +82,9 @@ impl View<'_> {
         let picture = profile.avatar.value.as_ref();
         let picture = picture.map(|picture| Media::new(self.snapshot, account, picture));
         let here = picture.transpose()?.filter(|picture| picture.here());
-        let face = here.map_or_else(|| format!("/face/{account}"), |here| here.at_least(FACE));
+        let previewed = || self.preview_image(account, profile.avatar.value.as_ref()?);
+        let face = here.map(|here| here.at_least(FACE)).or_else(previewed);
+        let face = face.unwrap_or_else(|| format!("/face/{account}"));
         Ok(Person {
             account,
             name: if name.is_empty() { &short } else { name }.to_owned(),

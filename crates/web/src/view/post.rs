@@ -7,6 +7,7 @@ use ourspace_node::{
     notices::Echo,
     read::ReadError,
     replication_status::UNDER_WAY,
+    starter_pack::StarterPack,
     webfeeds::{CARD, CHAPTERS, Card, Chapter},
 };
 use ourspace_protocol::{
@@ -236,7 +237,16 @@ impl View<'_> {
 
     /// A version of a post by itself.
     pub(crate) fn body(&self, account: Account, item: &Item) -> Result<Body, ReadError> {
-        let html = html(account, item);
+        let html = match StarterPack::of(account, item) {
+            Some(pack) => {
+                let description = Item {
+                    text: pack.description.clone(),
+                    ..item.clone()
+                };
+                html(account, &description) + &self.starter_pack(&pack)?
+            }
+            None => html(account, item),
+        };
         let name = |account| {
             self.person(account)
                 .map_or_else(|_| account.short(), |one| one.name)

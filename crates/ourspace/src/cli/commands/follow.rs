@@ -32,7 +32,8 @@ to 25 minutes to arrive. The peers and DHT servers that your node queries can st
 which account it is looking up.
 
 A domain that names an account follows that account; any other follows its website's feed.
-Write https://example.org to always mean the website.
+Write https://example.org to always mean the website. A Mastodon or Bluesky handle follows
+that account's public RSS feed.
 
 If you already follow the account, only the options you specify are changed.
 
@@ -42,11 +43,13 @@ Examples:
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --at https://example.org/feed/
   ourspace follow example.org
   ourspace follow https://example.org/podcast.xml
+  ourspace follow @ada@mastodon.example
+  ourspace follow @ada.bsky.social
   ourspace follow http://ADDRESS.onion/
   ourspace follow 'ourspace:0x52908400098527886E0F7030069857D2E4169EE7?peer=/ip4/…'
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --peer /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
 pub(crate) struct Arguments {
-    /// Account address, name, invite link, or URL of a web feed or website (if the site hosts an
+    /// Account address, name, invite link, handle, or URL of a web feed or website (if the site hosts an
     /// OurSpace feed, its account is followed)
     #[arg(value_name = "ADDRESS|NAME|LINK|URL")]
     whom: String,
@@ -97,7 +100,7 @@ impl Arguments {
     fn options(&self, target: &FollowTarget) -> Result<FollowOptions, Failure> {
         let manner = &self.manner;
         let is_web = matches!(target, FollowTarget::WebFeed(_));
-        let is_name = matches!(target, FollowTarget::Name(..));
+        let is_name = matches!(target, FollowTarget::Name(..) | FollowTarget::Handle(_));
         let has_source = !self.locations.is_empty() || !self.peers.is_empty();
         let misfit = match is_web {
             true if has_source => Some("--at and --peer only apply to accounts, not to web feeds"),

@@ -15,6 +15,7 @@ mod backup;
 mod balance;
 mod chain;
 mod completions;
+mod contacts;
 mod delete;
 mod demo;
 mod device;
@@ -32,9 +33,11 @@ mod message;
 mod mirror;
 mod name;
 mod notifications;
+mod pack;
 mod pay;
 mod payments;
 mod peers;
+mod people;
 mod post;
 mod posted;
 mod profile;
@@ -121,6 +124,14 @@ pub(crate) enum Command {
     Unfollow(unfollow::Arguments),
     /// List the accounts and web feeds you follow
     Follows(follows::Arguments),
+    /// Find people by email address or phone number
+    Contacts(contacts::Arguments),
+    /// Suggest accounts to follow
+    People(people::Arguments),
+    /// Show an account's newest posts without following it
+    Preview(people::PreviewArguments),
+    /// List, share or follow starter packs
+    Pack(pack::Arguments),
     /// List, add or remove friends
     Friend(friend::Arguments),
     /// List or edit groups of friends to post to
@@ -248,6 +259,10 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Follow(arguments) => follow::run(&arguments, context),
         Command::Unfollow(arguments) => unfollow::run(&arguments, context),
         Command::Follows(arguments) => follows::run(&arguments, context),
+        Command::Contacts(arguments) => contacts::run(&arguments, context),
+        Command::People(arguments) => people::run(&arguments, context),
+        Command::Preview(arguments) => people::preview(&arguments, context),
+        Command::Pack(arguments) => pack::run(&arguments, context),
         Command::Friend(arguments) => friend::run(&arguments, context),
         Command::Audience(arguments) => audience::run(&arguments, context),
         Command::Message(arguments) => message::run(&arguments, context),

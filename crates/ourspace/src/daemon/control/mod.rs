@@ -18,6 +18,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ourspace_node::{contacts::Identifier, preview::Depth};
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::{Deserialize, Serialize};
 
@@ -64,6 +65,11 @@ pub(crate) enum Request {
         /// The post whose attachments are meant; `None` for the feed.
         post: Option<ItemId>,
     },
+    /// A question about finding people. It has one part.
+    People {
+        /// The question.
+        query: PeopleQuery,
+    },
     /// How is it doing?
     Network,
     /// How many bytes have come of each account since it runs?
@@ -94,6 +100,15 @@ pub(crate) enum Request {
         /// Where the feed may be, besides.
         locations: Vec<String>,
     },
+}
+
+/// A question for contact discovery or previews.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) enum PeopleQuery {
+    SearchState,
+    Contact(Identifier),
+    Preview(Account, Depth),
+    Names(Vec<Account>),
 }
 
 /// One line of an answer.

@@ -1,22 +1,26 @@
 //! The `Daemon` of a command's [`Node`](ourspace_node::api::Node): a proxy for another process.
 
 use std::{
+    collections::BTreeMap,
     path::PathBuf,
-    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
 use ourspace_node::{
     api::{Daemon, Wake},
     connectivity::Reach,
+    contacts::{ContactError, Identifier, SearchState, Sighting},
     gittorrent::{GitTorrentError, Magnet},
     messages::{CallError, ChatStatus},
+    preview::{Depth, Preview, PreviewError},
     services::Services,
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId, link::Address, time::Millis};
 use ourspace_store::NetworkStore;
+use serde::de::DeserializeOwned;
 use tokio_util::sync::CancellationToken;
 
-use super::{Request, client::Client};
+use super::{PeopleQuery, Request, client::Client};
 use crate::{
     clock,
     daemon::{
@@ -25,6 +29,9 @@ use crate::{
     failure::Failure,
     net::is_local_mode,
 };
+
+/// The most accounts whose names are asked for, which fit in one request.
+const NAMES: usize = 64;
 
 /// Queues requests until [`flush`](Self::flush): a command holds the store's write lock, which
 /// the daemon may need before it can answer.
@@ -64,6 +71,16 @@ impl Remote {
             services(&ways.egress, runtime, CancellationToken::new())?,
             ways,
         ))
+    }
+
+    /// The daemon's answer; `None` if none runs.
+    fn ask<T: DeserializeOwned>(&self, query: PeopleQuery) -> Result<Option<T>, Failure> {
+        let Some(mut daemon) = Client::connect(&self.home)? else {
+            return Ok(None);
+        };
+        Ok(Some(serde_json::from_value(
+            daemon.one(&Request::People { query })?,
+        )?))
     }
 
     fn queue(&self) -> MutexGuard<'_, Queue> {
@@ -141,6 +158,35 @@ impl Daemon for Remote {
             .one(&Request::Magnets { account, post });
         let magnets = answer.and_then(|json| Ok(serde_json::from_value(json)?));
         magnets.map_err(|failure| GitTorrentError::Unavailable(failure.text()))
+    }
+
+    fn contact_search_state(&self) -> SearchState {
+        self.ask(PeopleQuery::SearchState)
+            .ok()
+            .flatten()
+            .unwrap_or_default()
+    }
+
+    fn search_contact(&self, identifier: &Identifier) -> Result<Vec<Sighting>, ContactError> {
+        let answer = self.ask(PeopleQuery::Contact(identifier.clone()));
+        answer
+            .map_err(|failure| ContactError::Other(failure.text()))?
+            .ok_or(ContactError::NotRunning)
+    }
+
+    fn preview(&self, account: Account, depth: Depth) -> Result<Arc<Preview>, PreviewError> {
+        let answer =
+            self.ask::<Result<Preview, PreviewError>>(PeopleQuery::Preview(account, depth));
+        let answer = answer.map_err(|failure| PreviewError::Invalid(failure.text()))?;
+        answer.ok_or(PreviewError::NotRunning)?.map(Arc::new)
+    }
+
+    fn display_names(&self, accounts: &[Account]) -> BTreeMap<Account, String> {
+        let accounts = accounts.iter().copied().take(NAMES).collect();
+        self.ask(PeopleQuery::Names(accounts))
+            .ok()
+            .flatten()
+            .unwrap_or_default()
     }
 
     fn chat_status(&self) -> ChatStatus {

@@ -22,9 +22,9 @@ use tokio::{
     sync::mpsc,
 };
 
-use super::{Line, REQUEST, Request, socket_path};
+use super::{Line, PeopleQuery, REQUEST, Request, socket_path};
 use crate::{
-    daemon::{internet::Uplink, resolve::Resolution},
+    daemon::{internet::Uplink, people::People, resolve::Resolution},
     failure::Failure,
     net::listen_local,
 };
@@ -129,11 +129,7 @@ impl Control {
                 Ok(())
             }
             Request::Again | Request::Purged => {
-                if matches!(request, Request::Purged) {
-                    self.served.forget_past();
-                }
-                self.uplink.review();
-                self.input(Input::Again).await
+                self.resync(matches!(request, Request::Purged)).await
             }
             Request::Find { account, locations } => {
                 self.uplink.search(account, true);
@@ -154,6 +150,7 @@ impl Control {
                     .await
                     .map_err(|failure| failure.text())
             }
+            Request::People { query } => self.people(query, &tell).await,
             Request::Network => self.network(&tell).await,
             Request::Came => {
                 drop(tell.send(Line::Part(self.came())).await);
@@ -176,6 +173,15 @@ impl Control {
         drop(tell.send(last).await);
     }
 
+    async fn resync(&self, purged: bool) -> Result<(), String> {
+        if purged {
+            self.served.forget_past();
+            self.uplink.people.previews.clear();
+        }
+        self.uplink.review();
+        self.input(Input::Again).await
+    }
+
     async fn chat(&self, request: &Request) -> serde_json::Value {
         let messenger = Arc::clone(&self.messenger);
         match request {
@@ -186,6 +192,27 @@ impl Control {
             ),
             _ => json!(messenger.status()),
         }
+    }
+
+    async fn people(&self, query: PeopleQuery, tell: &mpsc::Sender<Line>) -> Result<(), String> {
+        let People { contacts, previews } = &self.uplink.people;
+        let answer = match query {
+            PeopleQuery::SearchState => json!(contacts.state()),
+            PeopleQuery::Contact(identifier) => {
+                json!(
+                    contacts
+                        .search(&identifier)
+                        .await
+                        .map_err(|error| error.to_string())?
+                )
+            }
+            PeopleQuery::Preview(account, depth) => {
+                json!(previews.get(account, depth).await.as_deref())
+            }
+            PeopleQuery::Names(accounts) => json!(previews.names(&accounts).await),
+        };
+        drop(tell.send(Line::Part(answer)).await);
+        Ok(())
     }
 
     async fn gittorrent(&self, request: Request, tell: &mpsc::Sender<Line>) -> Result<(), Failure> {

@@ -1,0 +1,137 @@
+//! Contact discovery: the address book, being findable, and matches.
+
+use ourspace_protocol::time::Millis;
+use ourspace_store::Writer;
+
+use super::{daemon::Wake, node::Node, snapshot::Snapshot};
+use crate::{
+    contacts::{
+        AddressBookFile, ContactError, ContactMatch, ContactStatus, ContactView, Identifier,
+        ImportReport, Region, book, view,
+    },
+    identity::Identity,
+    read::ReadError,
+};
+
+impl Node {
+    /// Parses an email address or phone number. Without a `region`, that of the user's own number
+    /// applies.
+    ///
+    /// # Errors
+    /// [`ContactError::Identifier`].
+    pub fn identifier(
+        &self,
+        text: &str,
+        region: Option<Region>,
+    ) -> Result<Identifier, ContactError> {
+        Ok(Identifier::parse(text, self.region(region)?)?)
+    }
+
+    /// Makes the user findable by an identifier: by mutual contacts, or by `anyone` who knows it.
+    ///
+    /// # Errors
+    /// [`ContactError`].
+    pub fn be_findable(&self, identifier: &Identifier, anyone: bool) -> Result<(), ContactError> {
+        Identity::load(self.home())?;
+        self.change_contacts(|writer, now| book::add_own(writer, now, identifier, anyone))
+    }
+
+    /// Stops being findable by an identifier. The daemon overwrites its published entries.
+    ///
+    /// # Errors
+    /// [`ContactError::NotOwn`].
+    pub fn withdraw_identifier(&self, identifier: &Identifier) -> Result<(), ContactError> {
+        self.change_contacts(|writer, now| book::withdraw(writer, now, identifier))
+    }
+
+    /// Adds the contacts of a vCard or CSV file to the address book.
+    ///
+    /// # Errors
+    /// [`ContactError::File`].
+    pub fn import_contacts(
+        &self,
+        file: &[u8],
+        region: Option<Region>,
+    ) -> Result<ImportReport, ContactError> {
+        let region = self.region(region)?;
+        let file = AddressBookFile::parse(file, region)?;
+        self.change_contacts(|writer, now| book::import(writer, now, file, region))
+    }
+
+    /// Deletes one identifier of the address book, or all of it, with the matches. The daemon
+    /// overwrites the entries that were published for these contacts.
+    ///
+    /// # Errors
+    /// [`ContactError::NotInBook`].
+    pub fn delete_contacts(&self, identifier: Option<&Identifier>) -> Result<(), ContactError> {
+        self.change_contacts(|writer, now| book::remove(writer, now, identifier))?;
+        self.writable(|node| {
+            node.home()
+                .store()
+                .empty_log()
+                .map(drop)
+                .map_err(ContactError::from)
+        })
+    }
+
+    /// Starts the background search for all contacts, or starts it over.
+    ///
+    /// # Errors
+    /// [`ContactError`].
+    pub fn find_contacts(&self) -> Result<(), ContactError> {
+        self.change_contacts(book::search)
+    }
+
+    /// Searches for one identifier, which takes a few seconds. Nothing is stored or published.
+    ///
+    /// # Errors
+    /// [`ContactError::NotRunning`], [`ContactError::Offline`].
+    pub fn find_contact(&self, identifier: &Identifier) -> Result<Vec<ContactMatch>, ContactError> {
+        let found = self.daemon().search_contact(identifier)?.into_iter();
+        let found: Vec<_> = found
+            .map(|sighting| (identifier.clone(), sighting))
+            .collect();
+        Ok(view::group(&self.home().store().read()?, &found)?)
+    }
+
+    /// The user's identifiers, the size of the address book, and the progress of the search.
+    ///
+    /// # Errors
+    /// [`ReadError`].
+    pub fn contact_status(&self) -> Result<ContactStatus, ReadError> {
+        let state = self.daemon().contact_search_state();
+        view::status(&self.home().store().read()?, state)
+    }
+
+    fn region(&self, given: Option<Region>) -> Result<Option<Region>, ContactError> {
+        match given {
+            Some(region) => Ok(Some(region)),
+            None => Ok(book::own_region(&self.home().store().read()?.private()?)?),
+        }
+    }
+
+    fn change_contacts<T>(
+        &self,
+        change: impl FnOnce(&Writer<'_>, Millis) -> Result<T, ContactError>,
+    ) -> Result<T, ContactError> {
+        let done = self.writable(|node| {
+            node.home()
+                .store()
+                .write(|writer| change(writer, node.now()))
+        })?;
+        self.daemon().wake(Wake::Changed);
+        Ok(done)
+    }
+}
+
+impl Snapshot<'_> {
+    /// The address book, in the order of names, with at most `limit` identifiers.
+    pub fn address_book(&self, limit: usize) -> Result<Vec<ContactView>, ReadError> {
+        view::address_book(&self.reader, limit)
+    }
+
+    /// The accounts that claim to be contacts, in the order of the contacts' names.
+    pub fn contact_matches(&self) -> Result<Vec<ContactMatch>, ReadError> {
+        view::matches(&self.reader, self.now)
+    }
+}

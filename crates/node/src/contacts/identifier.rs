@@ -1,0 +1,192 @@
+//! Email addresses and phone numbers in canonical form (spec 14.1).
+
+use std::{fmt, str::FromStr};
+
+use rlibphonenumber::{
+    NumberLengthType, PHONE_NUMBER_UTIL as NUMBERS, ParseError, PhoneNumber, PhoneNumberFormat,
+    enums,
+};
+use serde::{Deserialize, Serialize};
+use url::Host;
+
+use super::error::IdentifierError;
+
+/// The longest email address (RFC 5321), and the longest text that is parsed.
+const MAX_EMAIL_BYTES: usize = 254;
+const MAX_TEXT_BYTES: usize = 1_024;
+
+/// A country or territory, for phone numbers without a country code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Region(enums::Region);
+
+impl FromStr for Region {
+    type Err = IdentifierError;
+
+    fn from_str(text: &str) -> Result<Self, IdentifierError> {
+        let code = text.trim().to_ascii_uppercase().replace("UK", "GB");
+        let region = NUMBERS
+            .get_supported_regions()
+            .find(|region| region.to_string() == code);
+        region.map(Self).ok_or(IdentifierError::Region)
+    }
+}
+
+impl fmt::Display for Region {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// An email address in lower case, or a phone number in E.164 form. `Debug` does not show it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Identifier(pub(super) String);
+
+impl fmt::Debug for Identifier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Identifier(..)")
+    }
+}
+
+impl fmt::Display for Identifier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(without_scheme(&self.0))
+    }
+}
+
+impl Identifier {
+    /// Parses an identifier as people write it.
+    ///
+    /// # Errors
+    /// [`IdentifierError`].
+    pub fn parse(text: &str, region: Option<Region>) -> Result<Self, IdentifierError> {
+        if text.len() > MAX_TEXT_BYTES {
+            return Err(IdentifierError::Unrecognized);
+        }
+        match plain(text) {
+            text if text.contains('@') => email(&text).ok_or(IdentifierError::Email),
+            text if text.contains(char::is_numeric) => number(&text, region),
+            _ => Err(IdentifierError::Unrecognized),
+        }
+    }
+
+    /// Whether a text is meant as an identifier, and not as a handle, a name, a URL or a date.
+    #[must_use]
+    pub fn is_meant(text: &str) -> bool {
+        text.len() <= MAX_TEXT_BYTES && (email(&plain(text)).is_some() || looks_like_number(text))
+    }
+
+    /// The `mailto:` or `tel:` URI, which is what is hashed.
+    #[must_use]
+    pub fn uri(&self) -> &str {
+        &self.0
+    }
+
+    /// Whether it is an email address.
+    #[must_use]
+    pub fn is_email(&self) -> bool {
+        self.0.starts_with("mailto:")
+    }
+
+    /// The region of a phone number.
+    pub(super) fn region(&self) -> Option<Region> {
+        let number = NUMBERS.parse(self.0.strip_prefix("tel:")?, None).ok()?;
+        let region = NUMBERS.get_region_for_country_code(number.country_code)?;
+        region.to_string().parse().ok()
+    }
+}
+
+pub(super) fn without_scheme(uri: &str) -> &str {
+    uri.split_once(':').map_or(uri, |(_, rest)| rest)
+}
+
+/// Removes what copying and spreadsheets add: direction marks, quotes and a formula's `=`.
+fn plain(text: &str) -> String {
+    let is_mark = |c: &char| matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
+    let spaced = text
+        .chars()
+        .filter(|c| !is_mark(c))
+        .map(|c| if c.is_whitespace() { ' ' } else { c });
+    spaced
+        .collect::<String>()
+        .trim_matches([' ', '"', '\'', '='])
+        .to_owned()
+}
+
+fn strip_scheme<'t>(text: &'t str, scheme: &str) -> &'t str {
+    match text.split_at_checked(scheme.len()) {
+        Some((start, rest)) if start.eq_ignore_ascii_case(scheme) => rest,
+        _ => text,
+    }
+}
+
+fn email(text: &str) -> Option<Identifier> {
+    let bracketed = text
+        .strip_suffix('>')
+        .and_then(|rest| rest.rsplit_once('<'));
+    let text = strip_scheme(
+        bracketed.map_or(text, |(_, address)| address).trim(),
+        "mailto:",
+    );
+    let (local, domain) = text.split_once('@')?;
+    let is_special = |c: char| c.is_control() || " \"(),/:;<>@[\\]".contains(c);
+    let Ok(Host::Domain(domain)) = Host::parse(domain.trim_end_matches('.')) else {
+        return None;
+    };
+    let is_label = |label: &str| {
+        !label.is_empty()
+            && label
+                .bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    };
+    let is_valid = !local.is_empty()
+        && !local.contains(is_special)
+        && domain.contains('.')
+        && domain.split('.').all(is_label)
+        && local.len() + domain.len() < MAX_EMAIL_BYTES;
+    is_valid.then(|| Identifier(format!("mailto:{}@{domain}", local.to_lowercase())))
+}
+
+/// Whether a text has the digits and punctuation of a phone number, and is no date.
+pub(super) fn looks_like_number(text: &str) -> bool {
+    let text = plain(text);
+    let text = strip_scheme(&text, "tel:");
+    let groups: Vec<usize> = text.split(['-', '.', '/']).map(str::len).collect();
+    let is_date =
+        matches!(groups[..], [4, 1..=2, 1..=2] | [1..=2, 1..=2, 4]) && !text.starts_with('+');
+    let is_allowed = |c: char| c.is_numeric() || "+＋ ()-./\u{2010}\u{2011}\u{2013}".contains(c);
+    let digits = text.chars().filter(|c| c.is_numeric()).count();
+    (7..=20).contains(&digits) && text.chars().all(is_allowed) && !is_date
+}
+
+fn number(text: &str, region: Option<Region>) -> Result<Identifier, IdentifierError> {
+    if text.to_ascii_uppercase().contains("E+") && text.replace(',', ".").parse::<f64>().is_ok() {
+        return Err(IdentifierError::Rounded);
+    }
+    let is_digits = |text: &&str| text.bytes().all(|byte| byte.is_ascii_digit());
+    let text = text.strip_suffix(".0").filter(is_digits).unwrap_or(text);
+    let valid = |number: &PhoneNumber| NUMBERS.is_valid_number(number);
+    let international = |digits: &str| NUMBERS.parse(format!("+{digits}"), None).ok().filter(valid);
+    let number = match (NUMBERS.parse(text, region.map(|region| region.0)), region) {
+        (Ok(number), _) if valid(&number) => number,
+        // A spreadsheet takes the plus sign for that of a numeric value, and drops it.
+        (Ok(number), _) => {
+            let bare = Some(text).filter(|text| is_digits(text) && text.len() > 10);
+            bare.and_then(international).unwrap_or(number)
+        }
+        (Err(ParseError::InvalidCountryCode), None) if !text.contains(['+', '＋']) => {
+            let dialed = text.strip_prefix("00").and_then(international);
+            dialed.ok_or(IdentifierError::NoRegion)?
+        }
+        (Err(_), _) => Some(text)
+            .filter(is_digits)
+            .and_then(international)
+            .ok_or(IdentifierError::Number)?,
+    };
+    match NUMBERS.is_possible_number_with_reason(&number) {
+        Ok(NumberLengthType::IsPossible) => Ok(Identifier(format!(
+            "tel:{}",
+            number.format_as(PhoneNumberFormat::E164)
+        ))),
+        _ => Err(IdentifierError::Number),
+    }
+}

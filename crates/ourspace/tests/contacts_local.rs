@@ -1,0 +1,117 @@
+//! The address book and the user's identifiers, on a node without peers.
+
+use std::fs;
+
+use serde_json::json;
+
+use crate::{
+    contacts::{import, status},
+    messages::without_tox,
+    observed::containing,
+    schema,
+    support::Place,
+};
+
+#[test]
+fn a_deleted_address_book_leaves_nothing_on_disk() {
+    let node = without_tox(Place::new());
+    let (place, secrets) = (
+        &node.place,
+        ["Grace Brewster Hopper", "grace.hopper@example.org"],
+    );
+    place.run(&["contacts", "me", "+44 20 7946 0958"]).ok();
+    import(
+        place,
+        &["Old Name,grace.hopper@example.org", "Bo,020 7946 0000"],
+    );
+    import(place, &[&secrets.join(",")]);
+    let book = place.json(&["contacts", "list"]);
+    schema::holds("address-book", &book);
+    assert_eq!(
+        book,
+        json!([{"name": "Bo", "identifiers": ["+442079460000"]}, {"name": secrets[0], "identifiers": [secrets[1]]}])
+    );
+    assert!(
+        place
+            .run(&["contacts", "find", secrets[1]])
+            .refused(1)
+            .contains("not connected")
+    );
+    assert!(!containing(&place.home(), secrets[0].as_bytes()).is_empty());
+
+    place
+        .run(&["contacts", "remove", "020", "7946", "0000"])
+        .ok();
+    assert_eq!(status(place)["contacts"], 1);
+    place.run(&["contacts", "delete"]).ok();
+    assert_eq!(status(place)["total"], 0);
+    for secret in secrets {
+        assert_eq!(containing(&place.home(), secret.as_bytes()), [""; 0]);
+    }
+}
+
+#[test]
+fn mistakes_name_their_cause_and_change_nothing() {
+    let place = Place::new();
+    let book = |from: usize| {
+        (from..from + 10_001)
+            .map(|n| format!("P{n},p{n}@example.org\n"))
+            .collect::<String>()
+    };
+    for (name, text) in [
+        ("a.csv", book(0)),
+        ("b.csv", book(20_000)),
+        ("c.csv", "Name,Phone\nA,202 555 0143".to_owned()),
+        ("d.txt", "Hello".to_owned()),
+    ] {
+        fs::write(place.folder().join(name), text).unwrap();
+    }
+    place.run(&["contacts", "import", "a.csv"]).ok();
+    for number in 0..5 {
+        place
+            .run(&["contacts", "me", &format!("me{number}@example.org")])
+            .ok();
+    }
+    let before = status(&place);
+    for (arguments, code, cause) in [
+        ("import b.csv", 1, "at most 20,000"),
+        (
+            "import c.csv",
+            1,
+            "line 2: the phone number has no country code",
+        ),
+        ("import c.csv --region XX", 2, "two-letter country code"),
+        ("import d.txt", 1, "not an address book"),
+        ("import missing.vcf", 1, "could not read missing.vcf"),
+        ("me 2025550143", 2, "--region"),
+        ("me Ada", 2, "not an email address or a phone number"),
+        ("me sixth@example.org", 1, "at most 5"),
+        ("me other@example.org --withdraw", 1, "not findable by that"),
+        ("remove other@example.org", 1, "not in your address book"),
+        ("find ada@example.org", 1, "the node is not running"),
+    ] {
+        let words: Vec<&str> = ["contacts"]
+            .into_iter()
+            .chain(arguments.split(' '))
+            .collect();
+        let done = place.run(&words);
+        assert!(
+            done.refused(code).contains(cause),
+            "{arguments}: {}",
+            done.err
+        );
+    }
+    assert_eq!(status(&place), before);
+    assert!(
+        place
+            .run(&["contacts", "find"])
+            .refused(1)
+            .contains("the node is not running")
+    );
+    assert!(
+        place
+            .run(&["follow", "ada@example.org"])
+            .refused(2)
+            .contains("contacts find")
+    );
+}

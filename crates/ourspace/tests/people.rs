@@ -1,0 +1,235 @@
+//! Previews, suggestions and starter packs.
+
+use serde_json::{Value, json};
+
+use crate::{
+    chain::{STRANGER, list, text},
+    contacts::joined,
+    gittorrent::{import, post_photo},
+    messages::without_tox,
+    nodes::{Node, until},
+    observed::containing,
+    schema,
+    served::{Guest, Program, after},
+    support::Place,
+};
+
+const JSON: &str = "Content-Type: application/json\r\n";
+const WORDS: &str = "zqwordsthatstayinmemory";
+
+fn named(hub: &Node, name: &str) -> Node {
+    let node = joined(hub);
+    node.place.run(&["profile", "--name", name]).ok();
+    node
+}
+
+#[test]
+fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
+    let mirror = without_tox(Place::new());
+    let (mut ada, reader) = (named(&mirror, "Ada Lovelace"), joined(&mirror));
+    import(&ada.place, 30);
+    ada.post(&["A spoiler"]);
+    post_photo(&ada, WORDS);
+    mirror.follow(&ada.account, &ada);
+    until("the mirror", || {
+        mirror.followed(&ada.account)["media_bytes"].as_u64() > Some(0)
+    });
+    ada.stop();
+
+    let (guest, path) = (Guest::enter(&reader.app), format!("/at/{}", ada.account));
+    assert!(guest.page(&path).contains("Load a preview"));
+    assert!(
+        guest.page(&path).contains("Load a preview"),
+        "a script's request has started a fetch"
+    );
+    guest.send("/settings/muted", &[("what", "spoiler")]);
+    guest.visit(&path);
+    until("the photo", || {
+        guest.page(&path).contains("src=\"/previews/")
+    });
+    let page = guest.page(&path);
+    assert!(page.contains(WORDS) && page.contains("Ada Lovelace") && !page.contains("A spoiler"));
+    let photo = format!("/previews/{}", after(&page, "src=\"/previews/"));
+    assert!(guest.get(&photo).ok().headers["content-type"].starts_with("image/"));
+
+    let preview = reader.place.json(&["preview", &ada.account]);
+    schema::holds("preview", &preview);
+    assert_eq!(
+        (
+            list(&preview["items"]).len(),
+            text(&preview["items"][0]["content_text"])
+        ),
+        (19, WORDS)
+    );
+    let program = Program::new(&guest, &[("name", "test"), ("writes", "1")]);
+    assert_eq!(
+        program.json(
+            &format!("POST /api/v1/accounts/{}/preview", ada.account),
+            "",
+            ""
+        ),
+        preview
+    );
+    assert_eq!(containing(&reader.place.home(), WORDS.as_bytes()), [""; 0]);
+    assert_eq!(reader.place.json(&["follows"])["accounts"], json!([]));
+
+    assert!(
+        reader
+            .place
+            .run(&["preview", STRANGER])
+            .refused(1)
+            .contains("could not find")
+    );
+    guest.send("/do/block", &[("account", &ada.account)]);
+    assert_eq!(guest.get(&photo).status, 404);
+    assert!(
+        reader
+            .place
+            .run(&["preview", &ada.account])
+            .refused(1)
+            .contains("blocked")
+    );
+}
+
+#[test]
+fn suggestions_have_names_and_reasons() {
+    let me = without_tox(Place::new());
+    let [ada, bea, cy, star, near, fan] =
+        ["Ada", "Bea", "Cy", "Star", "Near", "Fan"].map(|name| named(&me, name));
+    for friend in [&ada, &bea, &cy] {
+        friend.follow(&star.account, &star);
+        me.follow(&friend.account, friend);
+    }
+    bea.follow(&near.account, &near);
+    me.post(&["Hello"]);
+    fan.follow(&me.account, &me);
+    let summary = |one: &Value| {
+        format!(
+            "{} {} {} {}",
+            text(&one["group"]),
+            text(&one["display_name"]),
+            one["followers"],
+            one["follows_you"]
+        )
+    };
+    until("the suggestions", || {
+        let all = me.place.json(&["people"]);
+        schema::holds("people", &all);
+        list(&all).iter().map(summary).eq([
+            "mutual Near 1 false",
+            "mutual Fan 0 true",
+            "popular Star 3 false",
+        ])
+    });
+    let guest = Guest::enter(&me.app);
+    let page = guest.visit("/people").replace(['\u{2068}', '\u{2069}'], "");
+    for words in [
+        "Near",
+        "Followed by Bea",
+        "Follows you",
+        "Star",
+        "Followed by 3 people you follow",
+    ] {
+        assert!(page.contains(words), "{words}");
+    }
+    guest.send("/do/mute", &[("account", &star.account)]);
+    let listed = Program::new(&guest, &[("name", "test")]).json("GET /api/v1/people", "", "");
+    assert_eq!(list(&listed).len(), 2);
+}
+
+#[test]
+fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
+    let ada = without_tox(Place::new());
+    let (bea, reader) = (named(&ada, "Bea [x](y) @z #w"), joined(&ada));
+    ada.follow(&bea.account, &bea);
+    until("the name", || {
+        ada.followed(&bea.account)["mirrored"] == true
+    });
+    ada.place.run(&["follow", STRANGER, "--quiet"]).ok();
+    let filler: Vec<String> = (1..=97).map(|number| format!("0x{number:040}")).collect();
+    let members = [
+        &filler[..],
+        &[
+            bea.account.clone(),
+            reader.account.clone(),
+            STRANGER.to_owned(),
+        ],
+    ]
+    .concat();
+    let guest = Guest::enter(&ada.app);
+    let program = Program::new(&guest, &[("name", "test"), ("writes", "1")]);
+    assert!(
+        program
+            .call(
+                "PUT /api/v1/lists",
+                JSON,
+                &json!({ "name": "Garden", "accounts": members }).to_string()
+            )
+            .status
+            < 300
+    );
+    assert!(!guest.page("/starter-packs?list=Garden").contains(STRANGER));
+    assert_eq!(
+        guest
+            .send(
+                "/starter-packs",
+                &[("list", "Garden"), ("description", "Green")]
+            )
+            .status,
+        303
+    );
+    let packs = ada.place.json(&["pack"]);
+    schema::holds("starter-packs", &packs);
+    let post = &ada.place.json(&["timeline", "--limit", "1"])[0];
+    assert_eq!(
+        (&post["tags"], &post["mentions"]),
+        (&json!(["starterpack"]), &json!([]))
+    );
+    assert!(!post.to_string().contains(STRANGER));
+    assert_eq!(list(&packs[0]["members"]).len(), 99);
+    assert!(packs[0]["members"].to_string().contains("Bea [x](y) z w"));
+    assert!(guest.page("/people").contains(&format!(
+        "/at/{}/{}",
+        ada.account,
+        text(&packs[0]["id"])
+    )));
+
+    // The reader does not follow Ada, and the pack is no longer on her live page, which has
+    // at most 305 posts.
+    for number in 0..310 {
+        assert_eq!(
+            program
+                .call(
+                    "POST /api/v1/items",
+                    JSON,
+                    &json!({ "text": format!("Post {number}") }).to_string()
+                )
+                .status,
+            201
+        );
+    }
+    let link = text(&packs[0]["uri"]);
+    until("the pack", || {
+        reader.place.run(&["pack", "show", link, "--json"]).code == 0
+    });
+    reader.place.run(&["purge", &filler[0]]).ok();
+    let followed = reader.place.json(&["pack", "follow", link]);
+    schema::holds("starter-pack-follow", &followed);
+    assert_eq!(list(&followed["followed"]).len(), 97);
+    until("the notification", || {
+        bea.unread()
+            .iter()
+            .any(|one| one["account"] == reader.account)
+    });
+    assert_eq!(
+        reader.place.json(&["pack", "follow", link])["followed"],
+        json!([])
+    );
+    reader.place.run(&["verify"]).ok();
+    assert!(
+        ada.place
+            .run(&["pack", "share", "Nothing"])
+            .refused(1)
+            .contains("no list")
+    );
+}

@@ -1,0 +1,22 @@
+//! The DHT of contact entries.
+
+use super::BoxFuture;
+use crate::contact::DhtKey;
+
+/// Stores and finds [contact entries](crate::contact).
+pub trait ContactDht: Send + Sync {
+    /// Looks up the entries under a key.
+    fn get(&self, key: DhtKey) -> BoxFuture<'_, ContactLookup>;
+
+    /// Sends an entry to the nodes closest to its key, and returns how many have stored it.
+    fn put(&self, key: DhtKey, entry: Vec<u8>) -> BoxFuture<'_, usize>;
+}
+
+/// The result of a lookup.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ContactLookup {
+    /// Each different entry, unverified, with the number of other nodes that returned it.
+    pub entries: Vec<(Vec<u8>, usize)>,
+    /// The number of other nodes that responded.
+    pub responses: usize,
+}

@@ -1,0 +1,18 @@
+// Imports an address book that is dropped anywhere on the Contacts page.
+const form = /** @type {HTMLFormElement} */ (document.querySelector("#import"));
+const input = /** @type {HTMLInputElement} */ (form.elements.namedItem("file"));
+
+/** @param {DragEvent} event */
+function drag(event) {
+  const dropped = event.dataTransfer;
+  if (!dropped?.types.includes("Files")) return;
+  event.preventDefault();
+  form.classList.toggle("dropping", event.type === "dragover");
+  if (event.type !== "drop" || dropped.files.length === 0) return;
+  input.files = dropped.files;
+  form.requestSubmit();
+}
+
+document.addEventListener("dragover", drag);
+document.addEventListener("dragleave", drag);
+document.addEventListener("drop", drag);

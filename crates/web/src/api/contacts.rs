@@ -1,0 +1,200 @@
+//! Routes for the address book and contact discovery.
+
+use axum::http::StatusCode;
+use data_encoding::BASE64;
+use ourspace_node::{
+    api::Node,
+    contacts::{ContactError, Identifier, Region},
+};
+use serde::Deserialize;
+
+use super::{
+    Asked, Route,
+    answer::{Answer, Problem},
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/discovery"),
+        "Get the identifiers by which you can be found, the size of your address book, and the progress of the search.",
+        Some("contact-status"),
+        status,
+    ),
+    taking(
+        route(
+            ("PUT", "/discovery/me/{identifier}"),
+            "Be findable by an email address or phone number: by mutual contacts, or by anyone, which amounts to publishing it.",
+            Some("contact-status"),
+            be_findable,
+        ),
+        "findable",
+    ),
+    route(
+        ("DELETE", "/discovery/me/{identifier}"),
+        "Stop being findable by an email address or phone number.",
+        None,
+        withdraw,
+    ),
+    route(
+        ("GET", "/discovery/book"),
+        "List your address book.",
+        Some("address-book"),
+        book,
+    ),
+    taking(
+        route(
+            ("POST", "/discovery/book"),
+            "Add the contacts of a vCard or CSV file to your address book.",
+            Some("contact-import"),
+            import,
+        ),
+        "address_book_file",
+    ),
+    route(
+        ("DELETE", "/discovery/book"),
+        "Delete your address book and its matches.",
+        None,
+        delete,
+    ),
+    route(
+        ("DELETE", "/discovery/book/{identifier}"),
+        "Remove one email address or phone number from your address book.",
+        None,
+        remove,
+    ),
+    route(
+        ("POST", "/discovery/search"),
+        "Start the background search for all contacts, or start it over.",
+        Some("contact-status"),
+        search,
+    ),
+    route(
+        ("GET", "/discovery/matches"),
+        "List the accounts that claim to be your contacts.",
+        Some("contact-matches"),
+        matches,
+    ),
+    taking(
+        route(
+            ("POST", "/discovery/lookup"),
+            "Search for one email address or phone number. This takes a few seconds, and stores nothing.",
+            Some("contact-matches"),
+            look_up,
+        ),
+        "contact_lookup",
+    ),
+];
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Findable {
+    #[serde(default)]
+    anyone: bool,
+    region: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct BookFile {
+    data: String,
+    region: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Lookup {
+    identifier: String,
+    region: Option<String>,
+}
+
+impl From<ContactError> for Problem {
+    fn from(error: ContactError) -> Self {
+        match error {
+            ContactError::Store(_) | ContactError::Read(_) | ContactError::Home(_) => {
+                Self::failed(error)
+            }
+            ContactError::NotOwn | ContactError::NotInBook => {
+                Self::new(StatusCode::NOT_FOUND, error)
+            }
+            error => Self::refused(error),
+        }
+    }
+}
+
+fn region(code: Option<&str>) -> Result<Option<Region>, Problem> {
+    code.map(str::parse).transpose().map_err(Problem::refused)
+}
+
+/// The node, for a caller that may use the address book.
+fn node(asked: &Asked) -> Result<&Node, Problem> {
+    let why = "this API token has no access to the address book; create one that has in Settings";
+    asked
+        .access
+        .address_book
+        .then_some(&asked.app.node)
+        .ok_or_else(|| Problem::forbidden(why))
+}
+
+fn identifier(asked: &Asked, region: Option<Region>) -> Result<Identifier, Problem> {
+    Ok(node(asked)?.identifier(
+        asked.path.get("identifier").map_or("", String::as_str),
+        region,
+    )?)
+}
+
+fn status(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&node(asked)?.contact_status()?)
+}
+
+fn be_findable(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, sent): (_, Findable) = (node(asked)?, asked.object()?);
+    node.be_findable(
+        &identifier(asked, region(sent.region.as_deref())?)?,
+        sent.anyone,
+    )?;
+    status(asked)
+}
+
+fn withdraw(asked: &Asked) -> Result<Answer, Problem> {
+    node(asked)?.withdraw_identifier(&identifier(asked, None)?)?;
+    Ok(Answer::done())
+}
+
+fn book(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&node(asked)?.snapshot()?.address_book(usize::MAX)?)
+}
+
+fn import(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, sent): (_, BookFile) = (node(asked)?, asked.object()?);
+    let file = BASE64
+        .decode(sent.data.as_bytes())
+        .map_err(|_| Problem::unreadable("`data` is not Base64"))?;
+    Answer::of(&node.import_contacts(&file, region(sent.region.as_deref())?)?)
+}
+
+fn delete(asked: &Asked) -> Result<Answer, Problem> {
+    node(asked)?.delete_contacts(None)?;
+    Ok(Answer::done())
+}
+
+fn remove(asked: &Asked) -> Result<Answer, Problem> {
+    node(asked)?.delete_contacts(Some(&identifier(asked, None)?))?;
+    Ok(Answer::done())
+}
+
+fn search(asked: &Asked) -> Result<Answer, Problem> {
+    node(asked)?.find_contacts()?;
+    status(asked)
+}
+
+fn matches(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&node(asked)?.snapshot()?.contact_matches()?)
+}
+
+fn look_up(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, sent): (_, Lookup) = (node(asked)?, asked.object()?);
+    Answer::of(
+        &node.find_contact(&node.identifier(&sent.identifier, region(sent.region.as_deref())?)?)?,
+    )
+}

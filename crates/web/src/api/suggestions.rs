@@ -1,0 +1,138 @@
+//! Routes for suggested accounts, previews and starter packs.
+
+use axum::http::StatusCode;
+use ourspace_node::{
+    api::{LookError, PackError},
+    starter_pack::StarterPack,
+};
+use ourspace_protocol::account::Account;
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{
+    Asked, Route,
+    answer::{Answer, Problem},
+    asking, route, taking,
+};
+
+const LIMIT: &[(&str, &str)] = &[("limit", "The maximum number of results in each group.")];
+
+pub(super) const ROUTES: &[Route] = &[
+    asking(
+        route(
+            ("GET", "/people"),
+            "List mutual friends and popular accounts, each with its reasons.",
+            Some("people"),
+            people,
+        ),
+        LIMIT,
+    ),
+    route(
+        ("POST", "/accounts/{account}/preview"),
+        "Fetch an account's profile and newest posts without following it. Call it only when the user asks, because peers see the lookup.",
+        Some("preview"),
+        preview,
+    ),
+    asking(
+        route(
+            ("GET", "/starter-packs"),
+            "List the newest starter packs in stored feeds.",
+            Some("starter-packs"),
+            packs,
+        ),
+        LIMIT,
+    ),
+    taking(
+        route(
+            ("POST", "/starter-packs"),
+            "Publish a starter pack of accounts, or of your list with that title.",
+            Some("starter-pack"),
+            share,
+        ),
+        "new_starter_pack",
+    ),
+    route(
+        ("GET", "/starter-packs/{account}/{id}"),
+        "Get a starter pack. If its author is not followed, it is fetched like a preview.",
+        Some("starter-pack"),
+        |asked| Answer::of(&pack(asked)?),
+    ),
+    route(
+        ("POST", "/starter-packs/{account}/{id}/follow"),
+        "Follow everyone in a starter pack, except accounts that are blocked or muted.",
+        Some("starter-pack-follow"),
+        follow,
+    ),
+];
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewPack {
+    title: String,
+    #[serde(default)]
+    description: String,
+    accounts: Option<Vec<Account>>,
+}
+
+impl From<PackError> for Problem {
+    fn from(error: PackError) -> Self {
+        match error {
+            PackError::Read(error) => error.into(),
+            PackError::NotAPack | PackError::Preview(_) => Self::new(StatusCode::NOT_FOUND, error),
+            error => Self::refused(error),
+        }
+    }
+}
+
+fn people(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&asked.app.node.suggested_accounts(asked.limit()?)?)
+}
+
+fn preview(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(
+        &asked
+            .app
+            .node
+            .preview(asked.account()?)
+            .map_err(|error| match error {
+                LookError::Read(error) => error.into(),
+                error => Problem::new(StatusCode::NOT_FOUND, error),
+            })?,
+    )
+}
+
+fn packs(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&asked.snapshot()?.starter_packs(asked.limit()?)?)
+}
+
+fn share(asked: &Asked) -> Result<Answer, Problem> {
+    let NewPack {
+        title,
+        description,
+        accounts,
+    } = asked.object()?;
+    Ok(Answer::of(&asked.app.node.share_starter_pack(
+        &title,
+        &description,
+        accounts.as_deref(),
+    )?)?
+    .made())
+}
+
+fn pack(asked: &Asked) -> Result<StarterPack, Problem> {
+    let id = asked
+        .path
+        .get("id")
+        .and_then(|id| id.parse().ok())
+        .ok_or_else(Problem::absent)?;
+    Ok(asked.app.node.starter_pack((asked.account()?, id))?)
+}
+
+fn follow(asked: &Asked) -> Result<Answer, Problem> {
+    let members: Vec<Account> = pack(asked)?
+        .members
+        .iter()
+        .map(|member| member.account)
+        .collect();
+    Answer::of(&json!({ "followed": asked.app.node.follow_all(&members)? }))
+}
