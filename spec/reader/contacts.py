@@ -21,7 +21,7 @@ from encryption import cbor_reader, decode_grant, signer_of
 
 def derive(key: bytes, info: bytes) -> bytes:
     """HKDF-SHA256 without a salt."""
-    return HKDF(hashes.SHA256(), 32, None, info).derive(key)
+    return bytes(HKDF(hashes.SHA256(), 32, None, info).derive(key))
 
 
 @functools.cache
@@ -30,7 +30,7 @@ def contact_key(claimed: str, reader: str | None) -> bytes:
     password = "\n".join(sorted([claimed, reader])) if reader else claimed
     salt = b"ourspace/contact-pair/1" if reader else b"ourspace/contact-public/1"
     slow = Argon2id(salt=salt, length=32, iterations=3, lanes=1, memory_cost=262_144)
-    return slow.derive(password.encode())
+    return bytes(slow.derive(password.encode()))
 
 
 def location_of(key: bytes, *, public: bool) -> bytes:

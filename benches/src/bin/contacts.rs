@@ -112,6 +112,53 @@ fn guess(holder: &Path) -> Result<f64> {
     anyhow::bail!("no guess has opened an entry")
 }
 
+fn address_book(user: &User) -> Result<()> {
+    let goal = |most| Some(Goal::AtMost(most));
+    let (cpu, began) = (user.node.cpu()?, Instant::now());
+    user.import(2..2 + CONTACTS)?;
+    user.finds(&[], 2)?;
+    line(
+        "500 contacts: wall time",
+        began.elapsed().as_secs_f64(),
+        "s",
+        None,
+    );
+    line(
+        "500 contacts: CPU",
+        user.node.cpu()? - cpu,
+        "s",
+        goal(600.0),
+    );
+    line(
+        "500 contacts: peak memory",
+        user.node.memory()?.2 / 1e6,
+        "MB",
+        goal(350.0),
+    );
+    line("the same search again", user.finds(&[], 2)?, "s", None);
+    line("memory afterwards", user.node.memory()?.0 / 1e6, "MB", None);
+    Ok(())
+}
+
+fn enumeration(holder: &Path) -> Result<()> {
+    let rate = guess(holder)?;
+    line("guesses on one core", rate, "/s", None);
+    line(
+        "one country on CPUs",
+        NUMBERS / rate / 3_600.0 * CORE_HOUR,
+        "US$",
+        None,
+    );
+    let traffic = f64::from(MEMORY_KIB) * 1_024.0 * f64::from(3 * PASSES - 1);
+    line(
+        "one country on GPUs (computed)",
+        NUMBERS * traffic / GPU_BANDWIDTH / 3_600.0 * GPU_HOUR,
+        "US$",
+        None,
+    );
+    Ok(())
+}
+
 fn main() -> Result<()> {
     let (program, folder) = (program::build()?, tempfile::tempdir()?);
     let mut users = vec![User::start(&program, folder.path().join("0"), None)?];
@@ -147,29 +194,7 @@ fn main() -> Result<()> {
         goal(3.0),
     );
 
-    let (cpu, began) = (user.node.cpu()?, Instant::now());
-    user.import(2..2 + CONTACTS)?;
-    user.finds(&[], 2)?;
-    line(
-        "500 contacts: wall time",
-        began.elapsed().as_secs_f64(),
-        "s",
-        None,
-    );
-    line(
-        "500 contacts: CPU",
-        user.node.cpu()? - cpu,
-        "s",
-        goal(600.0),
-    );
-    line(
-        "500 contacts: peak memory",
-        user.node.memory()?.2 / 1e6,
-        "MB",
-        goal(350.0),
-    );
-    line("the same search again", user.finds(&[], 2)?, "s", None);
-    line("memory afterwards", user.node.memory()?.0 / 1e6, "MB", None);
+    address_book(&user)?;
     drop(users.pop());
     line(
         "one typed number, with a node killed",
@@ -178,20 +203,5 @@ fn main() -> Result<()> {
         goal(3.0),
     );
 
-    let rate = guess(&users[0].home)?;
-    line("guesses on one core", rate, "/s", None);
-    line(
-        "one country on CPUs",
-        NUMBERS / rate / 3_600.0 * CORE_HOUR,
-        "US$",
-        None,
-    );
-    let traffic = f64::from(MEMORY_KIB) * 1_024.0 * f64::from(3 * PASSES - 1);
-    line(
-        "one country on GPUs (computed)",
-        NUMBERS * traffic / GPU_BANDWIDTH / 3_600.0 * GPU_HOUR,
-        "US$",
-        None,
-    );
-    Ok(())
+    enumeration(&users[0].home)
 }

@@ -2,7 +2,7 @@
 //!
 //! The members are links in the post's text, so every feed reader and older node shows them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{
     account::Account,
@@ -100,7 +100,12 @@ impl Member {
 
 /// The post of a new pack.
 pub(crate) fn draft(title: &str, description: &str, members: &[Member]) -> Draft {
-    let list: Vec<String> = members.iter().map(Member::line).collect();
+    let mut seen = BTreeSet::new();
+    let list: Vec<String> = members
+        .iter()
+        .filter(|one| seen.insert(one.account))
+        .map(Member::line)
+        .collect();
     Draft {
         title: Some(title.to_owned()),
         text: format!("{description}\n\n{}", list.join("\n"))

@@ -16,7 +16,7 @@ Jürgen Müller,\"juergen@example.de, JM@work.example\",0151 23456789
 Zoë O'Neil,,+44 20 7946 0958
 ";
 
-const TABLES: [&str; 7] = [
+const TABLES: [&str; 9] = [
     CSV,
     // Google
     "First Name,Middle Name,Last Name,Phonetic First Name,Organization Name,Birthday,Notes,Labels,E-mail 1 - Label,E-mail 1 - Value,Phone 1 - Label,Phone 1 - Value,Phone 2 - Label,Phone 2 - Value
@@ -47,6 +47,12 @@ O'Neil,Zoë,,+44 20 7946 0958,,
     "sep=;\nPhone list;;;\n;;;\n NAME ; E-MAIL ;TEL.;ID\nAda Lovelace; Ada@Example.org ;=\"+12025550143\";10000001\n;;;
 Jürgen Müller;\"juergen@example.de;jm@work.example\";15123456789;10000002\n NAME ; E-MAIL ;TEL.;ID
 Zoë O'Neil;n/a;'+442079460958;10000003\nTotal;;;3\n",
+    // Typed by hand
+    "Contact,Home,Work,Contact No.,Fax,Mobile\nAda Lovelace,ada@example.org,,+1 202-555-0143,+1 202-555-0199,
+Jürgen Müller,juergen@example.de,jm@work.example,4915123456789,,0151 23456789 (neu)
+Zoë O'Neil,,,,,+44 20 7946 0958 / 0044 20 7946 0958",
+    "Name,Country Code,Number,Email\nAda Lovelace,+1,2025550143,ada@example.org
+Jürgen Müller,49,0151 23456789,juergen@example.de;jm@work.example\nZoë O'Neil,0044,2079460958,",
     // No header
     "Ada\tLovelace\tada@example.org\t\t+12025550143
 Jürgen\tMüller\tjuergen@example.de\tjm@work.example\t0151 23456789
@@ -186,7 +192,7 @@ fn a_file_that_cannot_be_imported_names_the_cause() {
     let (too_many, encoding) = (many(20_001), |name: &str| {
         FileError::Encoding(name.to_owned())
     });
-    let cases: [(&[u8], FileError); 11] = [
+    let cases: [(&[u8], FileError); 12] = [
         (too_many.as_bytes(), FileError::TooMany),
         (b"", FileError::NotAnAddressBook),
         (
@@ -201,6 +207,7 @@ fn a_file_that_cannot_be_imported_names_the_cause() {
             b"Date,Amount,Order\n2026-01-02,12.50,12345678\n",
             FileError::NotAnAddressBook,
         ),
+        (b"Name,Email,Notes\rA,a@example.org,\"cats\rB,b@example.org,\rC,c@example.org,\"x, y\"\r", FileError::UnclosedQuote(2)),
         (b"PK\x03\x04 workbook", FileError::Archive),
         (b"\xff\xfe\0\0N\0\0\0", encoding("UTF-32")),
         (
@@ -247,6 +254,7 @@ fn identifiers_have_one_form() {
         ("02 1234 5678", "IT", "tel:+390212345678"),
         ("020 7946 0958", "uk", "tel:+442079460958"),
         ("4915123456789.0", "US", "tel:+4915123456789"),
+        ("4915123456789", "DE", "tel:+4915123456789"),
         ("+1 555 123 4567", "", "tel:+15551234567"),
     ] {
         let identifier = Identifier::parse(text, region.parse().ok()).unwrap();
@@ -256,6 +264,8 @@ fn identifiers_have_one_form() {
     for (text, region, error) in [
         ("2025550143", "", IdentifierError::NoRegion),
         ("202 555 0143 ext. 5", "", IdentifierError::NoRegion),
+        ("030 1234567", "US", IdentifierError::Number),
+        ("447911123456", "DE", IdentifierError::Ambiguous),
         ("555-0143", "US", IdentifierError::Number),
         ("@ada@example.org", "", IdentifierError::Email),
         ("ada@localhost", "", IdentifierError::Email),

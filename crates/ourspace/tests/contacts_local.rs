@@ -1,12 +1,13 @@
-//! The address book and the user's identifiers, on a node without peers.
+//! The address book and the user's identifiers: storage, deletion and mistakes.
 
 use std::fs;
 
 use serde_json::json;
 
 use crate::{
-    contacts::{import, status},
+    contacts::{import, refuses, status},
     messages::without_tox,
+    nodes::until,
     observed::containing,
     schema,
     support::Place,
@@ -39,6 +40,11 @@ fn a_deleted_address_book_leaves_nothing_on_disk() {
     );
     assert!(!containing(&place.home(), secrets[0].as_bytes()).is_empty());
 
+    // A follower makes the node keep a snapshot of its database.
+    node.post(&["Hello"]);
+    let follower = without_tox(Place::new());
+    follower.follow(&node.account, &node);
+    until("the post", || follower.texts(&node.account) == ["Hello"]);
     place
         .run(&["contacts", "remove", "020", "7946", "0000"])
         .ok();
@@ -84,34 +90,20 @@ fn mistakes_name_their_cause_and_change_nothing() {
         ("import d.txt", 1, "not an address book"),
         ("import missing.vcf", 1, "could not read missing.vcf"),
         ("me 2025550143", 2, "--region"),
+        (
+            "me a@example.org b@example.org",
+            2,
+            "one email address or phone number at a time",
+        ),
         ("me Ada", 2, "not an email address or a phone number"),
         ("me sixth@example.org", 1, "at most 5"),
         ("me other@example.org --withdraw", 1, "not findable by that"),
         ("remove other@example.org", 1, "not in your address book"),
         ("find ada@example.org", 1, "the node is not running"),
     ] {
-        let words: Vec<&str> = ["contacts"]
-            .into_iter()
-            .chain(arguments.split(' '))
-            .collect();
-        let done = place.run(&words);
-        assert!(
-            done.refused(code).contains(cause),
-            "{arguments}: {}",
-            done.err
-        );
+        refuses(&place, &format!("contacts {arguments}"), code, cause);
     }
     assert_eq!(status(&place), before);
-    assert!(
-        place
-            .run(&["contacts", "find"])
-            .refused(1)
-            .contains("the node is not running")
-    );
-    assert!(
-        place
-            .run(&["follow", "ada@example.org"])
-            .refused(2)
-            .contains("contacts find")
-    );
+    refuses(&place, "contacts find", 1, "the node is not running");
+    refuses(&place, "follow ada@example.org", 2, "contacts find");
 }

@@ -140,6 +140,11 @@ fn the_search_resumes_after_a_crash_and_notifies_of_a_contact_who_joins_later() 
         (&json!("contact"), &json!(bea.account))
     );
 
+    assert_eq!(
+        ada.place.json(&["contacts", "matches"])[0]["contact"],
+        "Bea"
+    );
+
     // Deleting the address book also takes back Ada's entries.
     assert_eq!(find(&bea, &[]), [row("Ada", &ada, true)]);
     ada.place.run(&["contacts", "delete"]).ok();
@@ -159,19 +164,8 @@ fn the_api_shows_every_claim_of_one_identifier_as_a_conflict() {
         accounts.push(json!(node.account));
     }
     let guest = Guest::enter(&ada.app);
-    let other = Program::new(
-        &guest,
-        &[
-            ("name", "other"),
-            ("writes", "1"),
-            ("friends", "1"),
-            ("messages", "1"),
-        ],
-    );
-    let program = Program::new(
-        &guest,
-        &[("name", "own"), ("writes", "1"), ("address_book", "1")],
-    );
+    let token = |scope| Program::new(&guest, &[("name", scope), ("writes", "1"), (scope, "1")]);
+    let (other, program) = (token("messages"), token("address_book"));
     let call = |line: &str, body: Value| {
         let (method, path) = line.split_once(' ').unwrap();
         let line = format!("{method} /api/v1/discovery{path}");

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::{
     chain::{STRANGER, list, text},
-    contacts::joined,
+    contacts::{joined, refuses},
     gittorrent::{import, post_photo},
     messages::without_tox,
     nodes::{Node, until},
@@ -73,22 +73,12 @@ fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
     assert_eq!(containing(&reader.place.home(), WORDS.as_bytes()), [""; 0]);
     assert_eq!(reader.place.json(&["follows"])["accounts"], json!([]));
 
-    assert!(
-        reader
-            .place
-            .run(&["preview", STRANGER])
-            .refused(1)
-            .contains("could not find")
-    );
+    let refused =
+        |account: &str, cause| refuses(&reader.place, &format!("preview {account}"), 1, cause);
+    refused(STRANGER, "could not find");
     guest.send("/do/block", &[("account", &ada.account)]);
     assert_eq!(guest.get(&photo).status, 404);
-    assert!(
-        reader
-            .place
-            .run(&["preview", &ada.account])
-            .refused(1)
-            .contains("blocked")
-    );
+    refused(&ada.account, "blocked");
 }
 
 #[test]
@@ -137,45 +127,22 @@ fn suggestions_have_names_and_reasons() {
     assert_eq!(list(&listed).len(), 2);
 }
 
-#[test]
-fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
-    let ada = without_tox(Place::new());
-    let (bea, reader) = (named(&ada, "Bea [x](y) @z #w"), joined(&ada));
-    ada.follow(&bea.account, &bea);
-    until("the name", || {
-        ada.followed(&bea.account)["mirrored"] == true
-    });
+/// Shares a list in the app, and returns the pack. The list also has a quiet follow.
+fn share_list(ada: &Node, members: &[String]) -> Value {
     ada.place.run(&["follow", STRANGER, "--quiet"]).ok();
-    let filler: Vec<String> = (1..=97).map(|number| format!("0x{number:040}")).collect();
-    let members = [
-        &filler[..],
-        &[
-            bea.account.clone(),
-            reader.account.clone(),
-            STRANGER.to_owned(),
-        ],
-    ]
-    .concat();
     let guest = Guest::enter(&ada.app);
     let program = Program::new(&guest, &[("name", "test"), ("writes", "1")]);
+    let call = |line, body: Value| program.call(line, JSON, &body.to_string()).status;
+    let accounts = [members, &[STRANGER.to_owned()]].concat();
     assert!(
-        program
-            .call(
-                "PUT /api/v1/lists",
-                JSON,
-                &json!({ "name": "Garden", "accounts": members }).to_string()
-            )
-            .status
-            < 300
+        call(
+            "PUT /api/v1/lists",
+            json!({ "name": "Garden", "accounts": accounts })
+        ) < 300
     );
     assert!(!guest.page("/starter-packs?list=Garden").contains(STRANGER));
     assert_eq!(
-        guest
-            .send(
-                "/starter-packs",
-                &[("list", "Garden"), ("description", "Green")]
-            )
-            .status,
+        guest.send("/starter-packs", &[("list", "Garden")]).status,
         303
     );
     let packs = ada.place.json(&["pack"]);
@@ -186,33 +153,37 @@ fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
         (&json!(["starterpack"]), &json!([]))
     );
     assert!(!post.to_string().contains(STRANGER));
-    assert_eq!(list(&packs[0]["members"]).len(), 99);
-    assert!(packs[0]["members"].to_string().contains("Bea [x](y) z w"));
-    assert!(guest.page("/people").contains(&format!(
-        "/at/{}/{}",
-        ada.account,
-        text(&packs[0]["id"])
-    )));
-
-    // The reader does not follow Ada, and the pack is no longer on her live page, which has
-    // at most 305 posts.
+    assert!(guest.page("/people").contains(text(&packs[0]["id"])));
+    // This moves the pack off the live page, which has at most 305 posts.
     for number in 0..310 {
         assert_eq!(
-            program
-                .call(
-                    "POST /api/v1/items",
-                    JSON,
-                    &json!({ "text": format!("Post {number}") }).to_string()
-                )
-                .status,
+            call("POST /api/v1/items", json!({ "text": number.to_string() })),
             201
         );
     }
-    let link = text(&packs[0]["uri"]);
-    until("the pack", || {
-        reader.place.run(&["pack", "show", link, "--json"]).code == 0
+    packs[0].clone()
+}
+
+#[test]
+fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
+    let ada = without_tox(Place::new());
+    let (bea, reader) = (named(&ada, "Bea [x](y) @z #w"), joined(&ada));
+    ada.follow(&bea.account, &bea);
+    until("the name", || {
+        ada.followed(&bea.account)["mirrored"] == true
     });
-    reader.place.run(&["purge", &filler[0]]).ok();
+    let mut members: Vec<String> = (1..=97).map(|number| format!("0x{number:040}")).collect();
+    members.extend([bea.account.clone(), reader.account.clone()]);
+    let pack = share_list(&ada, &members);
+    assert_eq!(list(&pack["members"]).len(), 99);
+    assert!(pack["members"].to_string().contains("Bea [x](y) z w"));
+
+    // The reader does not follow Ada.
+    let link = text(&pack["uri"]);
+    until("the pack", || {
+        reader.place.run(&["pack", "show", link]).code == 0
+    });
+    reader.place.run(&["purge", &members[0]]).ok();
     let followed = reader.place.json(&["pack", "follow", link]);
     schema::holds("starter-pack-follow", &followed);
     assert_eq!(list(&followed["followed"]).len(), 97);
@@ -226,10 +197,5 @@ fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
         json!([])
     );
     reader.place.run(&["verify"]).ok();
-    assert!(
-        ada.place
-            .run(&["pack", "share", "Nothing"])
-            .refused(1)
-            .contains("no list")
-    );
+    refuses(&ada.place, "pack share Nothing", 1, "no list");
 }

@@ -159,16 +159,15 @@ const NOT_IN_PROTOCOL: [&str; 9] = [
 ///
 /// (The package `cmake` comes with `aws-lc-sys`, which libp2p's QUIC needs, and is not used
 /// where a C compiler is enough: decision 0011.)
-const NOT_SHIPPED: [&str; 5] = [
-    "openssl-sys",
-    "native-tls",
-    "bindgen",
-    "prost-build",
-    "protobuf-src",
-];
+const NOT_SHIPPED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen", "protobuf-src"];
+
+/// `prost-build` runs `protoc`. These packages give it the output of `protox` instead, which is
+/// written in Rust.
+const USES_PROTOX: [&str; 1] = ["rlibphonenumber"];
 
 /// Licences that go with ours.
-const LICENCES: [&str; 15] = [
+const LICENCES: [&str; 16] = [
+    "0BSD",
     "MIT",
     "MIT-0",
     "Apache-2.0",
@@ -209,6 +208,19 @@ pub(super) fn check(metadata: &Metadata) -> Result<Complaints> {
         &NOT_SHIPPED,
         "the program must not be built from",
     ));
+    for package in &metadata.packages {
+        let name = package.name.as_str();
+        let builds_protobuf = package.dependencies.iter().any(|dependency| {
+            dependency.name == "prost-build" && dependency.kind != DependencyKind::Development
+        });
+        let is_built = program.contains_key(name) && program.contains_key("prost-build");
+        if builds_protobuf
+            && is_built
+            && !(USES_PROTOX.contains(&name) && program.contains_key("protox"))
+        {
+            complaints.push(format!("{name} would need protoc to build"));
+        }
+    }
     for (name, licence) in &program {
         if !may_use(licence) {
             complaints.push(format!("{name}: licence '{licence}' is not accepted"));

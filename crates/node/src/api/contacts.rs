@@ -41,7 +41,8 @@ impl Node {
     /// # Errors
     /// [`ContactError::NotOwn`].
     pub fn withdraw_identifier(&self, identifier: &Identifier) -> Result<(), ContactError> {
-        self.change_contacts(|writer, now| book::withdraw(writer, now, identifier))
+        self.change_contacts(|writer, now| book::withdraw(writer, now, identifier))?;
+        self.erase()
     }
 
     /// Adds the contacts of a vCard or CSV file to the address book.
@@ -65,13 +66,15 @@ impl Node {
     /// [`ContactError::NotInBook`].
     pub fn delete_contacts(&self, identifier: Option<&Identifier>) -> Result<(), ContactError> {
         self.change_contacts(|writer, now| book::remove(writer, now, identifier))?;
-        self.writable(|node| {
-            node.home()
-                .store()
-                .empty_log()
-                .map(drop)
-                .map_err(ContactError::from)
-        })
+        self.erase()
+    }
+
+    /// Empties the database's log, which still has what was deleted.
+    fn erase(&self) -> Result<(), ContactError> {
+        self.daemon().release_snapshots();
+        let emptied =
+            self.writable(|node| Ok::<_, ContactError>(node.home().store().empty_log()?))?;
+        emptied.then_some(()).ok_or(ContactError::NotErased)
     }
 
     /// Starts the background search for all contacts, or starts it over.

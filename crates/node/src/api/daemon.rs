@@ -38,6 +38,10 @@ pub trait Daemon: Send + Sync + 'static {
     /// Reports a change in the store.
     fn wake(&self, _why: Wake) {}
 
+    /// Ends the daemon's long-lived reads, which keep the database's log from being emptied. This
+    /// method blocks briefly, and the caller must not hold the write lock.
+    fn release_snapshots(&self) {}
+
     /// Looks up an account's newest records, also at these web hosts, and syncs its feed.
     fn find(&self, _account: Account, _locations: Vec<String>) {}
 

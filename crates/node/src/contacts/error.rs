@@ -15,8 +15,8 @@ pub enum IdentifierError {
     /// A malformed email address.
     #[error("not a valid email address")]
     Email,
-    /// A number that is too short or too long for its country.
-    #[error("not a complete phone number")]
+    /// A number that is impossible in its country.
+    #[error("not a valid phone number")]
     Number,
     /// A national number, and no region to read it in.
     #[error(
@@ -26,6 +26,9 @@ pub enum IdentifierError {
     /// A spreadsheet has saved a number like `4.91511E+12`.
     #[error("a spreadsheet has rounded the phone number; format its column as text and save again")]
     Rounded,
+    /// Bare digits that are a valid number both in the region and in another country.
+    #[error("the phone number could be of two countries; write it with + and its country code")]
+    Ambiguous,
     /// An unknown region code.
     #[error("unknown region; use a two-letter country code such as US, GB or DE")]
     Region,
@@ -64,7 +67,7 @@ pub enum FileError {
     NothingValid(u64, IdentifierError),
 }
 
-/// Contact discovery failed; nothing was changed.
+/// Contact discovery failed. Nothing was changed, unless the error says so.
 #[derive(Debug, thiserror::Error)]
 pub enum ContactError {
     /// See [`IdentifierError`].
@@ -82,6 +85,11 @@ pub enum ContactError {
     /// There is nothing to remove.
     #[error("that email address or phone number is not in your address book")]
     NotInBook,
+    /// The deletion is done, but a reader keeps the database's log from being emptied.
+    #[error(
+        "the contacts are deleted, but the database is busy, so copies remain on disk until the node stops"
+    )]
+    NotErased,
     /// No daemon runs.
     #[error("the node is not running; start it with `ourspace`")]
     NotRunning,

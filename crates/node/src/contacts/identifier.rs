@@ -4,7 +4,7 @@ use std::{fmt, str::FromStr};
 
 use rlibphonenumber::{
     NumberLengthType, PHONE_NUMBER_UTIL as NUMBERS, ParseError, PhoneNumber, PhoneNumberFormat,
-    enums,
+    PhoneNumberType, enums,
 };
 use serde::{Deserialize, Serialize};
 use url::Host;
@@ -163,30 +163,56 @@ fn number(text: &str, region: Option<Region>) -> Result<Identifier, IdentifierEr
         return Err(IdentifierError::Rounded);
     }
     let is_digits = |text: &&str| text.bytes().all(|byte| byte.is_ascii_digit());
-    let text = text.strip_suffix(".0").filter(is_digits).unwrap_or(text);
-    let valid = |number: &PhoneNumber| NUMBERS.is_valid_number(number);
-    let international = |digits: &str| NUMBERS.parse(format!("+{digits}"), None).ok().filter(valid);
-    let number = match (NUMBERS.parse(text, region.map(|region| region.0)), region) {
-        (Ok(number), _) if valid(&number) => number,
-        // A spreadsheet takes the plus sign for that of a numeric value, and drops it.
-        (Ok(number), _) => {
-            let bare = Some(text).filter(|text| is_digits(text) && text.len() > 10);
-            bare.and_then(international).unwrap_or(number)
+    let text = without_label(text.strip_suffix(".0").filter(is_digits).unwrap_or(text));
+    // A spreadsheet stores a number as a numeric value, and drops its plus sign or leading zero.
+    let bare = Some(text).filter(|text| is_digits(text) && text.len() > 10);
+    let number = match NUMBERS.parse(text, region.map(|region| region.0)) {
+        Err(ParseError::InvalidCountryCode) if region.is_none() && !text.contains(['+', '＋']) => {
+            text.strip_prefix("00")
+                .and_then(international)
+                .ok_or(IdentifierError::NoRegion)?
         }
-        (Err(ParseError::InvalidCountryCode), None) if !text.contains(['+', '＋']) => {
-            let dialed = text.strip_prefix("00").and_then(international);
-            dialed.ok_or(IdentifierError::NoRegion)?
+        Ok(national) if let Some(other) = bare.and_then(international) => {
+            likelier(national, other)?
         }
-        (Err(_), _) => Some(text)
-            .filter(is_digits)
+        Ok(number) => number,
+        Err(_) => bare
             .and_then(international)
             .ok_or(IdentifierError::Number)?,
     };
-    match NUMBERS.is_possible_number_with_reason(&number) {
-        Ok(NumberLengthType::IsPossible) => Ok(Identifier(format!(
-            "tel:{}",
-            number.format_as(PhoneNumberFormat::E164)
-        ))),
-        _ => Err(IdentifierError::Number),
+    // Numbers in ranges that the library does not know yet are accepted, but not with a stray zero.
+    let is_plausible = NUMBERS.is_valid_number(&number)
+        || NUMBERS.is_possible_number_with_reason(&number) == Ok(NumberLengthType::IsPossible)
+            && !number.italian_leading_zero();
+    let uri = || Identifier(format!("tel:{}", number.format_as(PhoneNumberFormat::E164)));
+    is_plausible.then(uri).ok_or(IdentifierError::Number)
+}
+
+/// Removes words such as "(home)" after a whole number, which the library would dial as letters.
+fn without_label(text: &str) -> &str {
+    match text.chars().filter(|c| c.is_numeric()).count() {
+        7.. => text.trim_end_matches(|c: char| !c.is_numeric()),
+        _ => text,
+    }
+}
+
+/// The valid number that has these digits after its plus sign.
+fn international(digits: &str) -> Option<PhoneNumber> {
+    NUMBERS
+        .parse(format!("+{digits}"), None)
+        .ok()
+        .filter(|number| NUMBERS.is_valid_number(number))
+}
+
+/// Chooses between the two readings of bare digits: without a leading zero, or without a plus sign.
+fn likelier(
+    national: PhoneNumber,
+    international: PhoneNumber,
+) -> Result<PhoneNumber, IdentifierError> {
+    match NUMBERS.get_number_type(&national) {
+        _ if national.country_code == international.country_code => Ok(international),
+        PhoneNumberType::Unknown => Ok(international),
+        PhoneNumberType::Mobile => Ok(national),
+        _ => Err(IdentifierError::Ambiguous),
     }
 }

@@ -8,7 +8,7 @@ use std::{
 
 use ourspace_protocol::{
     account::Account,
-    feed::model::Attachment,
+    feed::model::{Attachment, ItemId},
     heads::Heads,
     record::Record,
     seams::{Resolver, Transport},
@@ -99,6 +99,14 @@ impl Drop for Entry {
 }
 
 impl Entry {
+    fn has_post(&self, id: ItemId) -> bool {
+        self.status
+            .preview
+            .iter()
+            .flat_map(|preview| &preview.posts)
+            .any(|post| post.id == id)
+    }
+
     fn satisfies(&self, depth: Depth, now: Millis) -> bool {
         let age = now.saturating_sub(self.requested);
         match depth {
@@ -106,6 +114,7 @@ impl Entry {
             _ if self.depth != depth && (depth != Depth::Posts || self.depth == Depth::Profile) => {
                 false
             }
+            Depth::Post(id) if !self.has_post(id) => self.status.loading,
             _ => self.status.loading || age < POSTS_MAX_AGE && self.status.error.is_none(),
         }
     }

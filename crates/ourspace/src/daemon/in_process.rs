@@ -90,6 +90,10 @@ impl Daemon for InProcess {
         });
     }
 
+    fn release_snapshots(&self) {
+        self.control.served.forget_past();
+    }
+
     fn find(&self, account: Account, locations: Vec<String>) {
         self.control.uplink.search(account, true);
         self.tell(Input::Find(account, locations));

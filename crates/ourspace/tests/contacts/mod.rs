@@ -107,3 +107,13 @@ pub(crate) fn find_each_other(hub: &Node) -> (Node, Node) {
     assert_eq!(find(&ada, &[]), [row("Bea Brown", &bea, true)]);
     (ada, bea)
 }
+
+/// Runs a command that must fail with this exit code and name this cause.
+pub(crate) fn refuses(place: &Place, command: &str, code: i32, cause: &str) {
+    let done = place.run(&command.split(' ').collect::<Vec<_>>());
+    assert!(
+        done.refused(code).contains(cause),
+        "{command}: {}",
+        done.err
+    );
+}

@@ -25,7 +25,10 @@ use ourspace_protocol::{
     time::Millis,
 };
 
-use super::{Guarded, guarded::Budgeted, rate_limit::Budgets};
+use super::{
+    Guarded,
+    rate_limit::{Budgeted, Budgets},
+};
 use crate::config::Clock;
 
 pub(crate) const NAME: StreamProtocol = StreamProtocol::new("/ourspace/contacts/kad/1.0.0");

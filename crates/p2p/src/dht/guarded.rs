@@ -8,7 +8,7 @@ use std::{
 use libp2p::{
     Multiaddr, PeerId,
     core::{Endpoint, transport::PortUse},
-    kad::{self, KadPeer, store::RecordStore},
+    kad::{self, KadPeer},
     multiaddr::Protocol,
     swarm::{
         ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler, THandlerInEvent,
@@ -20,7 +20,7 @@ use ourspace_protocol::machine::{
     rows::{Key, thin_out},
 };
 
-use super::{RowStore, place, rate_limit::Budgets};
+use super::{RowStore, place, rate_limit::Budgeted};
 use crate::{ip_rate_limit::Meters, request_rate_limit::Paced};
 
 /// Questions of one part of the network: each costs up to a millisecond where few nodes are known,
@@ -33,12 +33,7 @@ const QUESTIONS: Rate = Rate {
 
 type Order = THandlerInEvent<kad::Behaviour<RowStore>>;
 
-/// A record store with rate limits for its senders.
-pub(crate) trait Budgeted: RecordStore + Send + 'static {
-    fn budgets(&mut self) -> &mut Budgets;
-}
-
-/// Kademlia over such a store.
+/// Kademlia over a store with rate limits.
 pub(crate) struct Guarded<S = RowStore> {
     inner: kad::Behaviour<S>,
     meters: Meters,

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use libp2p::{Multiaddr, PeerId};
+use libp2p::{Multiaddr, PeerId, kad::store::RecordStore};
 use ourspace_protocol::{machine::rate::Rate, time::Millis};
 
 use crate::token_bucket::{Left, Part};
@@ -19,6 +19,12 @@ const PART: Rate = Rate {
     burst: 4_000,
     second: 40,
 };
+
+/// A record store with rate limits for its senders.
+pub(crate) trait Budgeted: RecordStore + Send + 'static {
+    fn budgets(&mut self) -> &mut Budgets;
+}
+
 /// The budgets of all senders.
 #[derive(Debug)]
 pub(crate) struct Budgets {

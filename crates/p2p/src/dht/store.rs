@@ -17,7 +17,11 @@ use ourspace_protocol::{
     seams::DhtStore,
 };
 
-use super::{guarded::Budgeted, place, place_of_key, providers::Providers, rate_limit::Budgets};
+use super::{
+    place, place_of_key,
+    providers::Providers,
+    rate_limit::{Budgeted, Budgets},
+};
 use crate::config::Clock;
 
 /// Refusals that wait to be looked at.

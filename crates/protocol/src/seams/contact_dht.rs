@@ -1,15 +1,14 @@
 //! The DHT of contact entries.
 
 use super::BoxFuture;
-use crate::contact::DhtKey;
 
 /// Stores and finds [contact entries](crate::contact).
 pub trait ContactDht: Send + Sync {
     /// Looks up the entries under a key.
-    fn get(&self, key: DhtKey) -> BoxFuture<'_, ContactLookup>;
+    fn get(&self, key: [u8; 32]) -> BoxFuture<'_, ContactLookup>;
 
     /// Sends an entry to the nodes closest to its key, and returns how many have stored it.
-    fn put(&self, key: DhtKey, entry: Vec<u8>) -> BoxFuture<'_, usize>;
+    fn put(&self, key: [u8; 32], entry: Vec<u8>) -> BoxFuture<'_, usize>;
 }
 
 /// The result of a lookup.

@@ -132,13 +132,20 @@ async fn import(request: PageRequest, body: Multipart) -> Response {
             if form.files.is_empty() {
                 return Err(PageError::known("contacts-not-a-book"));
             }
-            for (file, _) in form.files.drain(..) {
+            let count = form.files.len();
+            for (index, (file, _)) in form.files.drain(..).enumerate() {
                 let mut bytes = Vec::new();
                 file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)?;
-                lines.extend(summary(
-                    request,
-                    &request.node().import_contacts(&bytes, region)?,
-                ));
+                if count > 1 {
+                    lines.push(format!("{} {}:", request.words.t("return-file"), index + 1));
+                }
+                match request.node().import_contacts(&bytes, region) {
+                    Ok(report) => lines.extend(summary(request, &report)),
+                    Err(error) if count > 1 => {
+                        lines.push(PageError::from(error).said(request.words).1)
+                    }
+                    Err(error) => return Err(error.into()),
+                }
             }
             render(request, lines)
         })
@@ -285,7 +292,7 @@ fn identifier_key(error: IdentifierError) -> &'static str {
         IdentifierError::Unrecognized | IdentifierError::Email | IdentifierError::Number => {
             "contacts-invalid"
         }
-        IdentifierError::NoRegion => "contacts-no-region",
+        IdentifierError::NoRegion | IdentifierError::Ambiguous => "contacts-no-region",
         IdentifierError::Rounded => "contacts-rounded",
         IdentifierError::Region => "contacts-bad-region",
     }
@@ -294,15 +301,21 @@ fn identifier_key(error: IdentifierError) -> &'static str {
 impl From<ContactError> for PageError {
     fn from(error: ContactError) -> Self {
         Self::known(match error {
-            ContactError::Identifier(error)
-            | ContactError::File(FileError::NothingValid(_, error)) => identifier_key(error),
+            ContactError::Identifier(error) => identifier_key(error),
+            ContactError::File(FileError::NothingValid(_, IdentifierError::NoRegion)) => {
+                "contacts-needs-region"
+            }
+            ContactError::File(FileError::NothingValid(line, error)) => {
+                return Self::known(identifier_key(error)).because(&format_args!("line {line}"));
+            }
+            ContactError::File(FileError::Archive) => "contacts-spreadsheet",
             ContactError::File(FileError::TooMany) => "contacts-too-many",
             ContactError::File(FileError::Encoding(name)) => {
                 return Self::known("contacts-encoding").because(&name);
             }
-            ContactError::File(
-                FileError::NotAnAddressBook | FileError::Archive | FileError::Empty,
-            ) => "contacts-not-a-book",
+            ContactError::File(FileError::NotAnAddressBook | FileError::Empty) => {
+                "contacts-not-a-book"
+            }
             ContactError::TooManyOwn => "findable-too-many",
             ContactError::Offline => "contacts-offline",
             ContactError::LowMemory => "contacts-low-memory",

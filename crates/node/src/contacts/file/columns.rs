@@ -5,11 +5,19 @@ use crate::contacts::identifier::{Identifier, looks_like_number};
 /// The rows in which a header is looked for.
 const HEADER_ROWS: usize = 30;
 
-/// Whole headers of name columns, in lower case and without spaces or punctuation.
-const NAMES: [(Column, &str); 5] = [
+/// Whole headers of some columns, in lower case and without spaces or punctuation.
+const NAMES: [(Column, &str); 7] = [
+    (
+        Column::CountryCode,
+        "countrycode dialcode dialingcode phonecountrycode ländervorwahl landesvorwahl",
+    ),
+    (
+        Column::Unspecific,
+        "home work office business other main contact contactinfo contactdetails contactno contactnumber number no nummer rufnummer privat geschäftlich numero número numéro",
+    ),
     (
         Column::Name,
-        "name fullname displayname contact contactname person fn anzeigename nombrecompleto nomcomplet الاسم 姓名 名前",
+        "name fullname displayname contactname person fn anzeigename nombrecompleto nomcomplet الاسم 姓名 名前",
     ),
     (
         Column::First,
@@ -25,7 +33,7 @@ const NAMES: [(Column, &str); 5] = [
     ),
     (
         Column::Organization,
-        "company organization organisation organizationname organization1name firma empresa société",
+        "company organization organisation organizationname organization1name nickname firma empresa société",
     ),
 ];
 /// Words in the headers of other columns. Those of phone numbers also count within a word.
@@ -49,6 +57,12 @@ pub(super) enum Column {
     Phone,
     /// The kind of the value in the next column, such as "Work Fax".
     Label,
+    /// The calling code of the row's phone numbers.
+    CountryCode,
+    /// A header such as "Home" or "Contact": the contents decide.
+    Unspecific,
+    /// A fax number, for example.
+    Ignored,
     Other,
 }
 
@@ -100,7 +114,7 @@ impl Layout {
     pub(super) fn score(&self) -> usize {
         self.columns
             .iter()
-            .filter(|column| **column != Column::Other)
+            .filter(|column| !matches!(column, Column::Other | Column::Ignored))
             .count()
     }
 
@@ -125,20 +139,20 @@ impl Layout {
         // Under an unknown header, plain digits are more likely an ID or an amount.
         let is_plain =
             |cell: &str| !cell.starts_with('0') && cell.bytes().all(|byte| byte.is_ascii_digit());
-        let is_phone =
-            |cell: &str| looks_like_number(cell) && (self.first_row == 0 || !is_plain(cell));
+        let is_phone = |cell: &str| {
+            looks_like_number(cell)
+                && (cell.contains('+') || !has_phones && (self.first_row == 0 || !is_plain(cell)))
+        };
         let is_email = |cell: &str| cell.contains('@') && Identifier::is_meant(cell);
-        for (at, column) in self
-            .columns
-            .iter_mut()
-            .enumerate()
-            .filter(|(_, one)| **one == Column::Other)
-        {
-            if !has_emails && mostly(at, &is_email) {
-                *column = Column::Email;
-            } else if !has_phones && mostly(at, &is_phone) {
-                *column = Column::Phone;
-            }
+        for (at, column) in self.columns.iter_mut().enumerate() {
+            *column = match *column {
+                Column::Unspecific if mostly(at, &is_email) => Column::Email,
+                Column::Unspecific if mostly(at, &Identifier::is_meant) => Column::Phone,
+                Column::Unspecific => Column::Other,
+                Column::Other if !has_emails && mostly(at, &is_email) => Column::Email,
+                Column::Other if mostly(at, &is_phone) => Column::Phone,
+                known => known,
+            };
         }
         if [Column::Name, Column::First, Column::Last]
             .into_iter()
@@ -172,7 +186,7 @@ impl Column {
         match named {
             Some((column, _)) => *column,
             None if has_word(LABEL) => Self::Label,
-            None if has_word(IGNORED) || words.len() > 12 => Self::Other,
+            None if has_word(IGNORED) || words.len() > 12 => Self::Ignored,
             None if has_word(EMAIL) || joined.contains("email") => Self::Email,
             None if has_word(PHONE_WORDS) || PHONE.split(' ').any(|part| joined.contains(part)) => {
                 Self::Phone

@@ -1,12 +1,14 @@
 //! Contacts from CSV, with any common separator, with or without a header or title rows.
 
+use std::borrow::Cow;
+
 use csv::{ByteRecord, ReaderBuilder};
 
 use super::{
     columns::{Column, Layout},
-    text::{Card, Cards, MAX_IDENTIFIERS},
+    text::{Card, Cards},
 };
-use crate::contacts::error::FileError;
+use crate::contacts::{error::FileError, identifier::looks_like_number};
 
 const SEPARATORS: [u8; 4] = *b"|\t;,";
 /// The rows that the layout is detected from.
@@ -19,17 +21,22 @@ const LINE_BYTES: usize = 1 << 20;
 /// Cells that stand for "none".
 const PLACEHOLDERS: [&str; 8] = ["n/a", "#n/a", "na", "none", "null", "nan", "-", "—"];
 
-/// A row, its line, and its position in the text.
+/// A row and its line.
 struct Row {
     cells: Vec<String>,
     line: u64,
-    offset: u64,
 }
 
 pub(super) fn read(text: &str, cards: &mut Cards) -> Result<(), FileError> {
     if text.split(['\n', '\r']).any(|line| line.len() > LINE_BYTES) {
         return Err(FileError::NotAnAddressBook);
     }
+    // The reader counts only line feeds.
+    let text = &*if text.contains('\n') {
+        Cow::Borrowed(text)
+    } else {
+        Cow::Owned(text.replace('\r', "\n"))
+    };
     let layouts = SEPARATORS.into_iter().filter_map(|separator| {
         let sample: Vec<_> = rows(text, separator)
             .take(SAMPLE_ROWS)
@@ -39,21 +46,32 @@ pub(super) fn read(text: &str, cards: &mut Cards) -> Result<(), FileError> {
     });
     let best = layouts.max_by_key(|(_, layout)| layout.score());
     let (separator, layout) = best.ok_or(FileError::NotAnAddressBook)?;
-    let mut last = (0, 0);
-    for row in rows(text, separator).skip(layout.first_row) {
-        last = (row.line, row.offset);
-        if Some(&row.cells) != layout.header.as_ref() {
-            cards.push(card(&layout, &row))?;
+    check_quotes(text.as_bytes(), separator)?;
+    let data = rows(text, separator).skip(layout.first_row);
+    data.filter(|row| Some(&row.cells) != layout.header.as_ref())
+        .try_for_each(|row| cards.push(card(&layout, &row)))
+}
+
+/// Rejects a quoted field of several lines that does not end where a field can end. The reader
+/// would silently take the rows in it for text.
+fn check_quotes(text: &[u8], separator: u8) -> Result<(), FileError> {
+    let is_boundary = |byte: &u8| [separator, b'\r', b'\n'].contains(byte);
+    let (mut rest, mut line) = (text.trim_ascii_end(), 1);
+    while !rest.is_empty() {
+        let (mut quoted, opens) = (false, rest.starts_with(b"\""));
+        let end = rest.iter().position(|byte| {
+            quoted ^= opens && *byte == b'"';
+            !quoted && is_boundary(byte)
+        });
+        let (field, after) = rest.split_at(end.map_or(rest.len(), |end| end + 1));
+        let value = field[..end.unwrap_or(field.len())].trim_ascii();
+        if value.contains(&b'\n') && (quoted || !value.ends_with(b"\"")) {
+            return Err(FileError::UnclosedQuote(line));
         }
+        line += field.iter().filter(|byte| **byte == b'\n').count() as u64;
+        rest = after;
     }
-    let rest = text
-        .get(usize::try_from(last.1).unwrap_or(usize::MAX)..)
-        .unwrap_or_default()
-        .trim();
-    match rest.matches('"').count() % 2 == 1 && rest.contains(['\n', '\r']) {
-        true => Err(FileError::UnclosedQuote(last.0)),
-        false => Ok(()),
-    }
+    Ok(())
 }
 
 /// The rows that are not empty.
@@ -90,10 +108,29 @@ fn rows(text: &str, separator: u8) -> impl Iterator<Item = Row> {
         Row {
             cells: record.iter().take(MAX_COLUMNS).map(cell).collect(),
             line: line + skipped.count() as u64,
-            offset,
         }
     });
     rows.filter(|row| row.cells.iter().any(|cell: &String| !cell.is_empty()))
+}
+
+/// The values in a cell. Google joins them with colons, and people with punctuation.
+fn split(cell: &str) -> impl Iterator<Item = &str> {
+    let has_decimal_comma = cell.contains("E+");
+    let has_slashes = cell.split('/').all(looks_like_number);
+    let separates = move |c| {
+        matches!(c, ';' | '\n') || c == ',' && !has_decimal_comma || c == '/' && has_slashes
+    };
+    let values = cell
+        .split(":::")
+        .flat_map(move |part| part.split(separates))
+        .map(str::trim);
+    values
+        .filter(|value| !value.is_empty() && !PLACEHOLDERS.contains(&value.to_lowercase().as_str()))
+}
+
+fn is_calling_code(cell: &str) -> bool {
+    cell.parse::<u16>()
+        .is_ok_and(|code| (1..1_000).contains(&code))
 }
 
 fn card(layout: &Layout, row: &Row) -> Card {
@@ -111,20 +148,15 @@ fn card(layout: &Layout, row: &Row) -> Card {
     let (mut values, mut is_fax) = (Vec::new(), false);
     for (column, cell) in cells() {
         if matches!(column, Column::Email | Column::Phone) && !is_fax {
-            // Google joins the values of one label with colons.
-            let all = cell.split(":::").flat_map(|part| part.split([';', '\n']));
-            let is_list = *column == Column::Email || !cell.contains("E+");
-            let all = all
-                .flat_map(|part| part.split(move |c| c == ',' && is_list))
-                .map(str::trim);
-            let given = all.filter(|value| {
-                !value.is_empty() && !PLACEHOLDERS.contains(&value.to_lowercase().as_str())
-            });
-            values.extend(
-                given
-                    .take(MAX_IDENTIFIERS)
-                    .map(|value| (row.line, value.to_owned())),
-            );
+            let code = of(Column::CountryCode)
+                .filter(|code| *column == Column::Phone && is_calling_code(code));
+            let complete = |value: &str| match &code {
+                Some(code) if !value.starts_with('+') => {
+                    format!("+{} {value}", code.trim_start_matches(['+', '0']))
+                }
+                _ => value.to_owned(),
+            };
+            values.extend(split(cell).map(|value| (row.line, complete(value))));
         }
         is_fax = *column == Column::Label && cell.to_lowercase().contains("fax");
     }

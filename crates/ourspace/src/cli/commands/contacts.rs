@@ -91,10 +91,12 @@ enum Action {
         /// Search only for this, without adding it to your address book
         #[arg(value_name = "IDENTIFIER")]
         words: Vec<String>,
-        /// Show the matches so far, and leave the search to the background
+        /// Start the search in the background, and show the matches so far
         #[arg(long, conflicts_with = "words")]
         no_wait: bool,
     },
+    /// List the matches that have been found, without searching
+    Matches,
     /// List your address book
     List,
     /// Remove one email address or phone number from your address book
@@ -116,28 +118,28 @@ impl std::fmt::Debug for Action {
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
-    let parse = |words: &[String]| {
-        node.identifier(&words.join(" "), arguments.region)
-            .map_err(|error| match error {
-                ContactError::Identifier(IdentifierError::NoRegion) => {
-                    Failure::usage(format!("{error} with --region"))
-                }
-                ContactError::Identifier(error) => Failure::usage(error.to_string()),
-                error => error.into(),
-            })
-    };
-    match &arguments.action {
+    let parse = |words: &[String]| identifier(&node, words, arguments.region);
+    let done = match &arguments.action {
         Some(Action::Import { file }) => return import(context, &node, file, arguments.region),
         Some(Action::Find { words, no_wait }) if words.is_empty() => {
             return find(context, &node, !no_wait);
         }
         Some(Action::Find { words, .. }) => return find_one(context, &node, &parse(words)?),
+        Some(Action::Matches) => {
+            return print_matches(
+                context,
+                &node.snapshot()?.contact_matches()?,
+                "no matches yet",
+            );
+        }
         Some(Action::List) => return list(context, &node),
         Some(Action::Me {
             words,
             withdraw: true,
             ..
-        }) => node.withdraw_identifier(&parse(words)?)?,
+        }) => node
+            .withdraw_identifier(&parse(words)?)
+            .map(|()| "withdrawn")?,
         Some(Action::Me {
             words, anyone, yes, ..
         }) if !words.is_empty() => {
@@ -151,13 +153,45 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                     return Err(Failure::refused("canceled; nothing was changed"));
                 }
             }
-            node.be_findable(&identifier, *anyone)?;
+            node.be_findable(&identifier, *anyone).map(|()| "saved")?
         }
-        Some(Action::Remove { words }) => node.delete_contacts(Some(&parse(words)?))?,
-        Some(Action::Delete) => node.delete_contacts(None)?,
+        Some(Action::Remove { words }) => node
+            .delete_contacts(Some(&parse(words)?))
+            .map(|()| "removed")?,
+        Some(Action::Delete) => node
+            .delete_contacts(None)
+            .map(|()| "deleted your address book")?,
         Some(Action::Me { .. }) | None => return show(context, &node.contact_status()?),
+    };
+    if !context.json {
+        context.output.say(done);
     }
     show(context, &published(context, &node)?)
+}
+
+fn identifier(
+    node: &Node,
+    words: &[String],
+    region: Option<Region>,
+) -> Result<Identifier, Failure> {
+    if words
+        .iter()
+        .filter(|word| Identifier::is_meant(word))
+        .count()
+        > 1
+    {
+        return Err(Failure::usage(
+            "give one email address or phone number at a time",
+        ));
+    }
+    node.identifier(&words.join(" "), region)
+        .map_err(|error| match error {
+            ContactError::Identifier(IdentifierError::NoRegion) => {
+                Failure::usage(format!("{error} with --region"))
+            }
+            ContactError::Identifier(error) => Failure::usage(error.to_string()),
+            error => error.into(),
+        })
 }
 
 /// The status, once the daemon has published a small change.
@@ -334,7 +368,7 @@ fn wait(context: &Context, node: &Node) -> Result<ContactStatus, Failure> {
         if let Some(problem) = problem {
             bar.finish_and_clear();
             return Err(Failure::refused(format!(
-                "{problem}; the search continues then, and --no-wait shows the matches so far"
+                "{problem}; the search continues then, and `ourspace contacts matches` shows the matches so far"
             )));
         }
         sleep(POLL_INTERVAL * (1 + u32::try_from(status.total / 200).unwrap_or(9).min(9)));

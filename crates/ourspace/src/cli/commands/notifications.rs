@@ -76,7 +76,7 @@ fn text(
         "follow" => "followed you",
         "friend_request" => "sent you a friend request (see `ourspace friend list`)",
         "friend_accept" => "accepted your friend request",
-        "contact" => "claims to be one of your contacts (see `ourspace contacts find --no-wait`)",
+        "contact" => "claims to be one of your contacts (see `ourspace contacts matches`)",
         _ => "mentioned you",
     };
     let new = if one.unread { "* " } else { "" };

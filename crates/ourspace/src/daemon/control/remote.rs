@@ -129,6 +129,13 @@ impl Daemon for Remote {
         });
     }
 
+    fn release_snapshots(&self) {
+        if let Ok(Some(mut daemon)) = Client::connect(&self.home) {
+            // The caller notices when the log cannot be emptied.
+            drop(daemon.one(&Request::Purged));
+        }
+    }
+
     fn find(&self, account: Account, locations: Vec<String>) {
         self.queue()
             .requests
