@@ -85,9 +85,13 @@ fn ten_nodes_match_mutual_contacts_and_those_who_chose_anyone_and_learn_nothing_
         "{before}"
     );
 
+    // Bea withdraws while she is offline.
+    bea.place
+        .run(&["contacts", "me", "+12025550143", "--withdraw"])
+        .ok();
     bea.start();
     connect(&bea, &hub);
-    me(&bea, &["+12025550143", "--withdraw"]);
+    published(&bea);
     assert_eq!(find(&ada, &[]), []);
     assert!(!ada.unread().iter().any(|one| one["reason"] == "contact"));
 

@@ -1,6 +1,6 @@
 //! Parses what a user types to name an account or a web feed.
 
-use std::str::FromStr;
+use std::{net::Ipv4Addr, str::FromStr};
 
 use ourspace_protocol::{
     account::{Account, AccountError},
@@ -114,7 +114,9 @@ impl FromStr for FollowTarget {
         match text.parse::<Name>() {
             Ok(name) if text.starts_with('@') && !name.is_ens() => return Ok(Self::Handle(name)),
             Ok(name) => return Ok(Self::Name(name, Vec::new())),
-            Err(_) if Identifier::is_meant(text) => return Err(TargetError::Contact),
+            Err(_) if Identifier::is_meant(text) && !is_ip(text) => {
+                return Err(TargetError::Contact);
+            }
             Err(_) => {}
         }
         // `name@host` is no website.
@@ -129,6 +131,13 @@ impl FromStr for FollowTarget {
             Err(_) => Err(TargetError::Unrecognized),
         }
     }
+}
+
+/// Whether a text starts with an IPv4 address, which has the characters of a phone number.
+fn is_ip(text: &str) -> bool {
+    text.split('/')
+        .next()
+        .is_some_and(|host| host.parse::<Ipv4Addr>().is_ok())
 }
 
 fn invite(text: &str) -> Result<FollowTarget, TargetError> {
@@ -183,6 +192,7 @@ mod tests {
             assert_eq!(parse(text).unwrap(), FollowTarget::Name(name, Vec::new()));
         }
         for (text, url) in [
+            ("192.168.1.20", "https://192.168.1.20"),
             ("example.org/", "https://example.org/"),
             ("0xdata.org/@ada.rss", "https://0xdata.org/@ada.rss"),
             ("http://localhost:8080/a", "http://localhost:8080/a"),

@@ -11,7 +11,6 @@ use futures::future::join_all;
 use ourspace_e2ee::{Key, contact::Hasher};
 use ourspace_protocol::{
     account::Account,
-    contact::has_expired,
     seams::{ContactDht, ContactLookup},
     time::{MAX_MILLIS, Millis},
 };
@@ -260,13 +259,10 @@ impl ContactService {
             .map(topics::withdrawal_entry)
             .collect::<Result<_, _>>()?;
         let holders = self.put_all(puts).await;
-        if holders.iter().all(|holders| *holders == 0)
-            && !withdrawals
-                .iter()
-                .any(|one| has_expired(one.issued, (self.clock)()))
-        {
+        if withdrawals.is_empty() {
             return Ok(false);
         }
+        let is_stored = holders.iter().any(|holders| *holders > 0);
         self.blocking(move |home, now| {
             let mut sent = withdrawals.iter().zip(holders);
             home.store().write(|writer| {
@@ -274,7 +270,7 @@ impl ContactService {
             })
         })
         .await?;
-        Ok(true)
+        Ok(is_stored)
     }
 
     /// Looks topics up, and publishes the entries that are missing. Returns whether any node responded.

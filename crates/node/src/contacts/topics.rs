@@ -33,7 +33,7 @@ const DAY: Millis = 24 * 60 * MINUTE;
 /// An entry is published again at this age, or when fewer nodes than this return it.
 const REPUBLISH_AGE: Millis = 10 * DAY;
 const MIN_REPLICAS: usize = 5;
-/// The delay after a lookup or a put that no node has answered.
+/// The delay after a lookup that no node has answered.
 const RETRY_DELAY: Millis = 10_000;
 /// The delay after an entry could not be signed, or was stored nowhere.
 const PUBLISH_RETRY_DELAY: Millis = 5 * MINUTE;
@@ -175,10 +175,13 @@ pub(super) fn withdrawal_sent(
     };
     if current.issued == sent.issued {
         current.held |= holders > 0;
+        let age = now.saturating_sub(sent.issued);
+        // One that is refused goes to the back of the queue, so that it cannot hold up the others.
         current.due = now
-            + match holders {
-                0 => RETRY_DELAY,
-                _ => now.saturating_sub(sent.issued).max(10 * MINUTE),
+            + if holders == 0 {
+                (age / 10).min(MINUTE)
+            } else {
+                age.max(10 * MINUTE)
             };
     }
     if !has_expired(current.issued, current.due.max(now)) {
