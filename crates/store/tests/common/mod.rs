@@ -87,7 +87,8 @@ pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
     let conn = rusqlite::Connection::open(home.join("store.db")).unwrap();
     let migrations = concat!(
         include_str!("../../migrations/0014_friends.sql"),
-        include_str!("../../migrations/0015_messages.sql")
+        include_str!("../../migrations/0015_messages.sql"),
+        include_str!("../../migrations/0016_address_book.sql")
     );
     for rest in migrations.split("CREATE TABLE ").skip(1) {
         let table = rest.split(' ').next().unwrap();
