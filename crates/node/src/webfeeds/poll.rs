@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use ourspace_protocol::{
     account::Account,
+    onion::Onion,
     seams::{Web, WebAnswer, WebAsk},
     time::Millis,
 };
@@ -177,7 +178,10 @@ impl Outcome {
             Self::Failed { why, wait } => {
                 let failures = old.failures.saturating_add(1);
                 WebFeed {
-                    next: schedule::after_failure(whose, failures, wait),
+                    next: match Onion::of_url(&old.at) {
+                        Ok(Some(_)) => schedule::after_onion_failure(whose, failures, wait),
+                        _ => schedule::after_failure(whose, failures, wait),
+                    },
                     failures,
                     error: Some(why.chars().take(500).collect()),
                     ..old

@@ -13,6 +13,9 @@ const LONGEST: Duration = Duration::from_secs(24 * 3600);
 /// The longest time that a feed is left alone that fails.
 const GIVEN_UP: Duration = Duration::from_secs(3 * 24 * 3600);
 
+/// The first retries of an onion service, whose circuits often fail once.
+const ONION_RETRIES: [u64; 3] = [5, 15, 60];
+
 /// When a feed that answered is fetched again: when it says that it may have changed (its
 /// `ttl`, and for how long its host says that the answer holds; the longer one), within
 /// limits.
@@ -35,6 +38,23 @@ pub(super) fn after_failure(
     let doubled = SHORTEST.saturating_mul(1 << failures.saturating_sub(1).min(12));
     let wait = doubled.max(options.unwrap_or_default()).min(GIVEN_UP);
     now.saturating_add(apart(account, wait))
+}
+
+/// Like [`after_failure`], for a feed on an onion service.
+pub(super) fn after_onion_failure(
+    whose: (Account, Millis),
+    failures: u32,
+    wait: Option<Duration>,
+) -> Millis {
+    match ONION_RETRIES.get(failures.saturating_sub(1) as usize) {
+        Some(seconds) => {
+            let wait = Duration::from_secs(*seconds)
+                .max(wait.unwrap_or_default())
+                .min(GIVEN_UP);
+            whose.1.saturating_add(apart(whose.0, wait))
+        }
+        None => after_failure(whose, failures - ONION_RETRIES.len() as u32, wait),
+    }
 }
 
 /// Up to a tenth later, each feed in its own way: so that they are not all fetched at once.
@@ -72,6 +92,17 @@ mod tests {
         assert_eq!(after(1, minutes(600)), 600);
         assert_eq!(after(u32::MAX, minutes(1)), 3 * 24 * 60);
         assert_eq!(after(1, Some(Duration::MAX)), 3 * 24 * 60);
+    }
+
+    #[test]
+    fn an_onion_service_is_retried_quickly_at_first() {
+        let after =
+            |failures, wait| after_onion_failure((Account([0; 20]), 0), failures, wait) / 1_000;
+        assert_eq!(
+            [1, 2, 3, 4, 5].map(|n| after(n, None)),
+            [5, 15, 60, 900, 1_800]
+        );
+        assert_eq!(after(1, minutes(2)), 120);
     }
 
     #[test]

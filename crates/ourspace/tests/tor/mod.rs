@@ -74,7 +74,16 @@ pub(crate) fn link(node: &Node) -> String {
 
 /// Waits until a node shows a post.
 pub(crate) fn arrives(at: &Node, author: &str, post: &str) {
-    soon(post, || at.texts(author).iter().any(|text| text == post));
+    let mut last = String::new();
+    soon(post, || {
+        // A failure then shows the node's errors.
+        let follows = at.place.run(&["follows"]).ok().to_owned();
+        if follows != last {
+            eprintln!("{follows}");
+            last = follows;
+        }
+        at.texts(author).iter().any(|text| text == post)
+    });
 }
 
 /// The locations in the newest record of the node's own account.
