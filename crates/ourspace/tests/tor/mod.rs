@@ -73,6 +73,7 @@ pub(crate) fn link(node: &Node) -> String {
 }
 
 /// Waits until a node shows a post.
+#[expect(clippy::print_stderr, reason = "shown when the test fails")]
 pub(crate) fn arrives(at: &Node, author: &str, post: &str) {
     let mut last = String::new();
     soon(post, || {
