@@ -6,6 +6,7 @@ use std::{
     net::TcpStream,
     process::Command,
     thread,
+    time::Duration,
 };
 
 use ourspace_testkit::lab::{Host, TorNetwork};
@@ -129,4 +130,19 @@ fn a_wrong_clock_is_named_and_a_bridge_passes_a_block() {
             .contains("clock seems to be wrong")
     );
     assert_eq!(host(&late.place).leaked().unwrap(), 0);
+}
+
+#[test]
+fn a_service_that_dies_during_the_rendezvous_is_reached_after_its_restart() {
+    let network = TorNetwork::start().unwrap();
+    let [ada, bea] = [(); 2].map(|()| Node::of(tor_only(&network)));
+    ada.post(&["Hello"]);
+    online(&ada);
+    online(&bea);
+    // The introduction points of a frozen service still acknowledge introductions.
+    ada.signal_helper("-STOP");
+    bea.place.run(&["follow", &link(&ada)]).ok();
+    thread::sleep(Duration::from_secs(5));
+    ada.signal_helper("-KILL");
+    arrives(&bea, &ada.account, "Hello");
 }
