@@ -1,9 +1,9 @@
-//! The door for video and sound: finds the format, hands the file to its room.
+//! Detects the format of a video or sound and passes it to the module for that format.
 
 use std::io::{Read, Seek, Write};
 
 use crate::{
-    Clean, Kind, MediaError, Type, mp4, sniff, sound,
+    Clean, Kind, MediaError, Stream, Type, mp4, sniff, sound,
     source::{Sink, Source},
     webm,
 };
@@ -19,6 +19,14 @@ use crate::{
 /// [`MediaError`] says what is not taken (pictures among it), damaged or cut off. `out` may
 /// then hold a beginning: the caller throws it away.
 pub fn clean<R: Read + Seek, W: Write>(input: R, out: &mut W) -> Result<Clean, MediaError> {
+    clean_stream(input, out).map(|stream| stream.clean)
+}
+
+/// Like [`clean()`], and also says whether browsers will play the copy.
+///
+/// # Errors
+/// As [`clean()`].
+pub fn clean_stream<R: Read + Seek, W: Write>(input: R, out: &mut W) -> Result<Stream, MediaError> {
     let mut source = Source::new(input, "file")?;
     let media = sniff(&source.head(0, 8192)?)?;
     if media.kind == Kind::Picture {
@@ -35,6 +43,9 @@ pub fn clean<R: Read + Seek, W: Write>(input: R, out: &mut W) -> Result<Clean, M
         source.name("WebM file");
         webm::clean(&mut source, &mut sink)
     } else {
-        sound::clean(&mut source, &mut sink, media)
+        Ok(Stream {
+            clean: sound::clean(&mut source, &mut sink, media)?,
+            unplayable: None,
+        })
     }
 }

@@ -15,7 +15,9 @@
 //! can cause an allocation beyond the stated limits, and only one image is decoded at a time.
 
 mod clean;
+mod codec;
 mod error;
+mod heif;
 mod limits;
 mod mp4;
 mod picture;
@@ -29,11 +31,16 @@ mod types;
 mod webm;
 
 pub use crate::{
-    clean::clean,
+    clean::{clean, clean_stream},
+    codec::{H264_IN_WEBM, codec_names},
     error::MediaError,
+    heif::Heif,
     limits::{PICTURE_BYTES, PICTURE_PIXELS},
-    picture::{avatar, picture, preview, read_code, without_metadata},
+    picture::{
+        avatar, banner, dimensions, picture, podcast_cover, preview, read_code, remote_picture,
+        without_metadata,
+    },
     qr::Qr,
     sniff::sniff,
-    types::{Clean, Encoded, Kind, Picture, Type},
+    types::{Clean, Encoded, Kind, Picture, Stream, Type},
 };

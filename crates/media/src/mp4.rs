@@ -20,7 +20,7 @@ use std::io::{Read, Seek, Write};
 
 use self::{fragments::Fragment, layout::Layout, movie::Movie};
 use crate::{
-    Clean, MediaError, Type,
+    Clean, MediaError, Stream, Type,
     source::{Sink, Source, be32, be64},
 };
 
@@ -39,7 +39,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
     source: &mut Source<R>,
     out: &mut Sink<'_, W>,
     media: Type,
-) -> Result<Clean, MediaError> {
+) -> Result<Stream, MediaError> {
     let Found {
         brands,
         index,
@@ -82,18 +82,28 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
     for run in layout.runs() {
         source.copy(run.start, run.end - run.start, out)?;
     }
+    Ok(describe(&movie, media, out.written()))
+}
+
+fn describe(movie: &Movie<'_>, media: Type, size: u64) -> Stream {
     let pixels = movie.pixels();
-    Ok(Clean {
+    let first = |picture: bool| {
+        let mut tracks = movie.tracks.iter();
+        tracks.find(|track| track.picture == picture)?.unplayable()
+    };
+    let clean = Clean {
         media: match pixels {
             None => Type::M4A,
             Some(_) if media == Type::M4A => Type::MP4,
             Some(_) => media,
         },
-        size: out.written(),
+        size,
         duration: movie.duration(),
         pixels,
         title: movie.title.clone(),
-    })
+    };
+    let unplayable = first(true).or_else(|| first(false));
+    Stream { clean, unplayable }
 }
 
 /// Writes the header of `mdat`, in as many bytes as were counted for it.

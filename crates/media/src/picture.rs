@@ -25,9 +25,19 @@ use crate::{
 const WIDE: u32 = 1600;
 /// Longest side of the small variant and side of an avatar, in pixels.
 const SMALL: u32 = 480;
+/// The side of a podcast's cover, in pixels.
+const COVER: u32 = 1400;
 /// Memory that one picture may take while it is decoded, its file included, in bytes.
-/// Resizing and encoding come on top; together they stay below 400 MB.
-const MEMORY: u64 = 330_000_000;
+/// Resizing and encoding come on top; together they stay below 1 GB.
+const MEMORY: u64 = 830_000_000;
+/// The same for a picture that the user did not choose.
+const REMOTE_MEMORY: u64 = 330_000_000;
+/// A picture whose sides differ by more than this, in tenths, is long: a scrolling screenshot or
+/// a panorama. It is scaled by its shorter side, so that text stays readable.
+const LONG_RATIO: u64 = 25;
+const LONG_WIDTH: u64 = 1080;
+/// The longest side that WebP allows.
+const WEBP_SIDE: u64 = 16_383;
 
 /// Decoders need most of the memory that a node uses, so only one runs at a time.
 static DECODER: Mutex<()> = Mutex::new(());
@@ -37,8 +47,7 @@ static DECODER: Mutex<()> = Mutex::new(());
 /// `bytes` is a JPEG, PNG, GIF or WebP of at most [`PICTURE_BYTES`] and [`PICTURE_PIXELS`].
 /// Variants are upright (EXIF orientation applied), converted to sRGB, lossy WebP with
 /// alpha, without any metadata. An animation stays one in `wide` as long as it is small
-/// enough, else its first frame is shown; `small` is always still. A banner is a picture
-/// too: `wide` is what a profile shows.
+/// enough, else its first frame is shown; `small` is always still.
 ///
 /// With `keep_original`, the file's own coded pixels are kept as well, without metadata but
 /// for the orientation and an anonymous colour profile.
@@ -46,9 +55,45 @@ static DECODER: Mutex<()> = Mutex::new(());
 /// # Errors
 /// [`MediaError`] names what is not taken, damaged, cut off or too large.
 pub fn picture(bytes: &[u8], keep_original: bool) -> Result<Picture, MediaError> {
+    variants(bytes, keep_original, MEMORY, longest_side)
+}
+
+/// Like [`picture`], for the top of a profile: never wider than 1600 px.
+///
+/// # Errors
+/// As [`picture`].
+pub fn banner(bytes: &[u8]) -> Result<Picture, MediaError> {
+    variants(bytes, false, MEMORY, |_| WIDE)
+}
+
+/// Like [`banner`], with less memory, for a picture from a web host.
+///
+/// # Errors
+/// As [`picture`].
+pub fn remote_picture(bytes: &[u8]) -> Result<Picture, MediaError> {
+    variants(bytes, false, REMOTE_MEMORY, |_| WIDE)
+}
+
+fn longest_side(file: &Stripped) -> u32 {
+    let (width, height) = (u64::from(file.width), u64::from(file.height));
+    let (long, short) = (width.max(height), width.min(height));
+    let side = match long * 10 > short * LONG_RATIO {
+        true => (long * short.min(LONG_WIDTH) / short).min(WEBP_SIDE),
+        false => 0,
+    };
+    WIDE.max(side as u32)
+}
+
+fn variants(
+    bytes: &[u8],
+    keep_original: bool,
+    memory: u64,
+    side: fn(&Stripped) -> u32,
+) -> Result<Picture, MediaError> {
     let _one_at_a_time = DECODER.lock().unwrap_or_else(PoisonError::into_inner);
-    let stripped = open(bytes)?;
-    let wide = decode::still(&stripped)?.fit(WIDE)?.finish(&stripped)?;
+    let stripped = open_within(bytes, memory)?;
+    let wide = decode::still(&stripped)?.fit(side(&stripped))?;
+    let wide = wide.finish(&stripped)?;
     let small = match wide.width.max(wide.height) > SMALL {
         true => Some(wide.clone().fit(SMALL)?),
         false => None,
@@ -72,6 +117,25 @@ pub fn picture(bytes: &[u8], keep_original: bool) -> Result<Picture, MediaError>
 /// [`MediaError`] if it is not a picture, or is damaged or too large.
 pub fn without_metadata(bytes: &[u8]) -> Result<Vec<u8>, MediaError> {
     open(bytes).map(|stripped| stripped.bytes)
+}
+
+/// The width and height of a picture as it is stored, without decoding it.
+///
+/// # Errors
+/// As [`without_metadata`].
+pub fn dimensions(bytes: &[u8]) -> Result<(u32, u32), MediaError> {
+    open(bytes).map(|stripped| (stripped.width, stripped.height))
+}
+
+/// Makes the cover of a podcast as directories require it: a square JPEG of 1400 px.
+///
+/// # Errors
+/// As [`picture`].
+pub fn podcast_cover(bytes: &[u8]) -> Result<Vec<u8>, MediaError> {
+    let _one_at_a_time = DECODER.lock().unwrap_or_else(PoisonError::into_inner);
+    let stripped = open_within(bytes, REMOTE_MEMORY)?;
+    let square = decode::still(&stripped)?.square(COVER)?.scale(COVER)?;
+    encode::jpeg(&square.finish(&stripped)?)
 }
 
 /// Makes an avatar: the centred square of a picture, at most 480 px, never enlarged.
@@ -133,6 +197,10 @@ pub fn preview(hash: &[u8]) -> Result<Vec<u8>, MediaError> {
 
 /// Everything that can be known without decoding, refused where it must be.
 fn open(bytes: &[u8]) -> Result<Stripped, MediaError> {
+    open_within(bytes, MEMORY)
+}
+
+fn open_within(bytes: &[u8], memory: u64) -> Result<Stripped, MediaError> {
     let size = bytes.len() as u64;
     if size > PICTURE_BYTES {
         return Err(MediaError::TooLarge {
@@ -158,10 +226,10 @@ fn open(bytes: &[u8]) -> Result<Stripped, MediaError> {
         return Err(MediaError::TooManyPixels { width, height });
     }
     let needed = stripped.memory + size + stripped.bytes.len() as u64;
-    if needed > MEMORY {
+    if needed > memory {
         return Err(MediaError::TooMuchMemory {
             needed: needed / 1_000_000,
-            limit: MEMORY / 1_000_000,
+            limit: memory / 1_000_000,
             advice: advice(media),
         });
     }

@@ -6,10 +6,16 @@
 
 use crate::{
     MediaError, Type,
-    sound::{adts, frames::two, id3, mpeg},
+    sound::{
+        adts,
+        frames::{Parse, two},
+        id3, mpeg,
+    },
     source::{be16, be32},
 };
 
+pub(crate) const AVIF: &str = "an AVIF image";
+pub(crate) const HEIC: &str = "a HEIC image";
 const TAKEN: &str = "use JPEG, PNG, GIF or WebP for images; MP4, MOV or WebM for video; or MP3, M4A, AAC, OGG, Opus, FLAC or WAV for audio";
 const EXPORT_JPEG: &str = "export it as JPEG (on a phone: share it as \"most compatible\")";
 const EXPORT_PNG: &str = "export it as PNG, which cannot contain scripts";
@@ -81,8 +87,8 @@ fn ebml(head: &[u8]) -> Result<Type, MediaError> {
         whole.then(|| first.get(at + 3..at + 3 + len)).flatten()
     });
     match doctype.map(|text| text.split(|byte| *byte == 0).next().unwrap_or(text)) {
-        Some(b"webm") => Ok(Type::WEBM),
-        Some(b"matroska") => refuse("a Matroska (MKV) video", EXPORT_MP4),
+        // Chromium records H.264 in Matroska, of which WebM is a subset.
+        Some(b"webm" | b"matroska") => Ok(Type::WEBM),
         _ => refuse("this kind of EBML file", TAKEN),
     }
 }
@@ -128,9 +134,9 @@ fn iso(head: &[u8]) -> Option<Result<Type, MediaError>> {
     let avif = |brand: &[u8]| matches!(brand, b"avif" | b"avis");
     Some(
         if avif(major) || (still(major) && brands.clone().any(avif)) {
-            refuse("an AVIF image", EXPORT_JPEG)
+            refuse(AVIF, EXPORT_JPEG)
         } else if still(major) {
-            refuse("a HEIC image", EXPORT_JPEG)
+            refuse(HEIC, EXPORT_JPEG)
         } else if matches!(major, b"crx ") {
             refuse("a camera raw image", EXPORT_JPEG)
         } else if major == b"qt  " {
@@ -187,6 +193,19 @@ fn frames(bytes: &[u8]) -> Option<Type> {
     } else {
         two(bytes, mpeg::parse).map(|_| Type::MP3)
     }
+}
+
+/// A recorded stream may begin inside a frame. Four headers in a row are no chance.
+fn recording(bytes: &[u8]) -> Option<Type> {
+    let has_frames = |parse: Parse| {
+        let first = parse(bytes)?;
+        (0..4).try_fold(0, |at, _| {
+            let frame = parse(bytes.get(at..)?).filter(|frame| frame.stream == first.stream)?;
+            Some(at + frame.len)
+        })
+    };
+    let aac = has_frames(adts::parse).map(|_| Type::AAC);
+    aac.or_else(|| has_frames(mpeg::parse).map(|_| Type::MP3))
 }
 
 /// Signatures of files that people do try, and what to do with them.
@@ -253,6 +272,9 @@ fn unknown(head: &[u8]) -> Result<Type, MediaError> {
     }
     if head[0] == 0x47 && head.get(188) == Some(&0x47) {
         return refuse("an MPEG video", EXPORT_MP4);
+    }
+    if let Some(found) = (1..head.len()).find_map(|at| recording(&head[at..])) {
+        return Ok(found);
     }
     if be16(head, 0).is_some_and(|word| word & 0xFFE0 == 0xFFE0) {
         return refuse("this audio format", "export it as MP3 (layer III) or M4A");

@@ -42,7 +42,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
     let mut clean = if head.starts_with(b"fLaC") {
         source.name("FLAC file");
         flac::clean(source, out, tag.end)?
-    } else if adts::parse(&head).is_some() {
+    } else if media == Type::AAC || adts::parse(&head).is_some() {
         source.name("AAC file");
         adts::clean(source, out, tag.end)?
     } else {

@@ -66,7 +66,8 @@ pub struct Encoded {
 /// What a picture becomes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Picture {
-    /// Lossy WebP, upright, sRGB, at most 1600 px on its longer side.
+    /// Lossy WebP, upright, sRGB, at most 1600 px on its longer side. A long picture has at most
+    /// 1080 px on its shorter side instead.
     pub wide: Encoded,
     /// The same at 480 px; `None` when `wide` is not larger than that.
     pub small: Option<Encoded>,
@@ -90,4 +91,14 @@ pub struct Clean {
     /// The title that the file carried. It is not in the copy; ask the author before it is
     /// published.
     pub title: Option<String>,
+}
+
+/// A video or sound that was copied, and whether browsers will play it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Stream {
+    /// What is known of the copy.
+    pub clean: Clean,
+    /// The name of a codec in it that some browsers do not play; the video's, if both are such.
+    pub unplayable: Option<&'static str>,
 }

@@ -15,7 +15,7 @@ use self::{
     tracks::{Info, Tracks},
 };
 use crate::{
-    Clean, MediaError, Type,
+    Clean, MediaError, Stream, Type,
     source::{Sink, Source},
 };
 
@@ -51,14 +51,16 @@ struct Copy<'s, 'o, R, W> {
 pub(crate) fn clean<R: Read + Seek, W: Write>(
     source: &mut Source<R>,
     out: &mut Sink<'_, W>,
-) -> Result<Clean, MediaError> {
+) -> Result<Stream, MediaError> {
     let end = source.len();
     let header = Element::read(source, 0, end)?;
     let body = header.known(source)?;
     if header.id != EBML || body > 4096 {
         return Err(source.damaged("it does not begin with an EBML header"));
     }
-    source.copy(0, header.data + body, out)?;
+    let mut start = source.head(0, header.data + body)?;
+    let is_matroska = rename_matroska(&mut start);
+    out.write(&start)?;
     let segment = Element::read(source, header.data + body, end)?;
     if segment.id != SEGMENT {
         return Err(source.damaged("no segment follows its header"));
@@ -80,7 +82,13 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
         info, tracks, last, ..
     } = copy;
     let tracks = tracks.ok_or_else(|| source.cut_off())?;
-    Ok(Clean {
+    if is_matroska && tracks.has_unknown_codec {
+        return Err(MediaError::NotTaken {
+            found: "a Matroska (MKV) file with this codec",
+            advice: "export it as MP4 (H.264) or WebM, which browsers can play",
+        });
+    }
+    let clean = Clean {
         media: if tracks.pixels.is_some() {
             Type::WEBM
         } else {
@@ -90,7 +98,18 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
         duration: info.duration(last),
         pixels: tracks.pixels,
         title: info.title,
-    })
+    };
+    let unplayable = tracks.unplayable;
+    Ok(Stream { clean, unplayable })
+}
+
+/// Changes the document type in a header from Matroska to WebM, if it is that.
+fn rename_matroska(header: &mut [u8]) -> bool {
+    let Some(at) = header.windows(8).position(|name| name == b"matroska") else {
+        return false;
+    };
+    header[at..at + 8].copy_from_slice(b"webm\0\0\0\0");
+    true
 }
 
 impl<R: Read + Seek, W: Write> Copy<'_, '_, R, W> {

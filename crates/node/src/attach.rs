@@ -5,14 +5,19 @@
 //! the file but what it shows or sounds like: that is the work of the media crate. The
 //! files lie in a stage of the store until the item that names them is published.
 
+mod convert;
+mod warning;
+
 use std::{
     fs::{self, File},
-    io::{self, Read, Seek, SeekFrom},
+    io::{self, Read, Seek},
     path::{Path, PathBuf},
 };
 
 use data_encoding::BASE64;
-use ourspace_media::{Clean, Encoded, Kind, MediaError, PICTURE_BYTES, Picture};
+use ourspace_media::{
+    Encoded, H264_IN_WEBM, Heif, Kind, MediaError, PICTURE_BYTES, Picture, Stream,
+};
 use ourspace_protocol::{
     feed::{
         clean,
@@ -23,6 +28,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Stage, StoreError};
 
+pub use self::{convert::decodable, warning::MediaWarning};
 use crate::home::Home;
 
 use ourspace_e2ee::{
@@ -34,6 +40,10 @@ use ourspace_protocol::{carrier, dag::Cid};
 
 /// Bytes by which a file is recognised.
 pub const HEAD: u64 = 8 * 1024;
+
+/// The longest side of a WebP image, and the shorter side below which text is hard to read.
+const WEBP_SIDE: u32 = 16_383;
+const READABLE_SIDE: u32 = 600;
 
 /// A file cannot be attached; nothing is left of it.
 #[derive(Debug, thiserror::Error)]
@@ -110,6 +120,17 @@ pub fn open(path: &Path) -> Result<File, AttachError> {
     File::open(path).map_err(failed)
 }
 
+/// What a file that begins with these [`HEAD`] bytes would be attached as.
+///
+/// # Errors
+/// [`MediaError`] if its format is not supported, or needs a decoder that is not installed.
+pub fn kind(head: &[u8]) -> Result<Kind, MediaError> {
+    match Heif::of(head) {
+        Some(heif) => convert::check(heif).map(|()| Kind::Picture),
+        None => ourspace_media::sniff(head).map(|media| media.kind),
+    }
+}
+
 /// Takes files for one item.
 #[derive(Debug)]
 pub struct Attacher<'h> {
@@ -120,6 +141,8 @@ pub struct Attacher<'h> {
     folder: String,
     /// The keys of the files so far, if they are encrypted.
     keys: Option<FileKeys>,
+    /// The warning about the last file.
+    warning: Option<MediaWarning>,
 }
 
 impl<'h> Attacher<'h> {
@@ -134,6 +157,7 @@ impl<'h> Attacher<'h> {
             scratch: home.path(),
             folder: format!("media/{year:04}/{month:02}"),
             keys: None,
+            warning: None,
         })
     }
 
@@ -169,21 +193,49 @@ impl<'h> Attacher<'h> {
         original: bool,
     ) -> Result<Attachment, AttachError> {
         let alt = description(alt)?;
-        let mut head = Vec::new();
-        input.seek(SeekFrom::Start(0)).map_err(MediaError::Read)?;
-        let mut begin = input.by_ref().take(HEAD);
-        begin.read_to_end(&mut head).map_err(MediaError::Read)?;
-        let media = ourspace_media::sniff(&head)?;
-        input.seek(SeekFrom::Start(0)).map_err(MediaError::Read)?;
-        let mut attachment = match media.kind {
+        self.warning = None;
+        let mut attachment = match kind(&head(&mut input)?)? {
             Kind::Picture => {
-                let picture = ourspace_media::picture(&whole(input)?, original)?;
+                let picture = ourspace_media::picture(&decodable(whole(input)?)?, original)?;
+                let Encoded { width, height, .. } = picture.wide;
+                let is_narrow = width.max(height) == WEBP_SIDE && width.min(height) < READABLE_SIDE;
+                self.warning = (is_narrow && !original).then_some(MediaWarning::Narrow);
                 self.picture(&picture)?
             }
-            Kind::Video | Kind::Audio => self.stream(input)?,
+            Kind::Video | Kind::Audio => {
+                let (copy, stream) = self.playable(input)?;
+                self.warning = stream.unplayable.map(MediaWarning::Codec);
+                self.stream(copy, &stream)?
+            }
         };
         attachment.alt = alt;
         Ok(attachment)
+    }
+
+    /// Like [`add`](Self::add), for a file from a web host: no other program gets to see it.
+    ///
+    /// # Errors
+    /// As [`add`](Self::add).
+    pub fn add_remote(
+        &mut self,
+        mut input: impl Read + Seek,
+        alt: &str,
+    ) -> Result<Attachment, AttachError> {
+        let alt = description(alt)?;
+        let attachment = match ourspace_media::sniff(&head(&mut input)?)?.kind {
+            Kind::Picture => self.picture(&ourspace_media::remote_picture(&whole(input)?)?)?,
+            Kind::Video | Kind::Audio => {
+                let (copy, stream) = self.cleaned(input)?;
+                self.stream(copy, &stream)?
+            }
+        };
+        Ok(Attachment { alt, ..attachment })
+    }
+
+    /// The warning about the file that [`add`](Self::add) took last, if there is one.
+    #[must_use]
+    pub fn warning(&self) -> Option<MediaWarning> {
+        self.warning
     }
 
     /// Takes a picture of a person: cut to a square.
@@ -191,7 +243,7 @@ impl<'h> Attacher<'h> {
     /// # Errors
     /// As [`add`](Self::add); sound and video are refused.
     pub fn add_avatar(&mut self, input: impl Read + Seek) -> Result<Attachment, AttachError> {
-        let picture = ourspace_media::avatar(&whole(input)?)?;
+        let picture = ourspace_media::avatar(&decodable(whole(input)?)?)?;
         self.picture(&picture)
     }
 
@@ -200,7 +252,7 @@ impl<'h> Attacher<'h> {
     /// # Errors
     /// As [`add`](Self::add); sound and video are refused.
     pub fn add_banner(&mut self, input: impl Read + Seek) -> Result<Attachment, AttachError> {
-        let picture = ourspace_media::picture(&whole(input)?, false)?;
+        let picture = ourspace_media::banner(&decodable(whole(input)?)?)?;
         self.picture(&picture)
     }
 
@@ -231,22 +283,35 @@ impl<'h> Attacher<'h> {
         )
     }
 
-    fn stream(&mut self, input: impl Read + Seek) -> Result<Attachment, AttachError> {
-        let failed = |error: io::Error| AttachError::from(MediaError::Write(error));
-        let mut copy = tempfile::tempfile_in(self.scratch).map_err(failed)?;
+    /// A copy without metadata, at its start.
+    fn cleaned(&self, input: impl Read + Seek) -> Result<(File, Stream), MediaError> {
+        let mut copy = tempfile::tempfile_in(self.scratch).map_err(MediaError::Write)?;
         let mut out = io::BufWriter::with_capacity(256 * 1024, &mut copy);
-        let Clean {
-            media,
-            duration,
-            pixels,
-            ..
-        } = ourspace_media::clean(input, &mut out)?;
+        let stream = ourspace_media::clean_stream(input, &mut out)?;
         out.into_inner()
-            .map_err(|error| failed(error.into_error()))?;
-        copy.seek(SeekFrom::Start(0)).map_err(failed)?;
+            .map_err(|error| MediaError::Write(error.into_error()))?;
+        copy.rewind().map_err(MediaError::Write)?;
+        Ok((copy, stream))
+    }
+
+    /// Like [`cleaned`](Self::cleaned), but a browser's H.264 recording becomes an MP4 if it can.
+    fn playable(&self, input: impl Read + Seek) -> Result<(File, Stream), MediaError> {
+        let (mut copy, stream) = self.cleaned(input)?;
+        if stream.unplayable == Some(H264_IN_WEBM) {
+            if let Some(Ok(mp4)) = convert::remux(&copy, self.scratch).map(|mp4| self.cleaned(mp4))
+            {
+                return Ok(mp4);
+            }
+            copy.rewind().map_err(MediaError::Write)?;
+        }
+        Ok((copy, stream))
+    }
+
+    fn stream(&mut self, mut copy: File, stream: &Stream) -> Result<Attachment, AttachError> {
+        let (media, pixels) = (stream.clean.media, stream.clean.pixels);
         let file = self.keep(&mut copy, (media.mime, media.extension), pixels)?;
         let mut attachment = Attachment::new(file, "");
-        attachment.duration = duration.filter(|ms| *ms > 0);
+        attachment.duration = stream.clean.duration.filter(|ms| *ms > 0);
         Ok(attachment)
     }
 
@@ -308,6 +373,16 @@ fn description(alt: &str) -> Result<String, AttachError> {
         return Err(AttachError::Alt(alt.len()));
     }
     Ok(alt)
+}
+
+/// The first [`HEAD`] bytes. The input is left at its start.
+fn head(input: &mut (impl Read + Seek)) -> Result<Vec<u8>, MediaError> {
+    let mut head = Vec::new();
+    input.rewind().map_err(MediaError::Read)?;
+    let read = input.by_ref().take(HEAD).read_to_end(&mut head);
+    read.and_then(|_| input.rewind())
+        .map_err(MediaError::Read)?;
+    Ok(head)
 }
 
 /// All of a picture; one byte more than is taken where it is larger, so that it is refused.

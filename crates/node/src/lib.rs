@@ -24,6 +24,7 @@ pub mod account;
 pub mod addresses;
 pub mod api;
 pub mod attach;
+mod autolink;
 pub mod backup;
 pub mod chains;
 mod compat;

@@ -64,6 +64,7 @@ pub use store::Store;
 pub use tables::{
     carriers::CarrierState,
     feed::Feed,
+    fold::fold,
     listing::{Branch, Place},
     search::{Found, Hit, Search, SearchCursor},
 };

@@ -82,6 +82,51 @@ fn words_are_found_whatever_their_case_and_accents() {
 }
 
 #[test]
+fn words_are_found_in_every_script() {
+    let cases = [
+        (
+            "周末我们在图书馆看书",
+            &["图书馆", "周末", "书", "看书"][..],
+            &["图馆", "书图", "馆图书"][..],
+        ),
+        (
+            "新しいＭａｃでｶﾞｲﾄﾞを読む",
+            &["mac", "ガイド", "macで", "読む"],
+            &["カイト"],
+        ),
+        ("ฉันชอบดื่มน้ำชา", &["น้ำชา", "ชอบ"], &["นำชา"]),
+        ("부산에서는 비가", &["부산", "비"], &["부비"]),
+        (
+            "قَرَأْتُ الْكِتَابَ فِي الـمكتبة",
+            &["الكتاب", "كتاب", "قرات", "مكتبه"],
+            &["كتب "],
+        ),
+        ("שָׁלוֹם עוֹלָם", &["שלום", "עולם"], &["שלם"]),
+        ("İSTANBUL'da ILIK", &["istanbul", "ılık"], &[]),
+        (
+            "Große Łódź Œuvre™",
+            &["grosse", "GROẞE", "lodz", "oeuvre "],
+            &[],
+        ),
+        ("ΟΔΌΣ Ёлка", &["οδος", "елка"], &[]),
+        ("किताब पढ़ो", &["किताब", "किता"], &["कुतुब"]),
+    ];
+    let (_home, store) = store(&cases.map(|(text, ..)| text));
+    for (text, found, missed) in cases {
+        for query in found {
+            assert_eq!(find(&store, query), [text], "{query}");
+        }
+        for query in missed {
+            assert_eq!(find(&store, query), [""; 0], "{query}");
+        }
+    }
+    // Removing a post tokenizes it again.
+    let blank = (0..10).map(|n| Item::new(id(n), 1_700_000_000_000, "gone"));
+    put(&store, US, &blank.collect::<Vec<_>>());
+    assert_eq!(find(&store, "图书馆"), [""; 0]);
+}
+
+#[test]
 fn the_last_word_may_be_unfinished() {
     let (_home, store) = store(&["internet", "international", "in the net", "intern"]);
     assert_eq!(
@@ -251,7 +296,7 @@ fn an_older_index_is_made_anew() {
             .unwrap()
             .setting::<i64>("store.search")
             .unwrap(),
-        Some(1)
+        Some(2)
     );
 }
 

@@ -34,6 +34,7 @@ mod kdf;
 pub mod key;
 pub mod keystore;
 pub mod mnemonic;
+pub mod pasted;
 mod random;
 pub mod successor;
 

@@ -73,6 +73,31 @@ pub enum MnemonicError {
     Random(#[from] RandomError),
 }
 
+/// The words of a phrase, without numbers and punctuation. If all are numbered, as in a table that
+/// is read by columns, the numbers give their order.
+pub(crate) fn words(text: &str) -> Vec<&str> {
+    let (mut words, mut number) = (Vec::new(), None);
+    for piece in text.split(|c: char| !c.is_alphanumeric()) {
+        let word = piece.trim_start_matches(|c: char| c.is_ascii_digit());
+        if let Ok(value) = piece[..piece.len() - word.len()].parse::<usize>() {
+            number = Some(value);
+        }
+        if !word.is_empty() {
+            words.push((number.take(), word));
+        }
+    }
+    let mut sorted = words.clone();
+    sorted.sort_by_key(|(number, _)| *number);
+    if sorted
+        .iter()
+        .zip(1..)
+        .all(|((number, _), at)| *number == Some(at))
+    {
+        words = sorted;
+    }
+    words.into_iter().map(|(_, word)| word).collect()
+}
+
 fn hint(suggestion: Option<&str>) -> String {
     suggestion.map_or_else(String::new, |word| format!(" (did you mean \"{word}\"?)"))
 }
@@ -93,18 +118,19 @@ impl Mnemonic {
         })
     }
 
-    /// Reads a list: words in any case, between any white space, 12, 15, 18, 21 or 24 of
-    /// them.
+    /// Reads a list: words in any case, with or without numbers and punctuation, 12, 15, 18, 21
+    /// or 24 of them.
     ///
     /// # Errors
     /// [`MnemonicError`], which says what is wrong where.
     pub fn parse(text: &str) -> Result<Self, MnemonicError> {
-        let found = text.split_whitespace().count();
+        let words = words(text);
+        let found = words.len();
         if !matches!(found, 12 | 15 | 18 | 21 | 24) {
             return Err(MnemonicError::Count { found });
         }
         let mut bits = Bits::new();
-        for (at, word) in text.split_whitespace().enumerate() {
+        for (at, word) in words.into_iter().enumerate() {
             let word = Zeroizing::new(word.to_lowercase());
             let index = English::get_all()
                 .binary_search(&word.as_str())

@@ -116,8 +116,10 @@ async function sent(one) {
   const answer = one.at && (await fetch(one.at, { method: "HEAD" }));
   return answer?.ok ? Number(answer.headers.get("Upload-Offset")) : undefined;
 }
-const refused = async (answer) =>
-  new Error(answer.status === 415 ? composer.dataset.kind : (await answer.json()).detail);
+async function refused(answer) {
+  const { detail } = await answer.json();
+  return new Error(answer.status === 415 ? `${composer.dataset.kind} (${detail})` : detail);
+}
 async function create(size) {
   const answer = await fetch("/api/v1/uploads", { method: "POST", headers: { "Upload-Length": size } });
   if (!answer.ok) throw await refused(answer);
@@ -204,6 +206,7 @@ async function choose(chosen) {
   let first;
   for (const file of chosen) {
     const one = { draft, file };
+    if (/hei[cf]|avif/i.test(file.type + file.name)) one.file = await (await import("./photo.js")).decodable(file);
     one.number = await kept((files) => files.add(one));
     if (one.number === undefined) delete one.number;
     const alt = show(one);

@@ -311,7 +311,7 @@ moving-out = Beiträge exportieren
 moving-out-text = Alle deine Beiträge in einer ZIP-Datei, mit Webseiten zum Ansehen oder Hosten und Web-Feeds für Feedreader.
 moving-pack = Exportieren
 moving-in = Beiträge importieren
-moving-in-text = Importiere ein Mastodon-Archiv, einen Web-Feed (RSS, Atom, JSON) oder einen OurSpace-Export. Duplikate werden übersprungen.
+moving-in-text = Importiere ein Mastodon-Archiv, einen Web-Feed (RSS, Atom, JSON), einen OurSpace-Export oder deine Abos (OPML). Duplikate werden übersprungen.
 moving-profile = Auch Anzeigename, Profilbild und „Über mich“ importieren
 moving-taken = { $n ->
     [one] 1 Beitrag importiert.
@@ -321,6 +321,7 @@ moving-updated = { $n ->
     [one] 1 Beitrag aktualisiert.
    *[other] { $n } Beiträge aktualisiert.
 }
+moving-followed = Still abonnierte Feeds: { $n }.
 moving-nothing = Wähle eine Datei zum Importieren.
 backup = Backup
 backup-password = Kontopasswort
@@ -364,6 +365,8 @@ write-nothing = Dein Beitrag ist leer. Schreib etwas oder füge Medien hinzu.
 write-quote = Kommentar hinzufügen
 file-kind = Dieses Dateiformat wird nicht unterstützt. Wandle die Datei in ein gängiges Format wie JPEG, MP3 oder MP4 um.
 file-damaged = Diese Datei ist beschädigt. Exportiere sie erneut aus der App, mit der sie erstellt wurde.
+file-codec = Manche Browser können diese Datei nicht abspielen. Um alle zu erreichen, exportiere sie als MP4 mit H.264-Video und AAC-Ton.
+file-narrow = Dieses Bild ist so lang, dass es verkleinert wurde und sein Text womöglich unlesbar ist. Teile es in mehrere Bilder auf.
 file-large = Diese Datei ist zu groß. Verkleinere sie und versuche es erneut.
 password-wrong = Falsches Passwort. Versuche es erneut.
 device-code-wrong = Dieser Kopplungscode ist ungültig oder unvollständig. Kopiere oder scanne ihn erneut.

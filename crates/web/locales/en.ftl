@@ -311,7 +311,7 @@ moving-out = Export your posts
 moving-out-text = Get all your posts in one ZIP file, with web pages to browse or host and web feeds for feed readers.
 moving-pack = Export
 moving-in = Import posts
-moving-in-text = Import a Mastodon archive, a web feed (RSS, Atom, JSON) or an OurSpace export. Duplicates are skipped.
+moving-in-text = Import a Mastodon archive, a web feed (RSS, Atom, JSON), an OurSpace export or your subscriptions (OPML). Duplicates are skipped.
 moving-profile = Also import display name, profile image and bio
 moving-taken = { $n ->
     [one] Imported 1 post.
@@ -321,6 +321,7 @@ moving-updated = { $n ->
     [one] Updated 1 post.
    *[other] Updated { $n } posts.
 }
+moving-followed = Feeds followed quietly: { $n }.
 moving-nothing = Choose a file to import.
 backup = Backup
 backup-password = Account password
@@ -364,6 +365,8 @@ write-nothing = Your post is empty. Write something or add media.
 write-quote = Add a comment
 file-kind = This file format is not supported. Convert it to a common format such as JPEG, MP3 or MP4.
 file-damaged = This file is damaged. Export it again from the app that created it.
+file-codec = Some browsers cannot play this file. To reach everyone, export it as MP4 with H.264 video and AAC audio.
+file-narrow = This image is so long that it was scaled down, and its text may be unreadable. Split it into several images.
 file-large = This file is too large. Reduce its size and try again.
 password-wrong = Incorrect password. Try again.
 device-code-wrong = This link code is invalid or incomplete. Copy or scan it again.

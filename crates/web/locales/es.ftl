@@ -311,7 +311,7 @@ moving-out = Exportar tus publicaciones
 moving-out-text = Todas tus publicaciones en un archivo ZIP, con páginas web para ver o alojar y feeds web para lectores de feeds.
 moving-pack = Exportar
 moving-in = Importar publicaciones
-moving-in-text = Importa un archivo de Mastodon, un feed web (RSS, Atom, JSON) o una exportación de OurSpace. Los duplicados se omiten.
+moving-in-text = Importa un archivo de Mastodon, un feed web (RSS, Atom, JSON), una exportación de OurSpace o tus suscripciones (OPML). Los duplicados se omiten.
 moving-profile = Importar también el nombre, la imagen de perfil y la biografía
 moving-taken = { $n ->
     [one] Se ha importado 1 publicación.
@@ -321,6 +321,7 @@ moving-updated = { $n ->
     [one] Se ha actualizado 1 publicación.
    *[other] Se han actualizado { $n } publicaciones.
 }
+moving-followed = Feeds seguidos en silencio: { $n }.
 moving-nothing = Elige un archivo para importar.
 backup = Copia de seguridad
 backup-password = Contraseña de la cuenta
@@ -364,6 +365,8 @@ write-nothing = Tu publicación está vacía. Escribe algo o añade multimedia.
 write-quote = Añade un comentario
 file-kind = Este formato de archivo no es compatible. Conviértelo a un formato habitual, como JPEG, MP3 o MP4.
 file-damaged = Este archivo está dañado. Vuelve a exportarlo desde la aplicación que lo creó.
+file-codec = Algunos navegadores no pueden reproducir este archivo. Para llegar a todos, expórtalo como MP4 con vídeo H.264 y audio AAC.
+file-narrow = Esta imagen es tan larga que se ha reducido y puede que su texto no se lea. Divídela en varias imágenes.
 file-large = Este archivo es demasiado grande. Reduce su tamaño e inténtalo de nuevo.
 password-wrong = Contraseña incorrecta. Inténtalo de nuevo.
 device-code-wrong = Este código de vinculación no es válido o está incompleto. Cópialo o escanéalo de nuevo.

@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use ourspace_node::import::Report;
+use ourspace_node::api::Imported;
 
 /// The progress of the running import or export, or the result of the last one.
 #[derive(Debug, Default)]
@@ -22,7 +22,7 @@ pub(crate) enum State {
     },
     /// The site, packed.
     Packed(Arc<File>),
-    Taken(Report),
+    Taken(Imported),
     Failed(String),
 }
 

@@ -10,15 +10,10 @@ use crate::run;
 
 /// Packages that hide behind one crate of ours (or a few), and who may name them.
 const OWNERS: &[(&[&str], &[&str])] = &[
+    (&["comrak", "entities"], &["ourspace-protocol"]),
     (
-        &[
-            "comrak",
-            "caseless",
-            "entities",
-            "finl_unicode",
-            "unicode-normalization",
-        ],
-        &["ourspace-protocol"],
+        &["caseless", "finl_unicode", "unicode-normalization"],
+        &["ourspace-protocol", "ourspace-store"],
     ),
     (&["hpke", "hkdf", "chacha20", "argon2"], &["ourspace-e2ee"]),
     (&["rusqlite", "zstd"], &["ourspace-store"]),

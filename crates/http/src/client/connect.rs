@@ -1,12 +1,16 @@
 //! A connection: dialled, perhaps under TLS, ready to be asked.
 
-use std::{io, sync::Arc};
+use std::{
+    io,
+    sync::{Arc, LazyLock, OnceLock},
+};
 
 use http_body_util::Full;
 use hyper::{
     Request, Response,
     body::{Bytes, Incoming},
     client::conn::http1::{self, SendRequest},
+    header::PROXY_AUTHORIZATION,
 };
 use hyper_util::rt::TokioIo;
 use ourspace_protocol::seams::{Dial, Net};
@@ -23,13 +27,20 @@ use tokio_rustls::{
 };
 use tokio_util::compat::FuturesAsyncReadCompatExt as _;
 
-use super::origin::Origin;
+use super::{
+    origin::Origin,
+    proxy::{Proxies, Proxy},
+};
 use crate::error::HttpError;
 
 /// Headers of an answer.
 const HEADERS: usize = 100;
 /// Bytes of an answer's line and headers, and of what is read ahead of a body.
 const BUFFER: usize = 64 * 1024;
+
+/// The operating system's trust anchors, which include an organisation's own.
+static SYSTEM_ROOTS: LazyLock<Vec<CertificateDer<'static>>> =
+    LazyLock::new(|| rustls_native_certs::load_native_certs().certs);
 
 /// A request as it is sent.
 pub(super) type Question = Request<Full<Bytes>>;
@@ -38,13 +49,27 @@ pub(super) type Question = Request<Full<Bytes>>;
 /// whatever the other side does.
 #[derive(Debug)]
 pub(super) struct Connection {
+    /// For plain HTTP, the proxy that forwards each request.
+    forwarder: Option<(Proxy, String)>,
     sender: SendRequest<Full<Bytes>>,
     task: JoinHandle<()>,
 }
 
 impl Connection {
     /// Asks. The body that comes is read through this connection, so it has to be kept.
-    pub(super) async fn ask(&mut self, question: Question) -> hyper::Result<Response<Incoming>> {
+    pub(super) async fn ask(
+        &mut self,
+        mut question: Question,
+    ) -> hyper::Result<Response<Incoming>> {
+        if let Some((proxy, authority)) = &self.forwarder {
+            if let Ok(uri) = format!("http://{authority}{}", question.uri()).parse() {
+                *question.uri_mut() = uri;
+            }
+            let login = proxy.authorization.clone();
+            question
+                .headers_mut()
+                .extend(login.map(|login| (PROXY_AUTHORIZATION, login)));
+        }
         self.sender.ready().await?;
         self.sender.send_request(question).await
     }
@@ -65,7 +90,10 @@ impl Drop for Connection {
 #[derive(Clone)]
 pub(super) struct Connector {
     net: Arc<dyn Net>,
-    tls: TlsConnector,
+    pub(super) proxies: Option<Proxies>,
+    roots: RootCertStore,
+    /// Built for the first TLS connection, because reading the system's certificates takes time.
+    tls: Arc<OnceLock<TlsConnector>>,
 }
 
 impl std::fmt::Debug for Connector {
@@ -75,8 +103,7 @@ impl std::fmt::Debug for Connector {
 }
 
 impl Connector {
-    /// Believes certificates of the authorities that Mozilla's programs believe, and of
-    /// `more`.
+    /// Trusts Mozilla's authorities, the system's, and `more`.
     pub(super) fn new(net: Arc<dyn Net>, more: &[CertificateDer<'_>]) -> io::Result<Self> {
         let mut roots = RootCertStore {
             roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
@@ -85,6 +112,20 @@ impl Connector {
             let added = roots.add(certificate.clone().into_owned());
             added.map_err(io::Error::other)?;
         }
+        Ok(Self {
+            net,
+            proxies: None,
+            roots,
+            tls: Arc::default(),
+        })
+    }
+
+    fn tls(&self) -> io::Result<&TlsConnector> {
+        if let Some(tls) = self.tls.get() {
+            return Ok(tls);
+        }
+        let mut roots = self.roots.clone();
+        roots.add_parsable_certificates(SYSTEM_ROOTS.iter().cloned());
         let provider = Arc::new(crypto::ring::default_provider());
         let mut config = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
@@ -92,10 +133,7 @@ impl Connector {
             .with_root_certificates(roots)
             .with_no_client_auth();
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
-        Ok(Self {
-            net,
-            tls: TlsConnector::from(Arc::new(config)),
-        })
+        Ok(self.tls.get_or_init(|| Arc::new(config).into()))
     }
 
     /// Connects.
@@ -108,18 +146,30 @@ impl Connector {
                 source,
             },
         };
+        let proxy = self.proxies.as_ref().map(|all| all.for_origin(to));
+        let proxy = proxy.transpose().map_err(failed)?.flatten();
         let dial = Dial {
-            host,
-            port: to.port,
-            private: to.private,
+            host: proxy.as_ref().map_or(host, |proxy| &proxy.host),
+            port: proxy.as_ref().map_or(to.port, |proxy| proxy.port),
+            private: to.private || proxy.is_some(),
         };
-        let stream = self.net.dial(dial).await.map_err(failed)?.compat();
+        let dialled = self.net.dial(dial).await.map_err(|error| match &proxy {
+            Some(proxy) => io::Error::other(format!("the proxy {}: {error}", proxy.host)),
+            None => error,
+        });
+        let mut stream = dialled.map_err(failed)?.compat();
         if !to.secure {
-            return greet(to, stream).await;
+            let mut connection = greet(to, stream).await?;
+            connection.forwarder = proxy.map(|proxy| (proxy, to.authority()));
+            return Ok(connection);
+        }
+        if let Some(proxy) = proxy {
+            proxy.tunnel(&mut stream, to).await.map_err(failed)?;
         }
         let name = ServerName::try_from(host.to_owned());
         let name = name.map_err(|error| failed(io::Error::other(error)))?;
-        let stream = self.tls.connect(name, stream).await.map_err(failed)?;
+        let tls = self.tls().map_err(failed)?;
+        let stream = tls.connect(name, stream).await.map_err(failed)?;
         greet(to, stream).await
     }
 }
@@ -151,5 +201,9 @@ where
             tracing::trace!(%error, "connection to a web host closed");
         }
     });
-    Ok(Connection { sender, task })
+    Ok(Connection {
+        forwarder: None,
+        sender,
+        task,
+    })
 }

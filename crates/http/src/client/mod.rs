@@ -10,8 +10,10 @@ mod body;
 mod connect;
 mod decode;
 mod head;
+mod login;
 mod origin;
 mod pool;
+mod proxy;
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -31,6 +33,7 @@ pub use self::{
     body::Body,
     connect::certificates,
     head::Head,
+    proxy::Proxies,
 };
 use self::{
     connect::{Connector, Question},
@@ -96,13 +99,21 @@ impl Client {
         Self { tor_only, ..self }
     }
 
-    /// Asks (GET). Any status is an answer, but for the redirects that were followed.
+    /// Connects through proxies.
+    #[must_use]
+    pub fn with_proxies(mut self, proxies: Option<Proxies>) -> Self {
+        self.connector.proxies = proxies;
+        self
+    }
+
+    /// Asks (GET). Any status is an answer, but for the redirects that were followed. A user name
+    /// and password in the URL are sent to its origin alone.
     ///
     /// # Errors
     /// [`HttpError`] when there was no answer, or when it may not be followed to where it
     /// leads.
     pub async fn get(&self, ask: Ask<'_>) -> Result<Answer, HttpError> {
-        let mut url = ask.url.clone();
+        let mut url = login::without_login(ask.url);
         url.set_fragment(None);
         let mut moved = None;
         let mut for_ever = true;
@@ -121,7 +132,7 @@ impl Client {
                     why,
                 })?;
                 for_ever &= matches!(status, 301 | 308);
-                moved = for_ever.then(|| url.clone());
+                moved = for_ever.then(|| login::with_login(ask.url, &url));
                 continue;
             }
             let mut answer = self.answer(response, lease, url, &ask.limits)?;
@@ -256,6 +267,9 @@ fn question(
         }
         None => request.header(header::ACCEPT_ENCODING, "gzip, deflate"),
     };
+    if let Some(login) = login::authorization(ask.url, url) {
+        request = request.header(header::AUTHORIZATION, login);
+    }
     if let Some(etag) = &ask.known.etag {
         request = request.header(header::IF_NONE_MATCH, etag);
     }

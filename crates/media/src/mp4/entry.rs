@@ -2,7 +2,7 @@
 
 use super::boxes::{children, damaged, put};
 use crate::{
-    MediaError,
+    MediaError, codec,
     source::{be16, be32},
 };
 
@@ -30,6 +30,8 @@ pub(crate) struct Entries {
     pub(crate) pixels: Option<(u32, u32)>,
     /// The highest reference to where the data lies.
     pub(crate) references: u16,
+    /// The name of the codec, if some browsers do not play it.
+    pub(crate) unplayable: Option<&'static str>,
 }
 
 /// Cleans the contents of `stsd`.
@@ -72,6 +74,11 @@ pub(crate) fn clean(data: &[u8], picture: bool) -> Result<Entries, MediaError> {
         if parts.iter().any(|part| &part.kind == b"sinf") {
             return Err(ENCRYPTED);
         }
+        let config = parts.iter().find(|part| &part.kind == b"avcC");
+        clean.unplayable = codec::unplayable(match config.and_then(|part| part.data.get(1)) {
+            Some(110 | 122 | 244) => codec::PROFESSIONAL_H264.as_bytes(),
+            _ => &entry.kind,
+        });
         put(&mut clean.data, entry.kind, |out| {
             out.extend_from_slice(&header);
             for part in parts.iter().filter(|part| KEPT.contains(&&part.kind)) {

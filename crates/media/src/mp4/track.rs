@@ -145,6 +145,11 @@ impl<'a> Track<'a> {
         }
     }
 
+    /// The name of its codec, if some browsers do not play that.
+    pub(crate) fn unplayable(&self) -> Option<&'static str> {
+        self.description.unplayable
+    }
+
     /// Width and height as shown: turned when the track's matrix turns it.
     pub(crate) fn pixels(&self) -> (u32, u32) {
         let shift = if self.wide_header() { 12 } else { 0 };

@@ -10,7 +10,7 @@ use image::{
 use super::pixels::Pixels;
 use crate::{MediaError, Type, strip::Stripped};
 
-/// The largest buffer that a decoder may ask for, in bytes.
+/// The largest buffer that a decoder may ask for beside the pixels, in bytes.
 pub(crate) const ALLOCATION: u64 = 256 * 1024 * 1024;
 
 /// Decodes the picture, or the first frame of an animation.
@@ -44,7 +44,7 @@ fn read(file: &Stripped, mut decoder: impl ImageDecoder) -> Result<Pixels, Media
     decoder.set_limits(limits()).map_err(failed)?;
     let (width, height) = decoder.dimensions();
     let size = decoder.total_bytes();
-    if (width, height) != (file.width, file.height) || size > ALLOCATION {
+    if (width, height) != (file.width, file.height) || size > file.memory.max(ALLOCATION) {
         return Err(MediaError::Decode(
             "its dimensions are inconsistent".to_owned(),
         ));

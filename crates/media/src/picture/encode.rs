@@ -25,14 +25,33 @@ pub(crate) fn still(pixels: &Pixels, quality: f32) -> Result<WebPMemory, MediaEr
 
 /// The picture as lossy WebP of at most [`TARGET`] bytes where a lower quality can do it.
 pub(crate) fn webp(pixels: &Pixels) -> Result<Encoded, MediaError> {
+    // A long picture may take as much for each 1600 x 1600 pixels.
+    let area = pixels.width as usize * pixels.height as usize;
+    let target = TARGET * area.div_ceil(1600 * 1600);
     let mut made = still(pixels, QUALITIES[0])?;
     for quality in &QUALITIES[1..] {
-        if made.len() <= TARGET {
+        if made.len() <= target {
             break;
         }
         made = still(pixels, *quality)?;
     }
     Ok(encoded(made.to_vec(), pixels))
+}
+
+/// RGB or RGBA pixels as a JPEG, on white.
+pub(crate) fn jpeg(pixels: &Pixels) -> Result<Vec<u8>, MediaError> {
+    let on_white = |pixel: &[u8]| {
+        let alpha = u16::from(pixel.get(3).copied().unwrap_or(255));
+        [0, 1, 2].map(|at| (255 - u16::from(255 - pixel[at]) * alpha / 255) as u8)
+    };
+    let all = pixels.data.chunks_exact(usize::from(pixels.channels));
+    let rgb: Vec<u8> = all.flat_map(on_white).collect();
+    let mut bytes = Vec::new();
+    let layout = image::ExtendedColorType::Rgb8;
+    image::codecs::jpeg::JpegEncoder::new_with_quality(&mut bytes, 85)
+        .encode(&rgb, pixels.width, pixels.height, layout)
+        .map_err(|error| MediaError::Encode(error.to_string()))?;
+    Ok(bytes)
 }
 
 /// A finished WebP file of these pixels.

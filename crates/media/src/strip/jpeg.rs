@@ -8,6 +8,8 @@ use super::parts::{Stripped, anonymous, only_orientation, orientation};
 use crate::{MediaError, Type, source::be16};
 
 const WHAT: &str = "JPEG image";
+/// More bytes than this between two segments are damage.
+const STRAY_BYTES: usize = 1024;
 const ICC: &[u8] = b"ICC_PROFILE\0";
 
 struct Walk<'a> {
@@ -67,10 +69,18 @@ struct Segment<'a> {
     after: usize,
 }
 
-/// Reads the segment at `at`. A marker may be preceded by fill bytes.
+/// Reads the segment at `at`. A marker may be preceded by fill bytes, and by stray bytes, which
+/// libjpeg skips too.
 fn segment_at(bytes: &[u8], mut at: usize) -> Result<Segment<'_>, MediaError> {
-    if *bytes.get(at).ok_or(CUT)? != 0xFF {
-        return Err(damaged("a marker is missing"));
+    let near = bytes.get(at..).ok_or(CUT)?.windows(2).take(STRAY_BYTES);
+    let near_end = near.len() < STRAY_BYTES;
+    match near
+        .map(|two| two[0] == 0xFF && two[1] != 0)
+        .position(|is_marker| is_marker)
+    {
+        Some(stray) => at += stray,
+        None if near_end => return Err(CUT),
+        None => return Err(damaged("a marker is missing")),
     }
     while *bytes.get(at).ok_or(CUT)? == 0xFF {
         at += 1;

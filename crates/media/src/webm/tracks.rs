@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::element::{header, unsigned, void_header};
-use crate::{MediaError, title};
+use crate::{MediaError, codec, title};
 
 const TIMESTAMP_SCALE: u32 = 0x2A_D7B1;
 const DURATION: u32 = 0x4489;
@@ -56,6 +56,9 @@ pub(crate) struct Tracks {
     pub(crate) kept: Vec<u64>,
     /// Width and height as shown, of the first track of pictures.
     pub(crate) pixels: Option<(u32, u32)>,
+    /// The name of a codec that some browsers do not play.
+    pub(crate) unplayable: Option<&'static str>,
+    pub(crate) has_unknown_codec: bool,
 }
 
 struct Part {
@@ -170,7 +173,14 @@ fn track(bytes: &mut [u8], range: Range<usize>, found: &mut Tracks) -> Result<bo
             None => (0, 0),
         });
     }
-    let vorbis = data(CODEC).is_some_and(|range| bytes[range].starts_with(b"A_VORBIS"));
+    let id = &bytes[data(CODEC).unwrap_or_default()];
+    let id = id.split(|byte| *byte == 0).next().unwrap_or(id);
+    let vorbis = id.starts_with(b"A_VORBIS");
+    found.has_unknown_codec |= !codec::is_known(id);
+    found.unplayable = match kind {
+        1 => codec::unplayable(id).or(found.unplayable),
+        _ => found.unplayable.or(codec::unplayable(id)),
+    };
     for part in parts {
         match part.id {
             CODEC_PRIVATE if vorbis => comments(&mut bytes[part.data])?,

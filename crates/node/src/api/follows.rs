@@ -255,7 +255,9 @@ impl Node {
         options: &FollowOptions,
     ) -> Result<Followed, FollowsError> {
         let known = webfeeds::options_of(self.home(), url)?;
-        let quiet = quiet(options, known.map_or(options.private, |known| known.quiet))?;
+        let login = webfeeds::with_login(url).filter(|(_, login)| login.is_some());
+        let is_personal = options.private || login.is_some();
+        let quiet = quiet(options, known.map_or(is_personal, |known| known.quiet))?;
         let known = known.unwrap_or_default();
         let merged = WebFeedOptions {
             quiet,
@@ -266,7 +268,8 @@ impl Node {
         };
         let account = webfeeds::follow(self.home(), self.now(), url, merged)?;
         self.daemon().wake(Wake::Changed);
-        Ok(Followed::new(account, Some(url), quiet))
+        let shown = login.as_ref().map_or(url, |(url, _)| url);
+        Ok(Followed::new(account, Some(shown), quiet))
     }
 
     /// Ends a follow and deletes its mirror. Returns the account or URL that the target stood for.
@@ -277,7 +280,8 @@ impl Node {
         let (home, now) = (self.home(), self.now());
         let followee = match target {
             FollowTarget::WebFeed(url) => {
-                Followee::Feed(clean::url(url).unwrap_or_else(|| url.clone()))
+                let open = || webfeeds::with_login(url).map(|(url, _)| url);
+                Followee::Feed(clean::url(url).or_else(open).unwrap_or_else(|| url.clone()))
             }
             FollowTarget::Account(account) => Followee::Account(*account),
             FollowTarget::Invite(link) => Followee::Account(link.account),

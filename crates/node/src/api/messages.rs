@@ -118,10 +118,12 @@ impl Node {
         input: impl Read + Seek,
         original: bool,
     ) -> Result<MessageView, MessageError> {
-        let (stage, body) = files::stage(self.home(), input, original)?;
+        let (stage, body, extension) = files::stage(self.home(), input, original)?;
+        let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
+        let name = extension.map_or_else(|| name.to_owned(), |new| format!("{stem}.{new}"));
         self.with_contact(to, |writer| {
             writer.keep(stage)?;
-            self.queue(writer, to.peer, (files::name(name), body))
+            self.queue(writer, to.peer, (files::name(&name), body))
         })
     }
 
@@ -352,9 +354,9 @@ impl Snapshot<'_> {
         query: &str,
         limit: usize,
     ) -> Result<Vec<MessageView>, ReadError> {
-        let query = query.to_lowercase();
+        let query = ourspace_store::fold(query);
         let found = self.reader.private()?.find_messages(limit, |one| {
-            let text = one.text.to_lowercase();
+            let text = ourspace_store::fold(&one.text);
             query.split_whitespace().all(|word| text.contains(word))
                 && !self.is_hidden(one.peer).unwrap_or(true)
         })?;

@@ -100,6 +100,9 @@ impl FromStr for FollowTarget {
         if Link::is_meant(text) {
             return invite(text);
         }
+        if let Some(address) = without_chain(text) {
+            return Ok(Self::Account(address.parse()?));
+        }
         if let Some(feed) = handles::feed_of(text) {
             return Ok(Self::WebFeed(feed));
         }
@@ -133,6 +136,19 @@ impl FromStr for FollowTarget {
     }
 }
 
+/// The address in a text that also names a chain: `did:pkh:eip155:137:0x…` (CAIP-10), `oeth:0x…`
+/// (EIP-3770) or `0x…@10`. An account is the same on every chain.
+fn without_chain(text: &str) -> Option<&str> {
+    let is_name = |name: &str| {
+        name.chars()
+            .all(|c| c.is_ascii_alphanumeric() || ":-".contains(c))
+    };
+    let (prefix, rest) = text.rsplit_once(':').unwrap_or(("", text));
+    let (address, suffix) = rest.split_once('@').unwrap_or((rest, ""));
+    let is_address = address.len() == 42 && address.starts_with("0x");
+    (is_address && address != text && is_name(prefix) && is_name(suffix)).then_some(address)
+}
+
 /// Whether a text starts with an IPv4 address, which has the characters of a phone number.
 fn is_ip(text: &str) -> bool {
     text.split('/')
@@ -159,6 +175,10 @@ impl FromStr for Who {
     type Err = TargetError;
 
     fn from_str(text: &str) -> Result<Self, TargetError> {
+        // A payment must not lose the chain that its recipient has named.
+        if !PaymentRequest::is_meant(text) && without_chain(text.trim()).is_some() {
+            return Ok(Self::Account(text.parse()?));
+        }
         match text.parse() {
             Ok(FollowTarget::Account(account)) => Ok(Self::Account(account)),
             Ok(FollowTarget::Invite(link)) => Ok(Self::Account(link.account)),
@@ -186,6 +206,15 @@ mod tests {
         for text in [" ADA\n", "@ADA", "ethereum:ADA@1", "ethereum:ADA?value=1"] {
             assert_eq!(parse(text).unwrap(), ada, "{text}");
         }
+        for text in [
+            "ethereum:ADA@0xa",
+            "did:pkh:eip155:10:ADA",
+            "oeth:ADA",
+            "ADA@10",
+        ] {
+            assert_eq!(parse(text).unwrap(), ada, "{text}");
+        }
+        assert!(format!("oeth:{ADA}").parse::<Who>().is_err());
         assert!(matches!(parse("ourspace:ADA"), Ok(FollowTarget::Invite(_))));
         for text in ["Ada.ETH", "@ada.eth", "ourspace:ada.eth"] {
             let name = "ada.eth".parse().unwrap();

@@ -9,7 +9,7 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis, rfc3339},
 };
 
-use crate::publish::PublishError;
+use crate::{autolink, publish::PublishError};
 
 pub(super) fn options(text: impl Into<String>) -> PublishError {
     PublishError::AccountOptions(text.into())
@@ -23,7 +23,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
     let from = text
         .find(|c: char| !c.is_whitespace())
         .map_or(text.len(), |at| text[..at].rfind('\n').map_or(0, |n| n + 1));
-    let text = &text[from..];
+    let text = autolink::end_at_punctuation(&text[from..]);
     if text.len() > limits::TEXT_BYTES {
         return Err(options(format!(
             "the text is too long ({} bytes, limit {}); split it into several posts",
@@ -31,7 +31,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
             limits::TEXT_BYTES
         )));
     }
-    Ok(text.to_owned())
+    Ok(text.into_owned())
 }
 
 /// A line as a feed holds it; `None` when there is nothing in it.

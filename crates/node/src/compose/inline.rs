@@ -8,24 +8,43 @@ use ourspace_protocol::{
     feed::markdown::{note_html, plain_text_of_html},
     name::Name,
 };
+use unicode_ident::is_xid_continue;
 
 use super::fit::options;
 use crate::publish::PublishError;
 
+/// The characters that start a tag.
+pub const HASH_SIGNS: [char; 2] = ['#', '＃'];
 /// Stands where code or a link was.
 const GAP: char = '\u{fffc}';
 
 /// The tags in a text, in their order, perhaps repeated. A tag has at least one letter.
 pub(super) fn tags(text: &str) -> Vec<String> {
-    if !text.contains('#') {
+    if !text.contains(HASH_SIGNS) {
         return Vec::new();
     }
-    let is_part = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-');
-    after_mark(&running(text), '#', is_part)
-        .into_iter()
-        .map(|tag| tag.trim_end_matches('-').to_owned())
-        .filter(|tag| tag.chars().any(char::is_alphabetic))
-        .collect()
+    let text = running(text);
+    let tag = |(at, sign): (usize, &str)| {
+        let opens = opens_mark(text[..at].chars().next_back());
+        leading_tag(&text[at + sign.len()..]).filter(|_| opens)
+    };
+    let tags = text.match_indices(HASH_SIGNS).filter_map(tag);
+    tags.map(str::to_owned).collect()
+}
+
+/// The tag that the text after a hash sign begins with: the characters of an identifier in any
+/// script (UAX #31), and punctuation that stands inside words.
+#[must_use]
+pub fn leading_tag(text: &str) -> Option<&str> {
+    // Hyphen, middle dots, joiners, wave dash, Hebrew maqaf and gershayim, Tibetan tsheg.
+    const INNER: &str = "-·・･\u{200c}\u{200d}〜\u{5be}\u{5f4}\u{f0b}";
+    const GERESH: char = '\u{5f3}';
+    let is_part = |c: char| is_xid_continue(c) || c == GERESH || INNER.contains(c);
+    let end = text.find(|c| !is_part(c)).unwrap_or(text.len());
+    let tag = text[..end].trim_end_matches(|c| INNER.contains(c));
+    // The emoji of the `#` key continues with marks.
+    let starts = tag.starts_with(|c: char| c.is_alphanumeric() || matches!(c, '_' | '-'));
+    (starts && tag.chars().any(char::is_alphabetic)).then_some(tag)
 }
 
 /// The accounts that are mentioned in a text, in their order, each once.
@@ -81,7 +100,13 @@ fn is_name_part(c: char) -> bool {
 /// Whether a `#` or `@` after this character begins a tag or mention, and does not stand within a word.
 #[must_use]
 pub fn opens_mark(before: Option<char>) -> bool {
-    before.is_none_or(|c| c.is_whitespace() || "([{\"'“‘«¿¡".contains(c))
+    before.is_none_or(|c| match c {
+        GAP => false,
+        // It ends an emoji.
+        '\u{fe0f}' => true,
+        c if c.is_ascii() => c.is_whitespace() || "([{\"'".contains(c),
+        c => !is_xid_continue(c),
+    })
 }
 
 /// The words after a mark that does not stand within a word.
@@ -132,6 +157,25 @@ mod tests {
         let text = "#Rust, (#two_words) #2026 #a1-\n# Heading\n`#code` a#b [#link](https://a.b/#c) \
                     https://x.y/#frag **#bold** #ünï &#35;\n\n    #indented\n\n```\n#fence\n```\n";
         assert_eq!(tags(text), ["Rust", "two_words", "a1", "bold", "ünï"]);
+    }
+
+    #[test]
+    fn tags_are_whole_in_every_script() {
+        let all = [
+            "தமிழ்",
+            "ক্রিকেট",
+            "ก๋วยเตี๋ยว",
+            "می\u{200c}روم",
+            "cafe\u{301}s",
+            "ハリー・ポッター",
+            "צה״ל",
+            "col·legi",
+        ];
+        assert_eq!(tags(&format!("#{}・", all.join(" #"))), all);
+        assert_eq!(
+            tags("雨、＃傘。#虹！❤️#love #️⃣a 字#中"),
+            ["傘", "虹", "love"]
+        );
     }
 
     #[test]

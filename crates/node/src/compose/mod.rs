@@ -22,7 +22,7 @@ pub(crate) use edit::{NamedMentions, edit_mentioning, edited};
 pub use follow::{follow, unfollow};
 pub use ids::fresh_id;
 pub(crate) use inline::mentioned_names;
-pub use inline::{leading_name, opens_mark};
+pub use inline::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
 pub use places::lies_at;
 pub(crate) use places::set_location;
 pub(crate) use post::{new_item, published_in, remember};

@@ -17,6 +17,7 @@ use super::{
     draft::{Draft, Excluded, Media},
     error::ImportError,
     input::Meter,
+    links::join,
     persona::Persona,
     report::Tally,
     scope::Scope,
@@ -47,6 +48,8 @@ pub(super) struct Gathered {
     pub(super) own: Changes,
     /// The profile in it.
     pub(super) own_profile: Option<Profile>,
+    /// The feed URLs of an OPML file, which has no posts.
+    pub(super) subscriptions: Option<Vec<String>>,
     /// When the record of that feed was signed, if it was checked by it.
     pub(super) signed: Option<Millis>,
 }
@@ -60,6 +63,8 @@ pub(super) struct BasketConfig<'w> {
     pub(super) profile: bool,
     /// Whether files that stay where they are, are to be told of.
     pub(super) linked: bool,
+    /// The URL that the source was fetched from.
+    pub(super) url: Option<&'w str>,
     /// Where files may lie for a while.
     pub(super) scratch: &'w Path,
 }
@@ -100,7 +105,7 @@ impl<'b> Basket<'b> {
     ///
     /// # Errors
     /// [`ImportError::TooMuch`], [`ImportError::OwnPart`].
-    pub(super) fn take(&mut self, draft: Draft) -> Result<(), ImportError> {
+    pub(super) fn take(&mut self, mut draft: Draft) -> Result<(), ImportError> {
         if let Some(why) = draft.excluded {
             self.exclude(why);
             if (self.gathered.excluded.len() as u64) < POSTS {
@@ -116,6 +121,10 @@ impl<'b> Basket<'b> {
         if !self.count(draft.published.or(draft.updated)) {
             return Ok(());
         }
+        if let Some(url) = self.config.url {
+            draft.resolve(url);
+        }
+        let base = draft.base.clone();
         let Gathered {
             ready,
             tally,
@@ -126,11 +135,17 @@ impl<'b> Basket<'b> {
             return Ok(());
         };
         let mut linked = Vec::new();
-        for media in std::mem::take(&mut post.media) {
+        for mut media in std::mem::take(&mut post.media) {
             if let Some(name) = lies_in(vault.as_ref(), &media) {
                 let local = Some(name);
                 post.media.push(Media { local, ..media });
-            } else if convert::link(&mut post.item, &media) {
+                continue;
+            }
+            // A missing file of an archive has no address on the web.
+            if media.local.is_none() {
+                media.url = join(base.as_deref(), &media.url);
+            }
+            if convert::link(&mut post.item, &media) {
                 tally.linked_media += 1;
                 linked.push(media);
             } else {

@@ -20,11 +20,12 @@ use ourspace_protocol::{
 use super::{
     chapters::{CHAPTERS, written},
     draft::{Draft, Media, Reference, Text},
-    markup::Converter,
+    markup::{Converter, destination},
     plain,
     report::Tally,
     scope::everywhere,
 };
+use crate::autolink;
 
 /// A post that is ready but for its files and the post that it answers.
 #[derive(Debug)]
@@ -105,7 +106,11 @@ impl Workshop {
             Name::Everywhere(id) => (id, None),
             Name::Here(bare) => (ItemId([0; 10]), Some(bare.into_boxed_str())),
         };
-        let mut item = Item::new(id, date, clean::text(body.text.trim()));
+        let mut item = Item::new(
+            id,
+            date,
+            clean::text(&autolink::end_at_punctuation(body.text.trim())),
+        );
         item.kind = kind;
         item.title = title.filter(|title| !repeats(title, &item.text));
         item.origin = url;
@@ -224,7 +229,7 @@ fn about(target: Target) -> About {
 fn line(title: &Text, limit: usize) -> Option<String> {
     let text = title.source();
     match title {
-        Text::Html(html) if plain::has_markup(html) => clean::line(&plain::words(html), limit),
+        Text::Html(html) => clean::line(&plain::headline(html), limit),
         _ => clean::line(text, limit),
     }
 }
@@ -318,12 +323,7 @@ pub(super) fn link(item: &mut Item, media: &Media) -> bool {
     } else {
         ""
     };
-    write!(
-        text,
-        "{mark}[{name}]({})",
-        url.replace('(', "%28").replace(')', "%29")
-    )
-    .ok();
+    write!(text, "{mark}[{name}]({})", destination(&url)).ok();
     if let Some(duration) = media.duration {
         let seconds = duration / 1000;
         let (hours, minutes) = (seconds / 3600, seconds / 60 % 60);

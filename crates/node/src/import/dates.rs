@@ -1,14 +1,17 @@
 //! Dates as feeds write them: RFC 3339 and its relatives, RFC 822 and what people make of
-//! it, the output of `asctime`.
+//! it, the output of `asctime`, and the same in other languages.
 //!
-//! Numbers stand for what they can only be; what stays ambiguous is no date. A date
-//! without a zone is taken as UTC, as feed readers do.
+//! Every word must be understood; what stays ambiguous is no date. A date without a zone is taken
+//! as UTC, as feed readers do.
+
+mod names;
+mod words;
 
 use jiff::civil::DateTime;
 use ourspace_protocol::time::{MAX_MILLIS, Millis, parse_rfc3339};
 
 /// No date that means anything is longer.
-const LONGEST: usize = 80;
+const LONGEST: usize = 160;
 
 /// A date before 1970 is kept as its beginning: a feed knows no earlier one.
 const EPOCH: i64 = 0;
@@ -27,15 +30,15 @@ pub(super) fn is_early(text: &str) -> bool {
 /// Milliseconds since 1970, also before it.
 fn signed(text: &str) -> Option<i64> {
     let text = text.trim();
-    if text.len() > LONGEST || !text.is_ascii() {
+    if text.len() > LONGEST {
         return None;
     }
     let ours = parse_rfc3339(text).and_then(|at| i64::try_from(at).ok());
-    ours.or_else(|| iso(text)).or_else(|| spoken(text))
+    ours.or_else(|| iso(text)).or_else(|| words::parse(text))
 }
 
 /// What a date is put together from.
-#[derive(Default)]
+#[derive(Clone, Copy, Default)]
 struct Parts {
     year: Option<i64>,
     month: Option<i64>,
@@ -107,67 +110,6 @@ fn iso(text: &str) -> Option<i64> {
     parts.millis()
 }
 
-/// Words and numbers in the order of RFC 822, of `asctime`, or as Americans write them.
-fn spoken(text: &str) -> Option<i64> {
-    let mut parts = Parts::default();
-    let mut numbers: Vec<(i64, usize)> = Vec::new();
-    let mut timed = false;
-    for word in text.split([' ', ',', '\t']).filter(|w| !w.is_empty()) {
-        if word.contains(':') {
-            let end = word.find(['+', '-']).unwrap_or(word.len());
-            let (clock, rest) = word.split_at(end);
-            parts.time = time(clock.trim_end_matches(['Z', 'z']))?;
-            timed = true;
-            if !rest.is_empty() {
-                parts.offset = zone(rest)?;
-            }
-        } else if let Some(month) = month(word) {
-            if parts.month.replace(month).is_some() {
-                return None;
-            }
-        } else if timed && let Some(offset) = zone(word).filter(|_| number(word).is_none()) {
-            parts.offset = offset;
-        } else if let Some(value) = number(word) {
-            numbers.push((value, word.len()));
-        } else if word.contains('-') {
-            dashed(word, &mut parts, &mut numbers)?;
-        }
-    }
-    match numbers[..] {
-        [(day, 1..=2), (year, 2 | 4)] => {
-            parts.day = Some(day);
-            parts.year = Some(full_year(year));
-        }
-        [(year, 4), (day, 1..=2)] => {
-            parts.day = Some(day);
-            parts.year = Some(year);
-        }
-        _ => return None,
-    }
-    parts.millis()
-}
-
-/// `24-Nov-2025`.
-fn dashed(word: &str, parts: &mut Parts, numbers: &mut Vec<(i64, usize)>) -> Option<()> {
-    for field in word.split('-') {
-        if let Some(value) = number(field) {
-            numbers.push((value, field.len()));
-        } else {
-            parts.month = Some(month(field)?);
-        }
-    }
-    Some(())
-}
-
-/// RFC 2822: two digits below 50 are of this century.
-fn full_year(year: i64) -> i64 {
-    match year {
-        0..50 => year + 2000,
-        50..100 => year + 1900,
-        _ => year,
-    }
-}
-
 fn number(text: &str) -> Option<i64> {
     let digits = !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     (digits && text.len() <= 6).then(|| text.parse().ok())?
@@ -224,26 +166,26 @@ fn zone(text: &str) -> Option<i64> {
         "MDT" => -6,
         "PST" => -8,
         "PDT" => -7,
-        "BST" | "CET" | "MET" => 1,
-        "CEST" | "MEST" | "EET" => 2,
-        "EEST" | "MSK" => 3,
+        "BST" | "CET" | "MET" | "MEZ" | "WEST" | "WAT" => 1,
+        "CEST" | "MEST" | "MESZ" | "EET" | "SAST" => 2,
+        "EEST" | "MSK" | "EAT" => 3,
+        "HST" => -10,
+        "AKST" => -9,
+        "AKDT" => -8,
+        "ADT" | "BRT" | "ART" => -3,
+        "PKT" => 5,
+        "ICT" | "WIB" => 7,
+        "HKT" | "SGT" | "AWST" => 8,
+        "AEST" => 10,
+        "AEDT" => 11,
+        "NZST" => 12,
+        "NZDT" => 13,
+        "ACST" => return Some(19 * HOUR / 2),
+        "ACDT" => return Some(21 * HOUR / 2),
         "JST" | "KST" => 9,
         _ => return None,
     };
     Some(hours * HOUR)
-}
-
-fn month(word: &str) -> Option<i64> {
-    const NAMES: [&str; 12] = [
-        "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
-    ];
-    let start = word.get(..3)?.to_ascii_lowercase();
-    let letters = word
-        .trim_end_matches('.')
-        .bytes()
-        .all(|b| b.is_ascii_alphabetic());
-    let at = NAMES.iter().position(|name| *name == start)?;
-    letters.then_some(i64::try_from(at).ok()? + 1)
 }
 
 #[cfg(test)]
@@ -284,13 +226,61 @@ mod tests {
         for no_date in [
             "",
             "yesterday",
-            "31/12/2003",
+            "03/04/2003",
+            "03/04/05",
+            "Mon, 13 Nov 2023 15:00:00 IST",
+            "Mon, 13 Nov 2023 15:00:00 Europe/Paris",
+            "Mon, 13 Nov 2023 13:00:00 AM",
+            "13 Nov 2023 10:00 11:00",
+            "13 Nov 2023 noonish",
+            "5 lis 2023",
+            "5 jui 2023",
             "12:00",
             "Wed, 31 Foo 2003",
             "99999-01-01",
             "Fri, 32 Jan 2004 10:00:00 GMT",
         ] {
             assert_eq!(parse(no_date), None, "{no_date}");
+        }
+    }
+
+    #[test]
+    fn twelve_hour_clocks_offsets_and_other_languages() {
+        for (written, meant) in [
+            ("Fri, Jun 07 2019 08:05:00 PM", "2019-06-07T20:05"),
+            ("7 Jun 2019 12:30:00 AM GMT", "2019-06-07T00:30"),
+            (
+                "June 7th, 2019 at 12:30\u{202f}p.m. EDT",
+                "2019-06-07T16:30",
+            ),
+            ("2019-06-07 8:05pm", "2019-06-07T20:05"),
+            ("7 Jun 2019 8pm", "2019-06-07T20:00"),
+            ("Fri, 07 Jun 2019 15:00:00 GMT-3", "2019-06-07T18:00"),
+            ("7 Jun 2019 15:00 UTC +05:30", "2019-06-07T09:30"),
+            (
+                "Fri Jun 07 2019 16:00:00 GMT+0900 (日本標準時)",
+                "2019-06-07T07:00",
+            ),
+            ("2019-06-07 10:00:00 +0530 IST", "2019-06-07T04:30"),
+            ("Fri Jun  7 10:00:00 AEST 2019", "2019-06-07T00:00"),
+            ("mar, 04 jun 2019 10:00:00 +0200", "2019-06-04T08:00"),
+            ("mar, 05 mar 2019 10:00:00 +0100", "2019-03-05T09:00"),
+            ("Mar 05, 2019", "2019-03-05T00:00"),
+            ("Di, 01 Okt 2019 10:00:00 +0200", "2019-10-01T08:00"),
+            ("Dienstag, 5. März 2019 um 10:00 Uhr", "2019-03-05T10:00"),
+            ("mer., 07 août 2019 10:00:00 +0200", "2019-08-07T08:00"),
+            ("terça-feira, 1 de outubro de 2019", "2019-10-01T00:00"),
+            ("Пт, 07 июня 2019 10:00:00 +0300", "2019-06-07T07:00"),
+            ("wto, 05 lis 2019 10:00:00 +0000", "2019-11-05T10:00"),
+            ("2019/06/07 10:00:00", "2019-06-07T10:00"),
+            ("07.06.2019 10:00", "2019-06-07T10:00"),
+            ("25/06/2019", "2019-06-25T00:00"),
+            ("6/25/2019 1:00 PM", "2019-06-25T13:00"),
+            ("2019年6月7日 下午3:00", "2019-06-07T15:00"),
+            ("2019년 6월 7일 오전 9:00", "2019-06-07T09:00"),
+        ] {
+            let meant = format!("{meant}:00.000Z");
+            assert_eq!(parse(written).map(rfc3339), Some(meant), "{written}");
         }
     }
 

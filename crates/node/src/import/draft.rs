@@ -3,7 +3,10 @@
 
 use ourspace_protocol::{feed::model::Kind, time::Millis};
 
-use super::chapters::Chapter;
+use super::{
+    chapters::Chapter,
+    links::{is_web, join},
+};
 
 /// A post as its source says it.
 #[derive(Debug, Default)]
@@ -40,6 +43,21 @@ pub(super) struct Draft {
     pub(super) chapters: Vec<Chapter>,
     /// Why it must not be imported, if its source says so.
     pub(super) excluded: Option<Excluded>,
+}
+
+impl Draft {
+    /// Resolves the addresses that are still relative against the URL of the feed.
+    pub(super) fn resolve(&mut self, feed: &str) {
+        if let Some(url) = self.url.as_mut().filter(|url| !is_web(url)) {
+            // The id must not depend on where the feed is served.
+            self.identity.get_or_insert_with(|| url.clone());
+            *url = join(Some(feed), url);
+        }
+        self.base = Some(match &self.base {
+            Some(base) => join(Some(feed), base),
+            None => self.url.as_deref().unwrap_or(feed).to_owned(),
+        });
+    }
 }
 
 /// Why an entry of an export is skipped.

@@ -6,7 +6,7 @@ use crate::{attach::AttachError, home::HomeError, publish::PublishError, site::f
 use ourspace_store::StoreError;
 
 /// What can be imported, for those who gave something else.
-const TAKES: &str = "you can import an RSS, Atom or JSON feed, a Mastodon archive (packed or unpacked), or a folder created by `ourspace export`";
+const TAKES: &str = "you can import an RSS, Atom or JSON feed, a Mastodon archive (packed or unpacked), an OPML list of subscriptions, or a folder created by `ourspace export`";
 
 /// Nothing was imported; the home is as it was.
 #[derive(Debug, thiserror::Error)]

@@ -80,7 +80,12 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
             let mut alt = media.alt;
             ourspace_protocol::feed::clean::shorten(&mut alt, limits::ALT_BYTES);
             match self.attacher.add(file, &alt, false) {
-                Ok(attachment) => planned.item.attachments.push(attachment),
+                Ok(attachment) => {
+                    planned.item.attachments.push(attachment);
+                    if let Some(warning) = self.attacher.warning() {
+                        self.tally.warn(format!("{name}: {warning}"));
+                    }
+                }
                 Err(error) => self.not_taken(name, error)?,
             }
         }

@@ -11,7 +11,7 @@ use super::{
     basket::{Basket, BasketConfig, Gathered},
     error::ImportError,
     input::{Decoded, Meter},
-    jsonfeed, mastodon, site,
+    jsonfeed, mastodon, opml, site,
     source::{Form, form},
     spool::{Spool, SpoolError},
     vault::{Packing, Vault},
@@ -43,7 +43,7 @@ pub(super) fn gather(
             if !file.metadata().map_err(fail)?.is_file() {
                 let file = whole(&mut file, config.scratch)?;
                 of_file(file, None, &meter, &mut basket)?;
-                return Ok(basket.gathered);
+                return Ok(finish(basket, &meter));
             }
             let beside = path
                 .parent()
@@ -56,27 +56,35 @@ pub(super) fn gather(
             of_file(file, None, &meter, &mut basket)?;
         }
     }
-    Ok(basket.gathered)
+    Ok(finish(basket, &meter))
+}
+
+fn finish(basket: Basket<'_>, meter: &Meter) -> Gathered {
+    let mut gathered = basket.gathered;
+    gathered.tally.encoding = meter.encoding_warnings();
+    gathered
 }
 
 /// Bytes by which a format is recognised.
 const HEAD: u64 = 8 * 1024;
-/// GiB that may come through a pipe: more than any archive of posts and their files that
-/// people are given.
-const PIPED: u64 = 64;
+/// GiB of an archive that may come through a pipe: more than any that services hand out.
+const PIPED_ARCHIVE: u64 = 64;
+/// GiB of a feed that may come through a pipe: about two million posts.
+const PIPED_FEED: u64 = 1;
 
 /// All that comes through a pipe, as a file; nothing of it when it begins like nothing that
 /// can be imported.
 fn whole(pipe: &mut dyn Read, scratch: &Path) -> Result<File, ImportError> {
     let head = head(pipe)?;
-    if Packing::of(&head).is_none() {
-        known(&head)?;
-    }
+    let limit = match Packing::of(&head) {
+        Some(_) => PIPED_ARCHIVE,
+        None => known(&head).map(|_| PIPED_FEED)?,
+    };
     let mut all = Cursor::new(&head).chain(pipe);
-    match Spool::new(scratch)?.fill(&mut all, PIPED << 30) {
+    match Spool::new(scratch)?.fill(&mut all, limit << 30) {
         Ok((file, _)) => Ok(file),
         Err(SpoolError::Input(error)) => Err(ImportError::Read(error)),
-        Err(SpoolError::TooMuch) => Err(ImportError::Endless(PIPED)),
+        Err(SpoolError::TooMuch) => Err(ImportError::Endless(limit)),
         Err(SpoolError::Import(error)) => Err(error),
     }
 }
@@ -122,6 +130,10 @@ fn of_file(
         Form::Json => {
             let feed = jsonfeed::read(input, meter, &mut |draft| basket.take(draft))?;
             basket.gathered.feed = feed;
+            Ok(())
+        }
+        Form::Opml => {
+            basket.gathered.subscriptions = Some(opml::read(input)?);
             Ok(())
         }
         Form::Outbox => {

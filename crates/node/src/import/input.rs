@@ -6,7 +6,9 @@ use std::{
     io::{self, BufRead, Read},
 };
 
-use encoding_rs::{Decoder, Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+
+use super::charset::{Charset, Findings};
 
 /// Bytes of one post in a source, markup and all. The text of an item has a far smaller
 /// limit: what is above it is cut; what is above this is no post.
@@ -17,6 +19,7 @@ pub(super) const POST_BYTES: u64 = 32 * 1024 * 1024;
 pub(super) struct Meter {
     since: Cell<u64>,
     total: Cell<u64>,
+    findings: Cell<Findings>,
 }
 
 impl Meter {
@@ -28,6 +31,18 @@ impl Meter {
     /// Bytes of the source so far.
     pub(super) fn total(&self) -> u64 {
         self.total.get()
+    }
+
+    /// Warnings about the character encoding of the source.
+    pub(super) fn encoding_warnings(&self) -> Vec<String> {
+        let Findings { assumed, lost } = self.findings.get();
+        let assumed = assumed.map(|encoding| {
+            let name = encoding.name();
+            format!("some text is not valid UTF-8 and was read as {name}: check its accented and non-Latin letters")
+        });
+        let lost =
+            lost.then(|| "some characters are damaged in the source and were lost".to_owned());
+        assumed.into_iter().chain(lost).collect()
     }
 
     fn count(&self, bytes: usize) {
@@ -45,81 +60,69 @@ impl Meter {
     }
 }
 
-/// A source as UTF-8, whatever it is written in. What is wrong in its encoding becomes
-/// U+FFFD.
+/// A source as UTF-8, whatever it is written in.
 pub(super) struct Decoded<'m, R> {
     inner: R,
     meter: &'m Meter,
-    decoder: Decoder,
-    raw: Box<[u8]>,
-    raw_at: usize,
-    raw_end: usize,
+    charset: Charset,
+    /// Bytes that are not decoded yet.
+    raw: Vec<u8>,
     ended: bool,
-    finished: bool,
-    out: Box<[u8]>,
+    out: String,
     out_at: usize,
-    out_end: usize,
 }
 
-const BUFFER: usize = 64 * 1024;
+const BUFFER: u64 = 64 * 1024;
 
 impl<'m, R: Read> Decoded<'m, R> {
-    /// Looks at the beginning of `inner` and decodes what follows.
+    /// Decodes a file.
     ///
     /// # Errors
-    /// What `inner` says.
+    /// If `inner` cannot be read.
     pub(super) fn new(inner: R, meter: &'m Meter) -> io::Result<Self> {
-        let mut decoded = Self {
-            inner,
-            meter,
-            decoder: UTF_8.new_decoder(),
-            raw: vec![0; BUFFER].into_boxed_slice(),
-            raw_at: 0,
-            raw_end: 0,
-            ended: false,
-            finished: false,
-            out: vec![0; 2 * BUFFER].into_boxed_slice(),
-            out_at: 0,
-            out_end: 0,
-        };
-        decoded.read_more()?;
-        let head = decoded.raw.get(..decoded.raw_end).unwrap_or_default();
-        decoded.decoder = encoding(head).new_decoder();
-        Ok(decoded)
+        Self::served(inner, None, meter)
     }
 
-    /// Fills the raw buffer when it is empty.
-    fn read_more(&mut self) -> io::Result<()> {
-        self.raw_at = 0;
-        self.raw_end = 0;
-        while !self.ended && self.raw_end < self.raw.len() {
-            let room = self.raw.get_mut(self.raw_end..).unwrap_or_default();
-            match self.inner.read(room) {
-                Ok(0) => self.ended = true,
-                Ok(read) => self.raw_end += read,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(error),
-            }
-        }
-        self.meter.count(self.raw_end);
-        Ok(())
+    /// Decodes a response whose header may name a `charset`.
+    ///
+    /// # Errors
+    /// If `inner` cannot be read.
+    pub(super) fn served(
+        mut inner: R,
+        charset: Option<&str>,
+        meter: &'m Meter,
+    ) -> io::Result<Self> {
+        let mut raw = Vec::new();
+        meter.count(inner.by_ref().take(BUFFER).read_to_end(&mut raw)?);
+        let header = charset.and_then(|label| Encoding::for_label_no_replacement(label.as_bytes()));
+        let charset = Charset::new(declared_encoding(&raw), header);
+        raw.drain(..Encoding::for_bom(&raw).map_or(0, |(_, length)| length));
+        Ok(Self {
+            inner,
+            meter,
+            charset,
+            raw,
+            ended: false,
+            out: String::new(),
+            out_at: 0,
+        })
     }
 
     fn decode_more(&mut self) -> io::Result<()> {
-        while self.out_at == self.out_end && !self.finished {
-            if self.raw_at == self.raw_end {
-                self.read_more()?;
-                self.meter.check()?;
-            }
-            let raw = self.raw.get(self.raw_at..self.raw_end).unwrap_or_default();
-            let (result, read, written, _) =
-                self.decoder.decode_to_utf8(raw, &mut self.out, self.ended);
-            self.raw_at += read;
+        while self.out_at == self.out.len() && !self.ended {
+            let read = self
+                .inner
+                .by_ref()
+                .take(BUFFER)
+                .read_to_end(&mut self.raw)?;
+            self.meter.count(read);
+            self.meter.check()?;
+            self.ended = (read as u64) < BUFFER;
+            self.out.clear();
             self.out_at = 0;
-            self.out_end = written;
-            self.finished = self.ended
-                && self.raw_at == self.raw_end
-                && result == encoding_rs::CoderResult::InputEmpty;
+            let consumed = self.charset.decode(&self.raw, self.ended, &mut self.out);
+            self.raw.drain(..consumed);
+            self.meter.findings.set(self.charset.findings);
         }
         Ok(())
     }
@@ -128,11 +131,11 @@ impl<'m, R: Read> Decoded<'m, R> {
 impl<R: Read> BufRead for Decoded<'_, R> {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
         self.decode_more()?;
-        Ok(self.out.get(self.out_at..self.out_end).unwrap_or_default())
+        Ok(self.out.as_bytes().get(self.out_at..).unwrap_or_default())
     }
 
     fn consume(&mut self, amount: usize) {
-        self.out_at = (self.out_at + amount).min(self.out_end);
+        self.out_at = (self.out_at + amount).min(self.out.len());
     }
 }
 
@@ -148,22 +151,21 @@ impl<R: Read> Read for Decoded<'_, R> {
     }
 }
 
-/// What a text is written in: its byte order mark says it, or its XML declaration, or how
-/// its first character looks; else UTF-8.
-pub(super) fn encoding(head: &[u8]) -> &'static Encoding {
+/// The encoding that a byte order mark, the first character or an XML declaration indicates.
+pub(super) fn declared_encoding(head: &[u8]) -> Option<&'static Encoding> {
     if let Some((encoding, _)) = Encoding::for_bom(head) {
-        return encoding;
+        return Some(encoding);
     }
     match head {
-        [b'<' | b'{' | b'[', 0, ..] => return UTF_16LE,
-        [0, b'<' | b'{' | b'[', ..] => return UTF_16BE,
+        [b'<' | b'{' | b'[', 0, ..] => return Some(UTF_16LE),
+        [0, b'<' | b'{' | b'[', ..] => return Some(UTF_16BE),
         _ => {}
     }
     let declared = declared(head.get(..head.len().min(1024)).unwrap_or_default());
-    match declared.and_then(Encoding::for_label) {
+    match Encoding::for_label_no_replacement(declared?)? {
         // These bytes are readable as they stand, so they are not UTF-16.
-        Some(encoding) if encoding != UTF_16LE && encoding != UTF_16BE => encoding,
-        _ => UTF_8,
+        encoding if encoding == UTF_16LE || encoding == UTF_16BE => Some(UTF_8),
+        encoding => Some(encoding),
     }
 }
 
@@ -211,7 +213,10 @@ mod tests {
         assert_eq!(decoded(b"\xff\xfe<\0a\0>\0"), "<a>");
         assert_eq!(decoded(b"\0<\0a\0>"), "<a>");
         assert_eq!(decoded(b"\xef\xbb\xbf{}"), "{}");
-        assert_eq!(decoded(b"<a>\xff</a>"), "<a>\u{fffd}</a>");
+        assert_eq!(decoded(b"<a>\xff</a>"), "<a>ÿ</a>");
+        assert_eq!(decoded(b"\xc3\xa4 \xe2\x80."), "ä \u{fffd}.");
+        let late = [&[b'x'; 131_071][..], "€ and ".as_bytes(), b"\xe4"].concat();
+        assert!(decoded(&late).ends_with("x€ and ä"));
         assert_eq!(decoded(b""), "");
         assert_eq!(decoded("ä".repeat(100_000).as_bytes()).len(), 200_000);
     }

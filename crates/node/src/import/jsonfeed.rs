@@ -10,8 +10,8 @@ use super::{
     error::ImportError,
     input::Meter,
     json,
+    links::join,
     scope::Scope,
-    xml::join,
 };
 
 /// Files that a post names at most; a feed item has 32.

@@ -3,6 +3,9 @@
 //! htmd does the conversion. This module handles the elements that posts treat differently,
 //! relative URLs, and the limits that make the HTML parser safe to use.
 
+mod formula;
+mod table;
+
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use htmd::{
@@ -39,8 +42,17 @@ impl Page {
             Some(base) => base.join(href).map(String::from).ok()?,
             None => href.to_owned(),
         };
-        is_safe_link(&whole).then(|| whole.replace(['<', '>', '(', ')', ' ', '\n', '\\'], ""))
+        let mut url = whole.replace(['\n', '\r', '\t'], "");
+        for (character, code) in [('<', "%3C"), ('>', "%3E"), (' ', "%20"), ('\\', "%5C")] {
+            url = url.replace(character, code);
+        }
+        is_safe_link(&url).then_some(url)
     }
+}
+
+/// A URL between the parentheses of a Markdown link.
+pub(super) fn destination(url: &str) -> String {
+    url.replace('(', "%28").replace(')', "%29")
 }
 
 /// A text in Markdown.
@@ -59,9 +71,9 @@ pub(super) struct Converter {
 }
 
 /// Elements whose contents are not for readers.
-const DROPPED: [&str; 17] = [
-    "script", "style", "head", "title", "noscript", "template", "form", "input", "button",
-    "select", "textarea", "svg", "math", "object", "embed", "canvas", "nav",
+const DROPPED: [&str; 15] = [
+    "style", "head", "title", "noscript", "template", "form", "input", "button", "select",
+    "textarea", "svg", "object", "embed", "canvas", "nav",
 ];
 
 impl Converter {
@@ -111,15 +123,18 @@ impl Converter {
                     frame(handlers, &element, &for_frames)
                 },
             )
+            .add_handler(vec!["table"], table::handle)
+            .add_handler(vec!["sup", "sub"], formula::script_position)
+            .add_handler(vec!["math", "script", "span"], formula::handle)
             .build();
         Self { html, page }
     }
 
     /// Converts HTML whose relative addresses start from `base`.
     pub(super) fn convert(&self, html: &str, base: Option<&str>) -> Markdown {
-        if !plain::has_markup(html) {
+        if let Some(text) = plain::without_elements(html) {
             return Markdown {
-                text: plain::markdown(html),
+                text: plain::markdown(&text),
                 media: Vec::new(),
             };
         }
@@ -198,7 +213,7 @@ fn anchor(
     if text.replace('\\', "") == href {
         return Some(format!("<{href}>").into());
     }
-    Some(format!("[{text}]({href})").into())
+    Some(format!("[{text}]({})", destination(&href)).into())
 }
 
 /// A picture by its description and address. Those that are there to be counted, or
@@ -211,15 +226,22 @@ fn picture(element: &Element<'_>, page: &mut Page) -> Option<HandlerResult> {
         return Some(alt.into());
     }
     let dot = |name| matches!(attribute(element, name), Some("0" | "1" | "1px"));
-    if dot("width") || dot("height") {
+    // With lazy loading, `src` is a placeholder.
+    let link = |name: &&str| {
+        let value = attribute(element, name)?.trim();
+        let first = value.split_whitespace().next()?.trim_end_matches(',');
+        page.link(if name.ends_with("set") { first } else { value })
+    };
+    let lazy = ["data-src", "data-lazy-src", "data-original", "data-srcset"];
+    let lazy = lazy.iter().find_map(link);
+    if lazy.is_none() && (dot("width") || dot("height")) {
         return None;
     }
-    let source = attribute(element, "src").or_else(|| attribute(element, "data-src"));
-    let Some(url) = source.and_then(|source| page.link(source)) else {
+    let Some(url) = lazy.or_else(|| ["src", "srcset"].iter().find_map(link)) else {
         return Some(alt.into());
     };
     page.media.push(url.clone());
-    Some(format!("![{alt}]({url})").into())
+    Some(format!("![{alt}]({})", destination(&url)).into())
 }
 
 /// A film, a sound, a page in the page: a link to it.

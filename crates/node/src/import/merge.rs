@@ -21,6 +21,7 @@ use ourspace_protocol::{
 use super::{
     convert::{Ready, UNDATED, about_own, about_url},
     draft::Media,
+    identity,
     report::Tally,
     scope::{Scope, everywhere},
 };
@@ -83,12 +84,27 @@ impl Planner<'_> {
     /// # Errors
     /// What the feed says.
     pub(super) fn plan(&mut self, mut ready: Vec<Ready>) -> Result<Vec<Planned>, StateError> {
-        for post in &mut ready {
-            if let Some(bare) = post.bare.take() {
-                post.item.id = self.scope.id_of(&bare);
-            }
-        }
-        single(&mut ready, self.tally);
+        self.identify(&mut ready)?;
+        self.plan_identified(ready)
+    }
+
+    /// Gives the posts their ids, and drops duplicates.
+    ///
+    /// # Errors
+    /// If the feed cannot be read.
+    pub(super) fn identify(&mut self, ready: &mut Vec<Ready>) -> Result<(), StateError> {
+        let feed = (!self.fresh).then_some(self.feed);
+        identity::assign(ready, self.scope, feed, self.tally)
+    }
+
+    /// Like [`plan`](Self::plan), after [`identify`](Self::identify).
+    ///
+    /// # Errors
+    /// If the feed cannot be read.
+    pub(super) fn plan_identified(
+        &mut self,
+        mut ready: Vec<Ready>,
+    ) -> Result<Vec<Planned>, StateError> {
         self.thread(&mut ready)?;
         let mut planned = Vec::new();
         let mut latest = self.now;
@@ -336,45 +352,4 @@ pub(super) fn unknown(
         new.push(item);
     }
     Ok(new)
-}
-
-/// Makes every id stand for one post. Two posts of one name with different addresses are
-/// two posts (feeds that give all of theirs one GUID); else they are one that is there
-/// twice, and its newest version stays.
-fn single(ready: &mut Vec<Ready>, tally: &mut Tally) {
-    let mut first: HashMap<ItemId, usize> = HashMap::with_capacity(ready.len());
-    let mut several: HashSet<ItemId> = HashSet::new();
-    for (at, post) in ready.iter().enumerate() {
-        let known = *first.entry(post.item.id).or_insert(at);
-        let other = ready.get(known).and_then(|post| post.item.origin.as_ref());
-        if known != at && other != post.item.origin.as_ref() {
-            several.insert(post.item.id);
-        }
-    }
-    if first.len() == ready.len() {
-        return;
-    }
-    for post in ready.iter_mut() {
-        if several.contains(&post.item.id) {
-            let origin = post.item.origin.clone().unwrap_or_default();
-            post.item.id = ItemId::of_import(&format!("{}\n{origin}", post.item.id));
-        }
-    }
-    // One without a date says nothing about when it was written: any other is newer.
-    let written = |post: &Ready| Some(post.item.written()).filter(|at| *at != UNDATED);
-    let mut newest: HashMap<ItemId, Option<Millis>> = HashMap::with_capacity(ready.len());
-    for post in ready.iter() {
-        let known = newest.entry(post.item.id).or_insert(None);
-        *known = written(post).max(*known);
-    }
-    ready.retain(|post| {
-        // The first with the newest version takes the place.
-        let stays = newest.get(&post.item.id) == Some(&written(post));
-        if stays {
-            newest.remove(&post.item.id);
-        } else {
-            tally.twice += 1;
-        }
-        stays
-    });
 }

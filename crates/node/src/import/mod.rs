@@ -12,6 +12,7 @@
 
 mod basket;
 mod chapters;
+mod charset;
 mod convert;
 mod dates;
 mod detached;
@@ -19,12 +20,15 @@ mod draft;
 mod error;
 mod files;
 mod gather;
+mod identity;
 mod input;
 mod json;
 mod jsonfeed;
+mod links;
 mod markup;
 mod mastodon;
 mod merge;
+mod opml;
 mod persona;
 mod plain;
 mod report;
@@ -121,6 +125,28 @@ pub fn import(
     options: Options,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Report, ImportError> {
+    match import_or_list(home, now, source, options, progress)? {
+        Contents::Posts(report) => Ok(report),
+        Contents::Subscriptions(_) => Err(ImportError::NotAFeed(opml::NOT_A_FEED)),
+    }
+}
+
+/// What a source turned out to hold.
+pub(crate) enum Contents {
+    /// Posts, which were imported.
+    Posts(Report),
+    /// The feed URLs of an OPML file, which the caller follows.
+    Subscriptions(Vec<String>),
+}
+
+/// Like [`import`], but also reads OPML.
+pub(crate) fn import_or_list(
+    home: &Home,
+    now: Millis,
+    source: Source<'_>,
+    options: Options,
+    progress: &mut dyn FnMut(Progress),
+) -> Result<Contents, ImportError> {
     let account = home.account()?;
     let config = BasketConfig {
         account,
@@ -128,19 +154,23 @@ pub fn import(
         since: options.since,
         profile: options.profile,
         linked: false,
+        url: None,
         scratch: home.path(),
     };
     let mut gathered = gather::gather(source, config, progress)?;
+    if let Some(urls) = gathered.subscriptions {
+        return Ok(Contents::Subscriptions(urls));
+    }
     let plan = compare(home, (account, now), &mut gathered)?;
     progress(Progress::Write((plan.posts.len() + plan.own.len()) as u64));
     if options.dry_run {
         let waiting = plan.posts.iter().map(|post| post.media.len() as u64);
         gathered.tally.media += waiting.sum::<u64>();
-        return Ok(gathered.tally.report());
+        return Ok(Contents::Posts(gathered.tally.report()));
     }
     let changes = take_files(home, now, plan, &mut gathered)?;
     write(home, now, changes, &mut gathered)?;
-    Ok(gathered.tally.report())
+    Ok(Contents::Posts(gathered.tally.report()))
 }
 
 /// What a source would become, without a home: each post as an item, an undated one with
@@ -159,6 +189,7 @@ pub fn preview(
         since: None,
         profile: true,
         linked: false,
+        url: None,
         scratch,
     };
     let gathered = gather::gather(source, config, &mut |_| {})?;

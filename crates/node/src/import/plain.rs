@@ -1,5 +1,7 @@
 //! Plain text as Markdown that shows it as it is, and HTML as plain text.
 
+use std::{borrow::Cow, collections::HashSet};
+
 use quick_xml::escape::resolve_html5_entity;
 
 /// Writes a text so that Markdown shows it as it stands: line by line, every character
@@ -167,22 +169,93 @@ fn entity(out: &mut String, text: &str) -> Option<usize> {
     Some(end + 1)
 }
 
-/// Whether a text holds anything that HTML would read as markup.
-pub(super) fn has_markup(html: &str) -> bool {
-    let mut rest = html;
-    while let Some(at) = rest.find(['<', '&']) {
-        let special = rest.get(at..).unwrap_or_default();
-        let found = if special.starts_with('<') {
-            tag(special)
-        } else {
-            entity(&mut String::new(), special)
-        };
-        if found.is_some() {
-            return true;
-        }
-        rest = special.get(1..).unwrap_or_default();
+/// A text that is longer than this and has a `<` is taken for HTML.
+const SHORT: usize = 16 * 1024;
+/// Elements that are commonly left unclosed.
+const UNCLOSED: [&str; 6] = ["br", "hr", "img", "li", "p", "wbr"];
+
+/// The name of the tag that a text begins with.
+fn tag_name(tag: &str) -> &str {
+    let name = tag.trim_start_matches(['<', '/']);
+    let end = name.find(|c: char| c.is_whitespace() || matches!(c, '/' | '>'));
+    &name[..end.unwrap_or(name.len())]
+}
+
+/// Escapes what only looks like a tag, as in `Vec<String>` or `<ada@example.org>`: feeds do not
+/// say whether their text is HTML. Returns whether real tags remain.
+fn escape_false_tags(html: &str) -> (Cow<'_, str>, bool) {
+    if html.len() > SHORT || !html.contains('<') {
+        return (html.into(), html.contains('<'));
     }
-    false
+    let name = |text| tag_name(text).to_ascii_lowercase();
+    let closed: HashSet<String> = html.split("</").skip(1).map(name).collect();
+    let (mut out, mut has_tags) = (String::new(), false);
+    let mut pieces = html.split('<');
+    out.push_str(pieces.next().unwrap_or_default());
+    for piece in pieces {
+        let inside = piece.split_once('>').map(|(inside, _)| inside);
+        let starts = piece.starts_with(|c: char| c.is_ascii_alphabetic() || c == '/');
+        let is_tag = piece.starts_with(['!', '?'])
+            || starts
+                && (closed.contains(&name(piece)) || UNCLOSED.contains(&name(piece).as_str()))
+            || starts && inside.is_some_and(|inside| inside.contains('=') || inside.ends_with('/'));
+        out.push_str(if is_tag { "<" } else { "&lt;" });
+        out.push_str(piece);
+        has_tags |= is_tag;
+    }
+    (out.into(), has_tags)
+}
+
+/// The plain text of something that may be HTML; `None` if it has elements.
+pub(super) fn without_elements(html: &str) -> Option<String> {
+    let (escaped, has_tags) = escape_false_tags(html);
+    (!has_tags).then(|| words(&escaped))
+}
+
+/// A title that may be HTML, as plain text.
+pub(super) fn headline(html: &str) -> String {
+    let mut html = escape_false_tags(html).0;
+    for (open, close, up) in [("<sup>", "</sup>", true), ("<sub>", "</sub>", false)] {
+        if html.contains(open) {
+            let shift = |(at, piece): (usize, &str)| match piece.split_once(close) {
+                Some((inside, after)) if at > 0 => shifted(inside, up) + after,
+                _ => piece.to_owned(),
+            };
+            html = html
+                .split(open)
+                .enumerate()
+                .map(shift)
+                .collect::<String>()
+                .into();
+        }
+    }
+    words(&html)
+}
+
+/// A superscript (`up`) or subscript: Unicode's digits where they suffice, else after `^` or `_`.
+pub(super) fn shifted(text: &str, up: bool) -> String {
+    const PLAIN: &str = "0123456789+-−=()";
+    const UNSHIFTED: [&str; 12] = [
+        "", "st", "nd", "rd", "th", "e", "er", "re", "ème", "®", "™", "©",
+    ];
+    let (digits, mark) = match up {
+        true => ("⁰¹²³⁴⁵⁶⁷⁸⁹⁺⁻⁻⁼⁽⁾", '^'),
+        false => ("₀₁₂₃₄₅₆₇₈₉₊₋₋₌₍₎", '_'),
+    };
+    let inner = text.trim();
+    let digit = |c: char| {
+        digits
+            .chars()
+            .nth(PLAIN.chars().position(|plain| plain == c)?)
+    };
+    let moved = match inner.chars().map(digit).collect::<Option<String>>() {
+        Some(moved) => moved,
+        // Ordinals and symbols mean the same on the line, and so does small print.
+        None if up && UNSHIFTED.contains(&inner) || inner.len() > 24 => inner.to_owned(),
+        None if inner.chars().all(char::is_alphanumeric) => format!("{mark}{inner}"),
+        None => format!("{mark}({inner})"),
+    };
+    text.replacen(inner, &moved, 1)
 }
 
 #[cfg(test)]
@@ -224,8 +297,15 @@ mod tests {
             "a c & éAB 1 < 2 & 3"
         );
         assert_eq!(words("a<SCRIPT x>b</b></Script >c<style>d"), "acd");
-        assert!(!has_markup("1 < 2 & 3; a"));
-        assert!(has_markup("a &nbsp; b") && has_markup("x<br/>"));
+        assert_eq!(
+            without_elements("1 < 2 &amp; Map<K, V>").unwrap(),
+            "1 < 2 & Map<K, V>"
+        );
+        assert_eq!(without_elements("x<br/>"), None);
+        assert_eq!(
+            headline("<i>The</i> <div> tag, 10<sup>-3</sup>"),
+            "The <div> tag, 10⁻³"
+        );
     }
 
     proptest! {

@@ -54,6 +54,8 @@ pub(super) struct Tally {
     pub(super) lost_media: u64,
     /// Why an exported feed was not checked.
     pub(super) unsigned: Option<&'static str>,
+    /// Warnings about the character encoding.
+    pub(super) encoding: Vec<String>,
     named: Vec<String>,
 }
 
@@ -68,6 +70,7 @@ impl Tally {
     /// The report.
     pub(super) fn report(self) -> Report {
         let mut warnings: Vec<String> = self.unsigned.into_iter().map(str::to_owned).collect();
+        warnings.extend(self.encoding);
         warnings.extend(exposed(&self.exposed));
         for (count, what) in [
             (

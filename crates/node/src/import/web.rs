@@ -19,10 +19,21 @@ use super::{
     input::{Decoded, Meter},
     jsonfeed,
     merge::Planner,
-    of_state,
+    of_state, opml,
     source::{Form, form},
     xml,
 };
+
+/// A feed as a server sent it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Fetched<'f> {
+    /// The response body.
+    pub(crate) bytes: &'f [u8],
+    /// The URL after redirects, for relative links.
+    pub(crate) url: &'f str,
+    /// The `charset` of the `Content-Type` header.
+    pub(crate) charset: Option<&'f str>,
+}
 
 /// What an ordinary feed says that is new or different here.
 #[derive(Debug, Default)]
@@ -54,26 +65,33 @@ pub(crate) struct Episode {
 /// # Errors
 /// [`ImportError`]; of an archive too: a feed is text.
 pub(crate) fn read(
-    bytes: &[u8],
+    fetched: Fetched<'_>,
     feed: &dyn FeedState,
     (account, now): (Account, Millis),
 ) -> Result<WebPosts, ImportError> {
+    let Fetched {
+        bytes,
+        url,
+        charset,
+    } = fetched;
     let config = BasketConfig {
         account,
         now,
         since: None,
         profile: false,
         linked: true,
+        url: Some(url),
         // Only archives are put anywhere.
         scratch: Path::new(""),
     };
     let meter = Meter::default();
     let mut silent = |_| {};
     let mut basket = Basket::new(config, &meter, &mut silent);
-    let input = Decoded::new(Cursor::new(bytes), &meter).map_err(ImportError::Read)?;
+    let input = Decoded::served(Cursor::new(bytes), charset, &meter).map_err(ImportError::Read)?;
     basket.gathered.feed = match form(head(bytes)) {
         Form::Xml => xml::read(input, &meter, &mut |draft| basket.take(draft))?,
         Form::Json => jsonfeed::read(input, &meter, &mut |draft| basket.take(draft))?,
+        Form::Opml => return Err(ImportError::NotAFeed(opml::NOT_A_FEED)),
         Form::Outbox | Form::Other => {
             return Err(ImportError::NotAFeed(
                 "this is not a recognized feed format",
@@ -97,12 +115,18 @@ fn plan(
     (account, now): (Account, Millis),
 ) -> Result<WebPosts, StateError> {
     let mut ready = std::mem::take(&mut gathered.ready);
-    // The planner gives ids to those that only their feed names: by the same rule here.
+    let mut planner = Planner {
+        feed,
+        account,
+        now,
+        scope: &gathered.feed,
+        tally: &mut gathered.tally,
+        fresh: false,
+        web: true,
+    };
+    planner.identify(&mut ready)?;
     let mut linked: HashMap<ItemId, (Millis, Vec<Played>)> = HashMap::new();
     for post in &mut ready {
-        if let Some(bare) = post.bare.take() {
-            post.item.id = gathered.feed.id_of(&bare);
-        }
         let media = post.linked.take().unwrap_or_default().into_vec();
         let played = media.into_iter().filter(|media| {
             let mime = media.mime.as_deref().unwrap_or_default();
@@ -113,16 +137,7 @@ fn plan(
             linked.insert(post.item.id, (post.item.date, urls));
         }
     }
-    let mut planner = Planner {
-        feed,
-        account,
-        now,
-        scope: &gathered.feed,
-        tally: &mut gathered.tally,
-        fresh: false,
-        web: true,
-    };
-    let planned = planner.plan(ready)?;
+    let planned = planner.plan_identified(ready)?;
     let mut items = Vec::new();
     for post in planned {
         items.push(with_files(post.item, feed)?);

@@ -24,7 +24,8 @@ use super::{
     draft::Draft,
     error::ImportError,
     input::Meter,
-    plain::{has_markup, words},
+    links::{is_web, join},
+    plain::headline,
     scope::Scope,
 };
 
@@ -57,6 +58,8 @@ pub(super) fn read<R: BufRead>(
         let event = reader.read_event_into(&mut buffer);
         let event = match event {
             Ok(event) => event,
+            // Servers append warnings and advertisements.
+            Err(_) if walk.is_after_feed() => return walk.end(),
             Err(error) => return Err(syntax(error, reader.error_position())),
         };
         match event {
@@ -83,7 +86,7 @@ pub(super) fn read<R: BufRead>(
     }
 }
 
-fn syntax(error: quick_xml::Error, at: u64) -> ImportError {
+pub(super) fn syntax(error: quick_xml::Error, at: u64) -> ImportError {
     match error {
         quick_xml::Error::Io(error) => {
             ImportError::Read(std::io::Error::new(error.kind(), error.to_string()))
@@ -137,6 +140,9 @@ struct Walk {
 
 impl Walk {
     fn open(&mut self, tag: &BytesStart<'_>) -> Result<(), ImportError> {
+        if self.is_outside_feed() {
+            self.leave_stray_element();
+        }
         if self.frames.len() >= DEPTH {
             return Err(ImportError::TooDeep(DEPTH));
         }
@@ -178,10 +184,33 @@ impl Walk {
             .find(|(known, _)| known == prefix);
         let space = declared.map_or_else(|| Space::of_prefix(prefix), |(_, space)| *space);
         let found = field(space, local, self.entry.is_some());
-        if self.frames.is_empty() {
-            self.is_feed = matches!(found, Field::Around | Field::Post);
+        match found {
+            _ if !self.frames.is_empty() => found,
+            Field::Around | Field::Post => {
+                self.is_feed = true;
+                found
+            }
+            _ => Field::Skip,
         }
-        found
+    }
+
+    /// Whether the open elements stand before or after the feed.
+    fn is_outside_feed(&self) -> bool {
+        self.frames.first().is_some_and(|f| f.field == Field::Skip)
+    }
+
+    fn is_after_feed(&self) -> bool {
+        self.is_feed && (self.frames.is_empty() || self.is_outside_feed())
+    }
+
+    /// Forgets an element of a server's warning, such as `<br>`, which may never be closed.
+    fn leave_stray_element(&mut self) {
+        const STRAY: [&str; 8] = ["b", "br", "div", "font", "hr", "p", "pre", "span"];
+        if STRAY.contains(&self.names.as_str()) {
+            self.frames.clear();
+            self.names.clear();
+            self.prefixes.clear();
+        }
     }
 
     /// An element with a meaning begins.
@@ -300,11 +329,9 @@ impl Walk {
         let ends = self.entry.as_ref().is_some_and(|entry| entry.0 == at);
         let done = if ends { self.entry.take() } else { None };
         let draft = done.map(|(_, entry)| {
-            let base = self
-                .base()
-                .map(str::to_owned)
-                .or_else(|| self.feed.home.clone());
-            entry.finish(base, self.language_here())
+            let own = self.feed.address.as_deref().filter(|url| is_web(url));
+            let home = self.feed.home.as_deref().or(own);
+            entry.finish((self.base(), home), self.language_here())
         });
         if let Some(frame) = self.frames.pop() {
             self.names.truncate(frame.name);
@@ -344,11 +371,9 @@ impl Walk {
         match capture.field {
             Field::Language => self.language = Some(text.to_owned()),
             Field::Title => {
-                let is_html = capture.attributes.get("type") != Some("text") && has_markup(text);
-                let title = if is_html {
-                    words(text)
-                } else {
-                    text.to_owned()
+                let title = match capture.attributes.get("type") {
+                    Some("text") => text.to_owned(),
+                    _ => headline(text),
                 };
                 first(&mut self.feed.title, title);
             }
@@ -387,7 +412,7 @@ impl Walk {
             ));
         }
         // HTML in a feed is left open often, the feed itself only by an accident.
-        if self.frames.is_empty() {
+        if self.is_after_feed() {
             Ok(self.feed)
         } else {
             Err(ImportError::Truncated)
@@ -395,16 +420,7 @@ impl Walk {
     }
 }
 
-/// `relative` from `base`, as browsers do it; as it stands where there is no base.
-pub(super) fn join(base: Option<&str>, relative: &str) -> String {
-    let base = base.and_then(|base| url::Url::parse(base).ok());
-    match base.and_then(|base| base.join(relative).ok()) {
-        Some(url) => url.into(),
-        None => relative.to_owned(),
-    }
-}
-
-fn unescaped(value: &str) -> String {
+pub(super) fn unescaped(value: &str) -> String {
     if !value.contains('&') {
         return value.to_owned();
     }

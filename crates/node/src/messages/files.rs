@@ -10,7 +10,7 @@ use ourspace_e2ee::{
     chat::{MAX_FILE, SMALL_FILE},
     file::{Cipher, Decryptor, Encryptor, FileKey},
 };
-use ourspace_media::Kind;
+use ourspace_media::{Heif, Kind};
 use ourspace_protocol::{feed::clean, tox::Peer};
 use ourspace_store::{
     FileState, KeptFile, MessageBody, MessageFile, Private, Reader, Stage, StoreError,
@@ -71,12 +71,13 @@ pub(super) fn incoming(
     ))
 }
 
-/// Encrypts a file of the user's. A photo loses its metadata unless it is to be the `original`.
+/// Encrypts a file of the user's. A photo loses its metadata unless it is to be the `original`; for
+/// that, HEIC and AVIF are converted, and the new extension is returned.
 pub(crate) fn stage<'h>(
     home: &'h Home,
     mut input: impl Read + Seek,
     original: bool,
-) -> Result<(Stage<'h>, MessageBody), MessageError> {
+) -> Result<(Stage<'h>, MessageBody, Option<&'static str>), MessageError> {
     match input.seek(std::io::SeekFrom::End(0))? {
         0 => return Err(MessageError::EmptyFile),
         1..=MAX_FILE => input.rewind()?,
@@ -84,19 +85,24 @@ pub(crate) fn stage<'h>(
     }
     let (mut input, mut start) = (input.take(MAX_FILE), Vec::new());
     input.by_ref().take(attach::HEAD).read_to_end(&mut start)?;
-    if !original && ourspace_media::sniff(&start).is_ok_and(|found| found.kind == Kind::Picture) {
+    let (is_heif, mut extension) = (Heif::of(&start).is_some(), None);
+    let is_photo = ourspace_media::sniff(&start).is_ok_and(|found| found.kind == Kind::Picture);
+    if !original && (is_heif || is_photo) {
         input
             .by_ref()
             .take(ourspace_media::PICTURE_BYTES)
             .read_to_end(&mut start)?;
-        start = ourspace_media::without_metadata(&start).map_err(MessageError::Photo)?;
+        let photo = attach::decodable(start).map_err(MessageError::Photo)?;
+        start = ourspace_media::without_metadata(&photo).map_err(MessageError::Photo)?;
+        let converted = ourspace_media::sniff(&start).ok().filter(|_| is_heif);
+        extension = converted.map(|media| media.extension);
     }
     let mut stage = home.store().stage()?;
     let (secret, size) = attach::encrypt(&mut stage, &mut start.as_slice().chain(input))?;
     if size > SMALL_FILE && home.is_tor_only()? {
         return Err(MessageError::FileNeedsTox);
     }
-    Ok((stage, stored(size, secret)))
+    Ok((stage, stored(size, secret), extension))
 }
 
 fn stored(size: u64, secret: FileKey) -> MessageBody {

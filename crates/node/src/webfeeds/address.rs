@@ -10,6 +10,13 @@ use url::{Host, Url};
 /// None when it is no address that a feed can be fetched from, or has a password in it.
 #[must_use]
 pub fn canonical(text: &str) -> Option<String> {
+    let (url, login) = with_login(text)?;
+    login.is_none().then_some(url)
+}
+
+/// The canonical address of a URL that may have a user name and password and, if it has, the URL
+/// to fetch. Only the latter contains them, and it is never shown.
+pub(crate) fn with_login(text: &str) -> Option<(String, Option<String>)> {
     let text = text.trim();
     let whole = match text.strip_prefix("feed:") {
         Some(rest) if rest.starts_with("//") => format!("https:{rest}"),
@@ -18,12 +25,24 @@ pub fn canonical(text: &str) -> Option<String> {
     };
     let mut url = Url::parse(&whole).ok()?;
     let web = matches!(url.scheme(), "http" | "https") && url.has_host();
-    let open = url.username().is_empty() && url.password().is_none();
-    if !web || !open {
-        return None;
-    }
     url.set_fragment(None);
-    (url.as_str().len() <= limits::URL_BYTES).then(|| url.into())
+    let whole = url.to_string();
+    url.set_password(None).and(url.set_username("")).ok()?;
+    let fits = whole.len() <= limits::URL_BYTES;
+    let login = Some(whole).filter(|whole| whole != url.as_str());
+    (web && fits).then(|| (url.into(), login))
+}
+
+/// The URL of a feed's file, with the feed's login if both have the same origin.
+pub(super) fn with_login_of(feed: &str, file: &str) -> String {
+    let merged = || {
+        let (feed, mut url) = (Url::parse(feed).ok()?, Url::parse(file).ok()?);
+        (feed.origin() == url.origin() && url.username().is_empty()).then_some(())?;
+        url.set_username(feed.username()).ok()?;
+        url.set_password(feed.password()).ok()?;
+        Some(url.into())
+    };
+    merged().unwrap_or_else(|| file.to_owned())
 }
 
 /// Whether an address says itself that it is on this machine or in a private network. Of a name

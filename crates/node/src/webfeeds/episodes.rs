@@ -96,7 +96,7 @@ async fn with_chapters(
         return item;
     };
     let ask = WebAsk {
-        url,
+        url: &address::with_login_of(&feed.at, url),
         accept: "application/json+chapters, application/json",
         etag: None,
         last_modified: None,
@@ -146,7 +146,7 @@ async fn download(
         is_none: false,
     };
     let ask = WebAsk {
-        url: &episode.url,
+        url: &address::with_login_of(&feed.at, &episode.url),
         accept: "audio/*, video/*;q=0.9, */*;q=0.1",
         etag: None,
         last_modified: None,
@@ -218,7 +218,7 @@ fn attach(
     (quota, total): (u64, u64),
 ) -> Result<bool, WebFeedError> {
     let mut attacher = Attacher::new(home, item.date)?;
-    let attachment = match attacher.add(file, "", false) {
+    let attachment = match attacher.add_remote(file, "") {
         Ok(attachment) => attachment,
         Err(AttachError::Store(error)) => return Err(error.into()),
         Err(error) => {

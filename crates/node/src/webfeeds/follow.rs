@@ -61,7 +61,7 @@ pub fn follow(
     options: WebFeedOptions<'_>,
 ) -> Result<Account, WebFeedError> {
     let wrong = || WebFeedError::Address(url.chars().take(200).collect());
-    let url = address::canonical(url).ok_or_else(wrong)?;
+    let (url, login) = address::with_login(url).ok_or_else(wrong)?;
     if !options.private && address::is_private(&url) {
         return Err(WebFeedError::Private(url));
     }
@@ -77,7 +77,7 @@ pub fn follow(
     // Where it has moved to is remembered, unless that is no more.
     let known = home.store().read()?.web_feed(account)?;
     let at = known.filter(|feed| !feed.gone).map(|feed| feed.at);
-    let at = at.unwrap_or_else(|| url.clone());
+    let at = login.or(at).unwrap_or_else(|| url.clone());
     // The public list first: what it says and the home does not know yet, the next
     // `reconcile` makes up for.
     if !options.quiet {
@@ -99,7 +99,7 @@ pub fn follow(
 /// # Errors
 /// [`WebFeedError`] if the store cannot be read.
 pub fn options_of(home: &Home, url: &str) -> Result<Option<WebFeedOptions<'static>>, WebFeedError> {
-    let Some(url) = address::canonical(url) else {
+    let Some((url, _)) = address::with_login(url) else {
         return Ok(None);
     };
     let account = address::account(&url);
@@ -121,7 +121,7 @@ pub fn options_of(home: &Home, url: &str) -> Result<Option<WebFeedOptions<'stati
 /// [`WebFeedError`].
 pub fn unfollow(home: &Home, now: Millis, url: &str) -> Result<(), WebFeedError> {
     let wrong = || WebFeedError::Address(url.chars().take(200).collect());
-    let url = address::canonical(url).ok_or_else(wrong)?;
+    let (url, _) = address::with_login(url).ok_or_else(wrong)?;
     let account = address::account(&url);
     let who = Followee::Feed(url.clone());
     let listed = listed(home, &who)?.is_some();

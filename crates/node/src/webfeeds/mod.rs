@@ -22,6 +22,7 @@ pub(crate) mod tags;
 mod take;
 
 pub use crate::import::{CHAPTERS, Chapter};
+pub(crate) use address::with_login;
 pub use address::{account, canonical};
 pub use card::{CARD, Card, Linked, card};
 pub use discover::discover;

@@ -12,6 +12,7 @@ use ourspace_store::{StoreError, WebFeed};
 use url::Url;
 
 use super::{
+    address::with_login_of,
     discover::discover,
     episodes::fetch as fetch_episodes,
     error::WebFeedError,
@@ -20,7 +21,10 @@ use super::{
 };
 use crate::{
     home::Home,
-    import::{ImportError, web::Episode},
+    import::{
+        ImportError,
+        web::{Episode, Fetched},
+    },
     mirror::Quotas,
 };
 
@@ -225,7 +229,7 @@ async fn ask(
         Ok(read) => return Ok(read),
         Err(why) => why,
     };
-    let Some(at) = named(&body, &answer.url) else {
+    let Some(at) = named(&body, &answer.url).map(|at| with_login_of(&feed.at, &at)) else {
         return Ok((Outcome::failed(&why), None));
     };
     (answer, body) = match fetch(web, (&at, (None, None)), feed.private).await {
@@ -270,7 +274,12 @@ async fn read(
         };
         return Ok(Ok((outcome, None)));
     }
-    Ok(take(home, (feed, now), body)?.map(|taken| (fine(taken.ttl), Some(taken))))
+    let fetched = Fetched {
+        bytes: body,
+        url: &answer.url,
+        charset: answer.charset.as_deref(),
+    };
+    Ok(take(home, (feed, now), fetched)?.map(|taken| (fine(taken.ttl), Some(taken))))
 }
 
 /// The first feed that a page names.
@@ -303,47 +312,17 @@ async fn fetch(
         wait: error.wait,
     })?;
     match answer.status {
-        200 | 304 => {
-            let body = declared(body, answer.charset.as_deref());
-            Ok((answer, body))
-        }
+        200 | 304 => Ok((answer, body)),
+        401 => Err(Outcome::Failed {
+            why: "the server needs a user name and password (status 401): follow https://USER:PASSWORD@HOST/PATH".to_owned(),
+            wait: None,
+        }),
         410 => Err(Outcome::Gone),
         status => Err(Outcome::Failed {
             why: format!("the server responded with status {status}"),
             wait: answer.retry_after,
         }),
     }
-}
-
-/// A feed that says how it is written, where only its host does (RFC 7303, 3.2).
-fn declared(body: Vec<u8>, charset: Option<&str>) -> Vec<u8> {
-    let is_name = |name: &&str| {
-        let may = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.:".contains(&byte);
-        !name.is_empty() && name.bytes().all(may)
-    };
-    let Some(charset) = charset.filter(is_name) else {
-        return body;
-    };
-    let text = body.trim_ascii_start();
-    let rest = match text.strip_prefix(b"<?xml") {
-        Some(rest) => {
-            let end = rest.windows(2).position(|two| two == b"?>").unwrap_or(0);
-            let (head, rest) = rest.split_at(end);
-            if end == 0 || head.windows(8).any(|part| part == b"encoding") {
-                return body;
-            }
-            rest.get(2..).unwrap_or_default()
-        }
-        None if [&b"<rss"[..], b"<feed", b"<rdf"]
-            .iter()
-            .any(|tag| text.starts_with(tag)) =>
-        {
-            text
-        }
-        None => return body,
-    };
-    let head = format!("<?xml version=\"1.0\" encoding=\"{charset}\"?>");
-    [head.as_bytes(), rest].concat()
 }
 
 /// What is wrong with a feed, without what an import of a file would say of itself.

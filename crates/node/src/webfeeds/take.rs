@@ -20,7 +20,7 @@ use crate::{
     home::Home,
     import::{
         ImportError,
-        web::{self, Episode, WebPosts},
+        web::{self, Episode, Fetched, WebPosts},
     },
 };
 
@@ -38,12 +38,12 @@ pub(super) struct Taken {
 pub(super) fn take(
     home: &Home,
     (feed, now): (&WebFeed, Millis),
-    bytes: &[u8],
+    fetched: Fetched<'_>,
 ) -> Result<Result<Taken, ImportError>, WebFeedError> {
     let read = {
         let reader = home.store().read()?;
         let known = reader.feed(feed.account)?;
-        web::read(bytes, &known, (feed.account, now))
+        web::read(fetched, &known, (feed.account, now))
     };
     let posts = match read {
         Ok(posts) => posts,

@@ -77,18 +77,23 @@ fn describe(path: &std::path::Path) -> Result<String, Failure> {
 }
 
 impl Ready {
-    /// Takes the file into the home.
+    /// Takes the file into the home. Returns the warning about it too, if there is one.
     pub(crate) fn attach(
         self,
         attacher: &mut Attacher<'_>,
         original: bool,
         context: &Context,
-    ) -> Result<Attachment, Failure> {
+    ) -> Result<(Attachment, Option<String>), Failure> {
         let length = self.file.metadata()?.len();
         let bar = context.output.progress(length, "reading");
         let added = attacher.add(bar.wrap_read(self.file), &self.alt, original);
         bar.finish_and_clear();
-        added.map_err(|error| named(&self.path, error))
+        let attachment = added.map_err(|error| named(&self.path, error))?;
+        let warning = attacher.warning();
+        Ok((
+            attachment,
+            warning.map(|text| format!("{}: {text}", self.path.display())),
+        ))
     }
 }
 

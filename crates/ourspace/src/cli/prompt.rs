@@ -42,15 +42,13 @@ pub(crate) fn yes(question: &str) -> Result<bool, Failure> {
 
 /// All of standard input, where nobody sits at it; `what` is expected there.
 pub(crate) fn piped(what: &str) -> Result<Zeroizing<String>, Failure> {
-    let mut text = Zeroizing::new(String::new());
-    let read = io::stdin().lock().take(LONGEST).read_to_string(&mut text);
-    read.map_err(|error| match error.kind() {
-        io::ErrorKind::InvalidData => Failure::refused(format!(
+    let mut bytes = Zeroizing::new(Vec::new());
+    io::stdin().lock().take(LONGEST).read_to_end(&mut bytes)?;
+    ourspace_wallet::pasted::text(&bytes).ok_or_else(|| {
+        Failure::refused(format!(
             "could not read {what} from standard input: it is not valid UTF-8"
-        )),
-        _ => error.into(),
-    })?;
-    Ok(Zeroizing::new(without_mark(&text).to_owned()))
+        ))
+    })
 }
 
 /// A text without the byte order mark that some editors put before it.

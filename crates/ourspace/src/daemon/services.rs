@@ -4,7 +4,7 @@ use std::{env, fs, sync::Arc};
 
 use ourspace_dns::{DOH_SERVERS, Doh, Resolver};
 use ourspace_http::{
-    client::{Client, certificates},
+    client::{Client, Proxies, certificates},
     site::Sites,
 };
 use ourspace_node::services::Services;
@@ -18,11 +18,13 @@ use crate::{
     net,
 };
 
-/// The HTTP client. It also trusts the certificate authorities in `SSL_CERT_FILE`.
+/// The HTTP client. It also trusts the certificate authorities in `SSL_CERT_FILE`, and uses the
+/// environment's proxies unless it is kept to this computer or to Tor.
 pub(crate) fn http_client(egress: &Egress, purpose: Purpose) -> Result<Client, Failure> {
     let pem = env::var_os("SSL_CERT_FILE").and_then(|path| fs::read(path).ok());
     let client = Client::new(egress.net(purpose), &certificates(&pem.unwrap_or_default()))?;
-    Ok(client.through_tor(egress.tor_only))
+    let proxies = (!egress.local && !egress.tor_only).then(Proxies::from_env);
+    Ok(client.through_tor(egress.tor_only).with_proxies(proxies))
 }
 
 /// Exported sites as a resolver and a transport.

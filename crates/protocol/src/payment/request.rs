@@ -68,7 +68,7 @@ impl FromStr for PaymentRequest {
         let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (target, function) = path.split_once('/').unwrap_or((path, ""));
         let (address, chain_id) = match target.split_once('@') {
-            Some((address, id)) => (address, Some(id.parse().map_err(|_| RequestError::Form)?)),
+            Some((address, id)) => (address, Some(chain(id).ok_or(RequestError::Form)?)),
             None => (target, None),
         };
         let address: Account = address.parse()?;
@@ -87,6 +87,14 @@ impl FromStr for PaymentRequest {
             token,
             amount: amount.transpose()?,
         })
+    }
+}
+
+/// A chain ID. EIP-681 has it in decimal; MetaMask writes it in hexadecimal.
+fn chain(id: &str) -> Option<u64> {
+    match id.strip_prefix("0x") {
+        Some(digits) => u64::from_str_radix(digits, 16).ok(),
+        None => id.parse().ok(),
     }
 }
 

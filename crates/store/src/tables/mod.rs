@@ -8,6 +8,7 @@ pub(crate) mod dir_blocks;
 pub(crate) mod dir_codec;
 pub(crate) mod edges;
 pub(crate) mod feed;
+pub(crate) mod fold;
 pub(crate) mod items;
 pub(crate) mod listing;
 pub(crate) mod pending;

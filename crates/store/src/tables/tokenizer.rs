@@ -1,26 +1,29 @@
 //! Tokenizer for posts and search queries.
 //!
-//! Words are the tokens of SQLite's `unicode61` tokenizer (Unicode 6.1, case and diacritics
-//! folded). Text in scripts without spaces between words (Chinese, Japanese, Thai) matches only by
-//! a prefix of a run of characters.
+//! Words are the tokens that SQLite's `unicode61` tokenizer makes of folded text. Scripts without
+//! spaces between words are indexed by characters and bigrams, so any part of a text matches
+//! without a dictionary.
 
 use std::fmt::Write;
 
+use finl_unicode::categories::CharacterCategories as _;
 use ourspace_protocol::{account::Account, feed::model::Item};
 use rusqlite::{Connection, params};
 
-use crate::error::StoreError;
+use crate::{
+    error::StoreError,
+    tables::fold::{Tokens, fold_tag},
+};
 
 /// Which text of a post is searched: to be raised with every change of [`indexed`], so
 /// that older homes are indexed anew.
-pub(crate) const VERSION: i64 = 1;
+pub(crate) const VERSION: i64 = 2;
 
 /// Private-use characters are letters to the tokenizer: with these, tags and mentions are
 /// words that no text can contain.
 const TAG: char = '\u{e000}';
 const ESCAPE: char = '\u{e001}';
 const MENTION: char = '\u{e002}';
-const MARKS: [char; 3] = [TAG, ESCAPE, MENTION];
 
 /// Shorter beginnings of words stand for too many words: they match as whole words only.
 const PREFIX_CHARS: usize = 3;
@@ -31,12 +34,12 @@ const TERMS: usize = 32;
 /// What is searched of a post: everything that somebody wrote.
 pub(crate) fn indexed(item: &Item) -> String {
     let mut text = String::with_capacity(item.text.len() + 16);
+    let mut bigrams = Vec::new();
     let mut part = |part: &str| {
-        text.extend(
-            part.chars()
-                .map(|c| if MARKS.contains(&c) { ' ' } else { c }),
-        );
+        let mut tokens = Tokens::of(part);
+        text.push_str(&tokens.words);
         text.push('\n');
+        bigrams.append(&mut tokens.bigrams);
     };
     item.title.iter().for_each(|title| part(title));
     part(&item.text);
@@ -46,6 +49,9 @@ pub(crate) fn indexed(item: &Item) -> String {
         attachment.title.iter().for_each(|title| part(title));
     }
     item.labels.tags.iter().for_each(|tag| part(tag));
+    for [first, second] in bigrams {
+        text.extend([first, second, ' ']);
+    }
     for tag in &item.labels.tags {
         text.push_str(&tag_word(tag));
         text.push('\n');
@@ -60,7 +66,7 @@ pub(crate) fn indexed(item: &Item) -> String {
 /// The one word that stands for a tag.
 fn tag_word(tag: &str) -> String {
     let mut word = String::from(TAG);
-    for character in tag.chars().flat_map(char::to_lowercase) {
+    for character in fold_tag(tag) {
         if character.is_ascii_alphanumeric() {
             word.push(character);
         } else if write!(word, "{ESCAPE}{:x}{ESCAPE}", u32::from(character)).is_err() {
@@ -123,48 +129,57 @@ impl Phrase {
 #[derive(Debug, PartialEq, Eq)]
 struct Term {
     text: String,
+    bigrams: Vec<[char; 2]>,
+    /// Whether its last word may be unfinished.
     prefix: bool,
+}
+
+impl Term {
+    fn word(text: String) -> Self {
+        Self {
+            text,
+            bigrams: Vec::new(),
+            prefix: false,
+        }
+    }
+
+    /// Folding drops the marks, which a query must not forge. NUL would end it.
+    fn text(text: &str) -> Self {
+        let Tokens { words, bigrams } = Tokens::of(text);
+        Self {
+            bigrams,
+            ..Self::word(words.replace('\0', " "))
+        }
+    }
 }
 
 /// Cuts a query into words, phrases in quotes, `#tags` and mentioned accounts. The last
 /// one may be unfinished.
 fn terms(query: &str) -> Vec<Term> {
     let mut terms = Vec::new();
-    for (at, part) in query.split('"').enumerate() {
+    for (at, part) in query.split(['"', '“', '”']).enumerate() {
         if at % 2 == 1 {
-            terms.push(Term {
-                text: without_marks(part),
-                prefix: false,
-            });
+            terms.push(Term::text(part));
             continue;
         }
         for word in part.split_whitespace() {
-            let text = if let Some(tag) = word.strip_prefix('#') {
-                tag_word(tag.trim_end_matches(|c: char| c.is_ascii_punctuation()))
+            terms.push(if let Some(tag) = word.strip_prefix(['#', '＃']) {
+                Term::word(tag_word(
+                    tag.trim_end_matches(|c: char| c.is_ascii_punctuation()),
+                ))
             } else if let Ok(account) = word.trim_start_matches('@').parse() {
-                mention_word(account)
+                Term::word(mention_word(account))
             } else {
-                without_marks(word)
-            };
-            terms.push(Term {
-                text,
-                prefix: false,
+                Term::text(word)
             });
         }
     }
-    let unfinished = |last: char| last != '"' && !last.is_whitespace();
-    if query.ends_with(unfinished)
+    if query.ends_with(|last: char| last.is_alphanumeric() || last.is_mark())
         && let Some(last) = terms.last_mut()
     {
-        last.prefix = true;
+        last.prefix = !last.text.ends_with(ESCAPE);
     }
     terms
-}
-
-/// A query's text without the marks, which it must not forge, and without NUL, which
-/// would end it.
-fn without_marks(text: &str) -> String {
-    text.replace(['\0', TAG, ESCAPE, MENTION], " ")
 }
 
 fn quoted(text: &str) -> String {
@@ -219,16 +234,28 @@ impl Words {
         for term in terms(query).into_iter().take(TERMS) {
             let words = self.of(&term.text)?;
             let mut prefix = false;
+            let bigrams = term
+                .bigrams
+                .iter()
+                .take(TERMS)
+                .flat_map(|[a, b]| [*a, *b, ' ']);
+            let bigrams = self.of(&bigrams.collect::<String>())?;
+            for bigram in &bigrams {
+                read.words.push_str(&quoted(bigram));
+                read.words.push(' ');
+            }
             for (at, word) in words.iter().enumerate() {
                 prefix = unfinished
                     && term.prefix
                     && at + 1 == words.len()
-                    && word.chars().count() >= PREFIX_CHARS
-                    && term.text.ends_with(char::is_alphanumeric);
+                    && word.chars().count() >= PREFIX_CHARS;
+                if word.chars().count() == 1 && bigrams.iter().any(|two| two.contains(word)) {
+                    continue;
+                }
                 read.words.push_str(&quoted(word));
                 read.words.push_str(if prefix { "* " } else { " " });
             }
-            if words.len() > 1 {
+            if words.len() > 1 && bigrams != [words.concat()] {
                 read.phrases.push(Phrase { words, prefix });
             }
         }

@@ -62,6 +62,8 @@ impl Contents {
         if json.len() as u64 > KEYSTORE_BYTES {
             return Err(malformed(format!("larger than {KEYSTORE_BYTES} bytes")));
         }
+        let text = crate::pasted::text(json);
+        let json = text.as_ref().map_or(json, |text| text.as_bytes());
         let file: File = serde_json::from_slice(json).map_err(|error| explain(&error))?;
         if file.version != 3 {
             return Err(KeystoreError::Unsupported {

@@ -7,15 +7,16 @@ use std::{io::Read as _, sync::Arc};
 use axum::{
     Router,
     body::Body,
-    extract::{DefaultBodyLimit, Path, State},
+    extract::{DefaultBodyLimit, Path, Request, State},
     http::{
-        HeaderMap, HeaderName, HeaderValue, StatusCode,
+        HeaderMap, HeaderName, HeaderValue, Method, StatusCode,
         header::{CONTENT_TYPE, LOCATION},
     },
+    middleware::{self, Next},
     response::{IntoResponse as _, Response},
     routing::{head, post},
 };
-use ourspace_node::attach::HEAD;
+use ourspace_node::attach::{self, HEAD};
 use serde_json::{Value, json};
 
 use super::{ROOT, answer::Problem};
@@ -38,8 +39,51 @@ pub(super) const ONE: &str = "/uploads/{id}";
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
         .route(PATH, post(begin).options(abilities))
-        .route(ONE, head(state).patch(append).delete(remove))
+        .route(
+            ONE,
+            head(state).patch(append).delete(remove).post(overridden),
+        )
+        .route_layer(middleware::from_fn(check_version))
         .layer(DefaultBodyLimit::disable())
+}
+
+/// Refuses other versions of the protocol, and names this one in every response. A request without
+/// the header is accepted, for plain HTTP clients.
+async fn check_version(request: Request, next: Next) -> Response {
+    let version = request.headers().get(SPOKEN);
+    let mut response = match version.is_some_and(|version| version != VERSION) {
+        true if request.method() != Method::OPTIONS => {
+            let why = format!("only tus {VERSION} is supported");
+            let problem = Problem::new(StatusCode::PRECONDITION_FAILED, why);
+            ([("tus-version", VERSION)], problem.response()).into_response()
+        }
+        _ => next.run(request).await,
+    };
+    let version = HeaderValue::from_static(VERSION);
+    response.headers_mut().insert(SPOKEN, version);
+    response
+}
+
+/// A `POST` from a client that cannot send other methods.
+async fn overridden(
+    app: State<Arc<AppState>>,
+    id: Path<String>,
+    headers: HeaderMap,
+    body: Body,
+) -> Response {
+    match headers
+        .get("x-http-method-override")
+        .map(HeaderValue::as_bytes)
+    {
+        Some(b"PATCH") => append(app, id, headers, body).await,
+        Some(b"HEAD") => state(app, id).await,
+        Some(b"DELETE") => remove(app, id).await,
+        _ => {
+            let why = "POST needs the header X-HTTP-Method-Override: PATCH, HEAD or DELETE";
+            let problem = Problem::new(StatusCode::METHOD_NOT_ALLOWED, why);
+            ([("allow", "HEAD,PATCH,DELETE")], problem.response()).into_response()
+        }
+    }
 }
 
 type Said = [(HeaderName, HeaderValue); 2];
@@ -130,7 +174,7 @@ fn usable(upload: &Upload) -> Result<(), Problem> {
     let mut head = Vec::new();
     let mut begin = upload.open()?.take(HEAD);
     begin.read_to_end(&mut head).map_err(Problem::failed)?;
-    ourspace_media::sniff(&head).map(drop).map_err(|why| {
+    attach::kind(&head).map(drop).map_err(|why| {
         upload.forget();
         Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, why)
     })

@@ -193,14 +193,26 @@ impl Draft {
         &self,
         home: &Home,
         attacher: &mut Attacher<'_>,
+        warnings: &mut Vec<String>,
     ) -> Result<(Vec<Attachment>, Vec<Upload>), Problem> {
         let (mut attachments, mut uploads) = (Vec::new(), Vec::new());
         for file in &self.files {
             let attachment = attacher.add(file.open(home, &mut uploads)?, &file.alt, false)?;
             attachments.push(attachment);
+            let warning = attacher.warning();
+            warnings.extend(warning.map(|text| format!("file {}: {text}", attachments.len())));
         }
         Ok((attachments, uploads))
     }
+}
+
+/// A new item, and the warnings about its files.
+#[derive(serde::Serialize)]
+struct WithWarnings<T> {
+    #[serde(flatten)]
+    item: T,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
@@ -222,7 +234,8 @@ pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
     if composer.is_private() {
         asked.needs_friends()?;
     }
-    let (attachments, uploads) = draft.attach(home, composer.attacher())?;
+    let mut warnings = Vec::new();
+    let (attachments, uploads) = draft.attach(home, composer.attacher(), &mut warnings)?;
     let draft = compose::Draft {
         title: draft.title,
         text: draft.text,
@@ -238,7 +251,8 @@ pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
     };
     let posted = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
-    let item = asked.shown(posted.id)?;
+    let item = asked.view(asked.app.node.account(), posted.id)?;
+    let item = Answer::of(&WithWarnings { item, warnings })?;
     Ok(match posted.published.changed {
         true => item.made(),
         false => item,

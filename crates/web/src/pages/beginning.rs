@@ -19,7 +19,7 @@ use ourspace_node::{
     Home, HomeError,
     account::{self, InitError, Unfinished},
     api::settings::RESTORED,
-    attach::{AttachError, Attacher},
+    attach::{AttachError, Attacher, decodable},
     compose::{ProfileEdit, edit_profile},
     tor,
 };
@@ -84,7 +84,8 @@ impl Newcomer {
         if let Some(file) = &mut picture {
             let mut bytes = Vec::new();
             file.take(PICTURE_BYTES).read_to_end(&mut bytes)?;
-            ourspace_media::avatar(&bytes).map_err(AttachError::from)?;
+            ourspace_media::avatar(&decodable(bytes).map_err(AttachError::from)?)
+                .map_err(AttachError::from)?;
             file.rewind()?;
         }
         Ok(Self {

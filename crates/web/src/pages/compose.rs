@@ -171,7 +171,7 @@ fn linked(
         // A picture that is none is left out: nobody has chosen it.
         let added = upload
             .open()
-            .map(|file| attacher.add(file, &card.title, false));
+            .map(|file| attacher.add_remote(file, &card.title));
         if let Ok(Ok(attachment)) = added {
             card.picture = Some(attachment.file.path.clone());
             attachments.push(attachment);
@@ -206,9 +206,10 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     }
     let node = request.node();
     let mut composer = node.composer(form.given("audience"), relation(form)?, node.now())?;
-    let mut attachments = Vec::new();
+    let (mut attachments, mut warning) = (Vec::new(), None);
     for (file, alt) in &form.files {
         attachments.push(composer.attacher().add(file, alt, false)?);
+        warning = warning.or(composer.attacher().warning());
     }
     let more = linked(
         request.home(),
@@ -233,7 +234,9 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     form.done();
     let back = form.given("back").unwrap_or("/");
     let more = if back.contains('?') { '&' } else { '?' };
-    Ok(request.lead(&format!("{back}{more}posted={}", posted.id)))
+    let note = warning.map(|warning| format!("note={}&", warning.number()));
+    let note = note.unwrap_or_default();
+    Ok(request.lead(&format!("{back}{more}{note}posted={}", posted.id)))
 }
 
 fn relation(form: &Form) -> Result<Relation, PageError> {

@@ -11,7 +11,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::{
-    import::{self, Options, Progress, Source},
+    import::{Options, Progress, Source},
     site::{self, Step},
 };
 
@@ -123,9 +123,9 @@ pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
                     profile,
                     ..Options::default()
                 };
-                let taken = app.node.publish_with(|home, now| {
-                    import::import(home, now, Source::Pipe(&mut file), options, &mut progress)
-                });
+                let taken = app
+                    .node
+                    .import(Source::Pipe(&mut file), options, &mut progress);
                 match taken {
                     Ok(report) => State::Taken(report),
                     Err(error) => State::Failed(PageError::from(error).said(words).1),

@@ -20,6 +20,7 @@ use ourspace_node::{
         Node, Snapshot,
         settings::{LANGUAGE, THEME},
     },
+    attach::MediaWarning,
     discovery::Discovery,
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
@@ -54,7 +55,7 @@ pub(crate) struct PageRequest {
     pub(super) visits: bool,
     /// All that has changed in the node until now.
     heard: String,
-    posted: Option<ItemId>,
+    posted: Option<(ItemId, Option<MediaWarning>)>,
     /// Nobody is connected who would keep what was posted.
     alone: bool,
     /// The page of the app on which somebody was.
@@ -138,6 +139,8 @@ pub(super) struct Posted {
     pub(super) id: ItemId,
     /// It waits here, for nobody is connected who would keep it.
     waits: bool,
+    /// A warning about one of its files.
+    warning: Option<String>,
 }
 
 #[derive(Template)]
@@ -218,7 +221,7 @@ impl PageRequest {
     /// What was published just now. A link that somebody else has made does not say so of anything older: what
     /// is taken back is gone.
     pub(super) fn posted(&self, view: &View<'_>) -> Result<Option<Posted>, PageError> {
-        let Some(id) = self.posted else {
+        let Some((id, warning)) = self.posted else {
             return Ok(None);
         };
         let item = view.snapshot.item(self.own(), id)?;
@@ -228,6 +231,10 @@ impl PageRequest {
             account: self.own(),
             id,
             waits: self.alone,
+            warning: warning.map(|warning| match warning {
+                MediaWarning::Codec(name) => format!("{} ({name})", self.words.t("file-codec")),
+                _ => self.words.t("file-narrow"),
+            }),
         }))
     }
 
@@ -309,10 +316,10 @@ fn from(parts: &Parts) -> Option<String> {
 }
 
 /// What a page is told of a post that was published just now.
-fn posted(query: &str) -> Option<ItemId> {
-    let mut pairs = query.split('&').filter_map(|pair| pair.split_once('='));
-    let (_, id) = pairs.find(|(name, _)| *name == "posted")?;
-    id.parse().ok()
+fn posted(query: &str) -> Option<(ItemId, Option<MediaWarning>)> {
+    let value = |name| query.split('&').find_map(|pair| pair.strip_prefix(name));
+    let warning = value("note=").and_then(|number| MediaWarning::from_number(number.parse().ok()?));
+    Some((value("posted=")?.parse().ok()?, warning))
 }
 
 /// What made a page has panicked.

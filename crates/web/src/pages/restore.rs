@@ -131,22 +131,13 @@ fn no_file() -> PageError {
     PageError::known("return-no-file")
 }
 
-/// The words of a list as it was shown: each behind its number.
-fn without_numbers(list: &str) -> String {
-    let words = list.split_whitespace();
-    let words =
-        words.map(|word| word.trim_matches(|c: char| c.is_ascii_digit() || ".,:)".contains(c)));
-    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
-    words.join(" ")
-}
-
 async fn take_words(
     State(beginning): State<Arc<Beginning>>,
     headers: HeaderMap,
     body: Multipart,
 ) -> Response {
     let step = |beginning: &Beginning, mut form: Form| {
-        let list = Mnemonic::parse(&without_numbers(form.text("list")));
+        let list = Mnemonic::parse(form.text("list"));
         let list = list.map_err(|error| PageError::known("return-words-wrong").because(&error))?;
         let key = list.account_key().map_err(PageError::refused)?;
         let person = Newcomer::of(&mut form)?;

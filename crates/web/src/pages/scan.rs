@@ -8,7 +8,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_media::{PICTURE_BYTES, read_code};
-use ourspace_node::api::FollowOptions;
+use ourspace_node::{api::FollowOptions, attach::decodable};
 
 use super::{devices, error::PageError, request::PageRequest, upload::Form};
 
@@ -18,7 +18,8 @@ pub(super) fn code(mut form: Form) -> Result<Option<String>, PageError> {
     if let Some((file, _)) = form.files.pop() {
         file.take(PICTURE_BYTES + 1).read_to_end(&mut photo)?;
     }
-    read_code(&photo).map_err(PageError::refused)
+    let code = decodable(photo).and_then(|photo| read_code(&photo));
+    code.map_err(PageError::refused)
 }
 
 /// Leads to what a photo shows. A page that looks through a camera sends one picture after another, and is

@@ -2,7 +2,7 @@
 //!
 //! A feed's signed pages show them as plain text; only the app links them.
 
-use ourspace_node::compose::{leading_name, opens_mark};
+use ourspace_node::compose::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
 use ourspace_protocol::{account::Account, feed::text::push_escaped};
 
 /// Elements whose text is left as it is.
@@ -44,7 +44,7 @@ pub(super) fn linked(html: &str, by_name: bool, name: impl Fn(Account) -> String
 fn push_words(out: &mut String, text: &str, mentions: &Mentions<impl Fn(Account) -> String>) {
     let mut rest = text;
     let mut before = None;
-    while let Some(at) = rest.find(['#', '@']) {
+    while let Some(at) = rest.find(|c| c == '@' || HASH_SIGNS.contains(&c)) {
         let (passed, marked) = rest.split_at(at);
         out.push_str(passed);
         before = passed.chars().next_back().or(before);
@@ -53,7 +53,7 @@ fn push_words(out: &mut String, text: &str, mentions: &Mentions<impl Fn(Account)
             false => 0,
         };
         // What is no link stays, and its mark is passed.
-        let (shown, after) = marked.split_at(length.max(1));
+        let (shown, after) = marked.split_at(marked.ceil_char_boundary(length.max(1)));
         if length == 0 {
             out.push_str(shown);
         }
@@ -70,19 +70,18 @@ fn push_link(
     mentions: &Mentions<impl Fn(Account) -> String>,
 ) -> usize {
     let mut chars = marked.chars();
-    let mark = chars.next();
+    let mark = chars.next().unwrap_or('@');
     let words = chars.as_str();
-    let is_part = |c: char| c.is_alphanumeric() || mark == Some('#') && matches!(c, '_' | '-');
-    let end = words.find(|c| !is_part(c)).unwrap_or(words.len());
-    let word = words.get(..end).unwrap_or_default().trim_end_matches('-');
-    if mark == Some('#') {
-        if !word.chars().any(char::is_alphabetic) {
+    if mark != '@' {
+        let Some(tag) = leading_tag(words) else {
             return 0;
-        }
-        let query: String = url::form_urlencoded::byte_serialize(word.as_bytes()).collect();
-        out.push_str(&format!("<a href=\"/search?q=%23{query}\">#{word}</a>"));
-        return 1 + word.len();
+        };
+        let query: String = url::form_urlencoded::byte_serialize(tag.as_bytes()).collect();
+        out.push_str(&format!("<a href=\"/search?q=%23{query}\">{mark}{tag}</a>"));
+        return mark.len_utf8() + tag.len();
     }
+    let word = words.split(|c: char| !c.is_ascii_alphanumeric()).next();
+    let word = word.unwrap_or_default();
     if let Some((name, length)) = leading_name(words).filter(|_| mentions.by_name) {
         // A name has no characters that are special in HTML or in a URL.
         out.push_str(&format!(
@@ -114,6 +113,10 @@ mod tests {
         for (html, expected) in [
             ("<p>#rain, (#rain)</p>", format!("<p>{rain}, ({rain})</p>")),
             ("<em>#rain-</em>", format!("<em>{rain}-</em>")),
+            (
+                "。＃e\u{301} ＃",
+                "。<a href=\"/search?q=%23e%CC%81\">＃e\u{301}</a> ＃".to_owned(),
+            ),
             (
                 "#ünï",
                 "<a href=\"/search?q=%23%C3%BCn%C3%AF\">#ünï</a>".to_owned(),

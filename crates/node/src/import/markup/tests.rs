@@ -80,6 +80,56 @@ fn tables() {
 }
 
 #[test]
+fn nothing_that_readers_see_is_lost() {
+    for (html, expected) in [
+        (
+            "<a href='/Set_(maths)'>s</a>",
+            "[s](https://b.example/Set_%28maths%29)",
+        ),
+        (
+            "<img src='a (1).png'>",
+            "![](https://b.example/p/a%20%281%29.png)",
+        ),
+        (
+            "<img width=1 src='blank.gif' data-lazy-src='a.png'>",
+            "![](https://b.example/p/a.png)",
+        ),
+        (
+            "<img srcset='a.png 1x, b.png 2x'>",
+            "![](https://b.example/p/a.png)",
+        ),
+        (
+            "2<sup>-10</sup> H<sub>2</sub>O e<sup>x</sup> 1<sup>st</sup>",
+            "2⁻¹⁰ H₂O e^x 1st",
+        ),
+        (
+            "a <math><mfrac><mrow><mi>x</mi><mo>+</mo><mn>1</mn></mrow> \
+             <msup><mi>y</mi><mn>2</mn></msup></mfrac></math> b",
+            "a (x+1)/(y^2) b",
+        ),
+        (
+            "<span class=katex><math><semantics><mi>x</mi><annotation>x</annotation></semantics>\
+             </math><span class=katex-html>x</span></span>",
+            "x",
+        ),
+        ("<p><script type='math/tex'>E=mc^2</script></p>", "E=mc^2"),
+        ("Write to <ada@b.example>", "Write to \\<ada@b.example>"),
+        (
+            "<table><tr><th>a</th><td>1</td></tr><tr><th>b</th><td>2</td></tr></table>",
+            "|  |  |\n| --- | --- |\n| a | 1 |\n| b | 2 |",
+        ),
+        (
+            "<table><tr><td></td><th colspan=2>h</th></tr><tr><th rowspan=2>a</th><td>1</td>\
+             <td>2</td></tr><tr><td>3</td></tr></table>",
+            "|  | h |  |\n| --- | --- | --- |\n| a | 1 | 2 |\n|  | 3 |",
+        ),
+        ("<table><tr><td>a</td><td>b</td></tr></table>", "a\n\nb"),
+    ] {
+        assert_eq!(markdown(html), expected, "{html}");
+    }
+}
+
+#[test]
 fn hostile() {
     let deep = format!("{}x", "<div>".repeat(200_000));
     assert_eq!(markdown(&deep), "x");

@@ -7,8 +7,8 @@ use super::{
         chapters::Chapter,
         dates,
         draft::{Draft, Media, Reference, Text},
+        links::{is_web, join},
     },
-    join,
     names::Field,
     visibility::{KIND_SCHEME, Visibility},
 };
@@ -41,13 +41,20 @@ impl Attributes {
     }
 }
 
+#[derive(Debug, Default)]
+struct Ranks {
+    body: u8,
+    published: u8,
+}
+
 /// A post being read.
 #[derive(Debug, Default)]
 pub(super) struct Entry {
     draft: Draft,
-    /// How good the text and the date are that the draft has.
-    body: u8,
-    published: u8,
+    /// The ranks of the draft's text and date.
+    ranks: Ranks,
+    /// The first `media:description`, which is the text of a post that has no other.
+    description: Option<Text>,
     /// Whether the identity is an address as well.
     permalink: bool,
     /// Whether it is one of Atom, where a text says what it is written in.
@@ -88,22 +95,22 @@ impl Entry {
             Field::Body(rank) => {
                 if let Some(source) = attributes.get("src").filter(|_| text.trim().is_empty()) {
                     self.file(attributes, source, base);
-                } else if rank > self.body && !text.trim().is_empty() {
-                    self.body = rank;
+                } else if rank > self.ranks.body && !text.trim().is_empty() {
+                    self.ranks.body = rank;
                     self.draft.body = Some(typed(attributes, text, self.is_atom && rank != 3));
                     self.body_base = base.map(str::to_owned);
                     self.body_language = language;
                 }
             }
             Field::Markdown => {
-                self.body = u8::MAX;
+                self.ranks.body = u8::MAX;
                 self.draft.body = Some(Text::Markdown(text));
             }
             Field::Published(rank) => {
-                if rank > self.published
+                if rank > self.ranks.published
                     && let Some(at) = dates::parse(&text)
                 {
-                    self.published = rank;
+                    self.ranks.published = rank;
                     self.draft.published = Some(at);
                     self.draft.early = dates::is_early(&text);
                 }
@@ -122,7 +129,7 @@ impl Entry {
             }
             Field::Tags => text.split(',').for_each(|tag| self.tag(tag)),
             Field::File => self.media(attributes, base),
-            Field::FileAlt | Field::FileTitle => self.describe(field, text),
+            Field::FileAlt | Field::FileTitle => self.describe(field, attributes, text),
             Field::Duration => self.duration = duration(text.trim()),
             Field::Chapter => self.chapter(attributes),
             Field::Chapters => self.chapters = attributes.get("url").map(|url| join(base, url)),
@@ -195,7 +202,13 @@ impl Entry {
         }
     }
 
-    fn describe(&mut self, field: Field, text: String) {
+    fn describe(&mut self, field: Field, attributes: &Attributes, text: String) {
+        if field == Field::FileAlt && self.description.is_none() && !text.trim().is_empty() {
+            self.description = Some(match attributes.get("type") {
+                Some("html") => Text::Html(text.clone()),
+                _ => Text::Plain(text.clone()),
+            });
+        }
         if let Some(media) = self.draft.media.last_mut() {
             match field {
                 Field::FileAlt if media.alt.is_empty() => media.alt = text,
@@ -221,23 +234,38 @@ impl Entry {
         }
     }
 
-    /// The post, with what it has from the feed around it.
-    pub(super) fn finish(self, base: Option<String>, language: Option<String>) -> Draft {
+    /// The post, with the `xml:base`, home page and language of the feed around it.
+    pub(super) fn finish(
+        self,
+        (base, home): (Option<&str>, Option<&str>),
+        language: Option<String>,
+    ) -> Draft {
         let mut draft = self.draft;
         draft.excluded = self.visibility.excluded();
         if draft.url.is_none() && self.permalink {
             draft.url.clone_from(&draft.identity);
         }
         if let Some(relative) = draft.url.take() {
-            draft.url = Some(join(base.as_deref(), &relative));
+            draft.url = Some(join(base.or(home), &relative));
         }
-        let base = self.body_base.or(base);
-        let here = draft
-            .url
-            .as_deref()
-            .filter(|url| is_web(url))
-            .map(str::to_owned);
-        draft.base = base.filter(|base| is_web(base)).or(here);
+        let link = draft.url.as_deref();
+        let page = link.or(home).filter(|url| is_web(url));
+        draft.base = match self.body_base.as_deref().or(base) {
+            Some(base) => Some(join(page, base)),
+            None => page.map(str::to_owned),
+        };
+        if draft.body.is_none()
+            && let Some(description) = self.description
+        {
+            let is_image = |mime: &str| mime.starts_with("image/");
+            for media in &mut draft.media {
+                if media.alt == description.source() && !media.mime.as_deref().is_some_and(is_image)
+                {
+                    media.alt.clear();
+                }
+            }
+            draft.body = Some(description);
+        }
         draft.language = draft.language.or(self.body_language).or(language);
         if let Some(media) = draft.media.first_mut() {
             media.duration = media.duration.or(self.duration);
@@ -245,10 +273,6 @@ impl Entry {
         }
         draft
     }
-}
-
-fn is_web(text: &str) -> bool {
-    text.starts_with("http://") || text.starts_with("https://")
 }
 
 /// A text by its type: in Atom it says it, in RSS it is HTML.

@@ -3,7 +3,10 @@
 use std::{fs, io, path::PathBuf, process::ExitCode};
 
 use clap::Args;
-use ourspace_node::import::{self, Options, Progress, Report, Source};
+use ourspace_node::{
+    api::Imported,
+    import::{self, Options, Progress, Source},
+};
 
 use super::Outcome;
 use crate::{
@@ -19,14 +22,17 @@ at the source become new versions, and posts you deleted here stay deleted. Noth
 downloaded, so linked files stay links. From WordPress and Blogger exports, only public posts
 and pages are imported.
 
+The feeds of an OPML file are followed quietly; `ourspace follow URL --public` publishes a follow.
+
 Examples:
   ourspace import blog.xml
   ourspace import --profile archive-20261124.zip
   ourspace import --dry-run --since 2020-01-01 feed.json
+  ourspace import subscriptions.opml
   curl https://blog.example/feed | ourspace import -")]
 pub(crate) struct Arguments {
     /// RSS, Atom or JSON feed, WordPress or Blogger export, Mastodon archive (packed or unpacked),
-    /// or OurSpace export (`-` for standard input)
+    /// OurSpace export or OPML subscription list (`-` for standard input)
     path: PathBuf,
     /// Show what would be imported, without changing anything
     #[arg(long)]
@@ -54,9 +60,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         since,
         profile: arguments.profile,
     };
-    let home = match arguments.dry_run {
-        true => context.open_reader()?,
-        false => context.open()?,
+    let node = match arguments.dry_run {
+        true => context.read_only_node()?,
+        false => context.signing_node()?,
     };
     let size = fs::metadata(&arguments.path).map_or(0, |file| file.len());
     let bar = context.output.progress(size, "reading");
@@ -68,31 +74,41 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             bar.set_message("writing");
         }
     };
-    let now = context.signing_time()?;
     let report = if arguments.path.as_os_str() == "-" {
         let mut pipe = io::stdin().lock();
-        import::import(&home, now, Source::Pipe(&mut pipe), options, &mut progress)
+        node.import(Source::Pipe(&mut pipe), options, &mut progress)
     } else {
         let source = Source::Path(&arguments.path);
-        import::import(&home, now, source, options, &mut progress)
+        node.import(source, options, &mut progress)
     };
     bar.finish_and_clear();
     let report = report?;
+    drop(node);
+    context.notify_daemon()?;
     context
         .output
         .answer(&report, text(&report, arguments.dry_run))?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn text(report: &Report, dry_run: bool) -> String {
+fn text(imported: &Imported, dry_run: bool) -> String {
+    let report = &imported.report;
     let would = if dry_run { "would be " } else { "" };
-    let mut text = format!(
-        "{} found: {} {would}added, {} {would}updated, {} skipped",
-        format::counted(report.found, "post"),
-        report.added,
-        report.updated,
-        report.skipped
-    );
+    let mut text = match imported.subscriptions {
+        true => format!(
+            "{} found: {} {would}followed quietly, {} skipped",
+            format::counted(report.found, "subscription"),
+            report.added,
+            report.skipped
+        ),
+        false => format!(
+            "{} found: {} {would}added, {} {would}updated, {} skipped",
+            format::counted(report.found, "post"),
+            report.added,
+            report.updated,
+            report.skipped
+        ),
+    };
     if report.media > 0 {
         let files = format::counted(report.media, "file");
         text.push_str(&format!("; {files} {would}imported"));

@@ -225,12 +225,12 @@ fn publish(
         },
         ..Draft::default()
     };
-    for ready in media {
-        let attachment = ready.attach(composer.attacher(), arguments.original, context)?;
-        draft.attachments.push(attachment);
-    }
+    let attach = |ready: Ready| ready.attach(composer.attacher(), arguments.original, context);
+    let warnings: Vec<Option<String>>;
+    (draft.attachments, warnings) = media.into_iter().map(attach).collect::<Result<_, _>>()?;
     let is_private = composer.is_private();
-    let posted = Posted::new(composer.publish(draft)?);
+    let mut posted = Posted::new(composer.publish(draft)?);
+    posted.warnings = warnings.into_iter().flatten().collect();
     let text = match posted.changed {
         true if is_private => format!(
             "published {} ({})",
@@ -240,7 +240,14 @@ fn publish(
         true => format!("published {}", posted.id),
         false => format!("{there} {}", posted.id),
     };
-    context.output.done(&posted, &text)?;
+    report(&posted, &text, context)
+}
+
+fn report(posted: &Posted, text: &str, context: &Context) -> Outcome {
+    for warning in &posted.warnings {
+        context.output.say(format_args!("warning: {warning}"));
+    }
+    context.output.done(posted, text)?;
     Ok(ExitCode::SUCCESS)
 }
 

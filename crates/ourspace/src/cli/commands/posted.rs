@@ -26,6 +26,9 @@ pub(crate) struct Posted {
     timestamp: Millis,
     /// Whether anything is different from before.
     pub(crate) changed: bool,
+    /// Warnings about its files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) warnings: Vec<String>,
 }
 
 impl Posted {
@@ -40,6 +43,7 @@ impl Posted {
             id,
             uri: Target::Item(account, id).to_string(),
             url: item_url(id),
+            warnings: Vec::new(),
             root: published.root,
             timestamp: published.timestamp,
             changed: published.changed,

@@ -37,8 +37,8 @@ Examples:
   ourspace init --wallet 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
 
 Phrases are never accepted as arguments, because other programs can read the command line.
---mnemonic - reads them from standard input: the recovery phrase on the first line and, if
-you already have one, the successor phrase on the second.";
+--mnemonic - reads them from standard input: the recovery phrase and, if you already have
+one, the successor phrase below it. Numbers and punctuation are ignored.";
 
 /// What it takes.
 #[derive(Debug, Args)]

@@ -10,10 +10,10 @@ use std::{
 
 use clap::Args;
 use ourspace_node::account::InitError;
-use ourspace_wallet::{KeystoreError, SecretKey, keystore, mnemonic::Length};
+use ourspace_wallet::{KeystoreError, SecretKey, keystore, mnemonic::Length, pasted};
 use zeroize::Zeroizing;
 
-use super::phrase::read_list;
+use super::phrase::{key_of, read_list};
 use crate::{
     cli::{context::Context, password::PasswordArgs, prompt},
     failure::Failure,
@@ -166,21 +166,16 @@ fn differ(wallet: Option<&SecretKey>, successor: Option<&SecretKey>) -> Result<(
     }
 }
 
-/// Both lists from standard input, one a line.
+/// Both phrases from standard input.
 fn piped() -> Result<Lists, Failure> {
     let text = prompt::piped("a recovery phrase")?;
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    let mut next = |name| -> Result<Option<SecretKey>, Failure> {
-        lines
-            .next()
-            .map(|line| super::phrase::key_of(line, name))
-            .transpose()
-    };
-    let wallet = next("invalid recovery phrase")?;
-    let successor = next("invalid successor phrase")?;
-    if wallet.is_none() {
+    if text.trim().is_empty() {
         return Err(Failure::usage("no recovery phrase on standard input"));
     }
+    let (own, successor) = pasted::two_phrases(&text);
+    let wallet = Some(key_of(own, "invalid recovery phrase")?);
+    let successor = successor.map(|text| key_of(text, "invalid successor phrase"));
+    let successor = successor.transpose()?;
     differ(wallet.as_ref(), successor.as_ref())?;
     Ok(Lists { wallet, successor })
 }

@@ -1,0 +1,29 @@
+// Converts HEIC and AVIF photos with the browser's own decoder, where it has one.
+
+// The largest canvas that every browser provides.
+const PIXELS = 16_000_000;
+
+/**
+ * @param {File} file
+ * @returns {Promise<File>} A JPEG or PNG without metadata, or the file itself for the node to convert.
+ */
+export async function decodable(file) {
+  const brand = await file.slice(4, 12).text().catch(() => "");
+  if (!/^ftyp(avi[fs]|hei[cxms]|m[is]f1)/.test(brand)) return file;
+  const image = await createImageBitmap(file).catch(() => undefined);
+  if (!image) return file;
+  const scale = Math.min(1, Math.sqrt(PIXELS / (image.width * image.height)));
+  const canvas = document.createElement("canvas");
+  canvas.width = Math.max(1, image.width * scale);
+  canvas.height = Math.max(1, image.height * scale);
+  const context = canvas.getContext("2d");
+  if (!context) return file;
+  context.imageSmoothingQuality = "high";
+  context.drawImage(image, 0, 0, canvas.width, canvas.height);
+  image.close();
+  // AVIF files from the web are often transparent.
+  const type = brand.includes("avi") ? "image/png" : "image/jpeg";
+  /** @type {Blob | null} */
+  const blob = await new Promise((done) => canvas.toBlob(done, type, 0.95));
+  return blob ? new File([blob], file.name, { type }) : file;
+}
