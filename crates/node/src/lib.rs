@@ -33,6 +33,7 @@ pub mod connectivity;
 pub mod contacts;
 pub mod devices;
 pub mod discovery;
+pub mod disk;
 pub mod follows;
 pub mod friends;
 pub mod gittorrent;

@@ -2,7 +2,10 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{
+        Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use ourspace_protocol::{account::Account, feed::model::ItemId};
@@ -16,9 +19,19 @@ pub(crate) struct Reservations {
     promised: Mutex<u64>,
     /// Posts whose downloaded file could not be stored, with the bytes available at the time.
     vain: Mutex<BTreeMap<(Account, ItemId), u64>>,
+    disk_short: AtomicBool,
 }
 
 impl Reservations {
+    pub(crate) fn note_disk_short(&self) {
+        self.disk_short.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether a download has not fitted on the disk since the program started.
+    pub(crate) fn was_disk_short(&self) -> bool {
+        self.disk_short.load(Ordering::Relaxed)
+    }
+
     /// How many they are; nobody else promises any meanwhile.
     pub(crate) fn promised(&self) -> MutexGuard<'_, u64> {
         self.promised.lock().unwrap_or_else(PoisonError::into_inner)

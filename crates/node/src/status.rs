@@ -15,6 +15,8 @@ use crate::{
     account,
     home::Home,
     identity::{IdentityError, RENEW_AHEAD, device_key_of, grant_of},
+    mirror::DiskProblem,
+    site::KeptExport,
 };
 
 /// How a place is doing.
@@ -112,6 +114,10 @@ pub fn status(home: &Home, now: Millis) -> Result<Status, IdentityError> {
             rfc3339(last)
         ));
     }
+    let disk = DiskProblem::of(home).ok().flatten();
+    warnings.extend(disk.map(|problem| problem.to_string()));
+    let export = KeptExport::get(&reader)?.and_then(|kept| kept.problem);
+    warnings.extend(export.map(|why| format!("the exported folder is out of date: {why}")));
     Ok(Status {
         account: own,
         version: env!("CARGO_PKG_VERSION"),

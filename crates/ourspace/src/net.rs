@@ -74,6 +74,12 @@ impl Net {
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct ThisMachine;
 
+/// A TCP port that is free now, to be used for UDP too.
+pub(crate) fn free_port() -> io::Result<u16> {
+    let probe = std::net::TcpListener::bind((std::net::Ipv4Addr::LOCALHOST, 0))?;
+    Ok(probe.local_addr()?.port())
+}
+
 /// Listens at a socket of this machine.
 pub(crate) fn listen_local(path: &Path) -> io::Result<UnixListener> {
     UnixListener::bind(path)

@@ -23,7 +23,7 @@ mod store;
 mod tables;
 mod wal;
 
-pub use blobs::{incoming::Incoming, kept::KeptFile, stage::Stage};
+pub use blobs::{incoming::Incoming, kept::KeptFile, partial::PartialFile, stage::Stage};
 pub use db::{
     holdings::{Info, Kept},
     reader::{Aside, Counts, Reader},

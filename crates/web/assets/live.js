@@ -157,7 +157,7 @@ export async function published(path) {
   const page = await (posts ? placed : look)(path).catch(() => {});
   const undo = page && $("[data-undo]", page);
   if (!undo) return false;
-  $("#posted").replaceChildren(undo);
+  $("#posted").replaceChildren(undo, ...all("[data-warning]", page));
   takeBack(undo);
   return true;
 }

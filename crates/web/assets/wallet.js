@@ -53,9 +53,16 @@ sign?.addEventListener("submit", async (event) => {
     // It answers at once where this page is allowed already.
     await provider.request({ method: "eth_requestAccounts" });
     const signatures = [];
-    for (const request of JSON.parse(sign.dataset.sign)) {
+    for (const [at, request] of JSON.parse(sign.dataset.sign).entries()) {
       const params = [sign.dataset.account, JSON.stringify(request)];
-      signatures.push(await provider.request({ method: "eth_signTypedData_v4", params }));
+      const signature = provider.request({ method: "eth_signTypedData_v4", params }).catch((error) => {
+        if (error?.code === 4001 || LOCKED.includes(error?.code)) throw error;
+        // Some wallets refuse typed data that names no chain.
+        const text = new TextEncoder().encode(JSON.parse(sign.dataset.texts)[at]);
+        const hex = Array.from(text, (byte) => byte.toString(16).padStart(2, "0")).join("");
+        return provider.request({ method: "personal_sign", params: ["0x" + hex, sign.dataset.account] });
+      });
+      signatures.push(await signature);
     }
     sign.elements.signature.value = signatures.join(" ");
     sign.submit();

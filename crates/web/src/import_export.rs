@@ -22,6 +22,8 @@ pub(crate) enum State {
     },
     /// The site, packed.
     Packed(Arc<File>),
+    /// A folder was written, with these warnings.
+    Exported(Vec<String>),
     Taken(Imported),
     Failed(String),
 }

@@ -8,7 +8,7 @@ use anyhow::{Result, bail};
 use crate::run;
 
 /// Download and disk when nothing is there.
-pub(super) const SIZE: &str = "240 MB download, 830 MB on disk";
+pub(super) const SIZE: &str = "330 MB download, 1.1 GB on disk";
 
 /// How to see that a package is there, whoever brought it.
 enum Sign {
@@ -39,11 +39,13 @@ const PACKAGES: &[Package] = &[
     program("curl", "7.74", "curl"),
     program("dnsmasq-base", "2.85", "dnsmasq"),
     program("faketime", "0.9", "faketime"),
+    program("ffmpeg", "5.1", "ffmpeg"),
     program("firefox-esr", "128", "firefox-esr"),
     program("git", "2.30", "git"),
     program("gpodder", "3.11", "gpo"),
     program("iproute2", "6", "ip"),
     program("iputils-ping", "20211215", "ping"),
+    program("libheif-examples", "1.15", "heif-enc"),
     program("libimage-exiftool-perl", "12.57", "exiftool"),
     program("libxml2-utils", "2.9", "xmllint"),
     program("newsboat", "2.21", "newsboat"),
@@ -53,6 +55,7 @@ const PACKAGES: &[Package] = &[
     program("procps", "3.3", "pkill"),
     program("python3", "3.11", "python3"),
     program("strace", "6", "strace"),
+    program("tinyproxy-bin", "1.11", "tinyproxy"),
     program("tmux", "3", "tmux"),
     program("tor", "0.4.8", "tor"),
     // These depend on libtoxcore2.

@@ -33,7 +33,7 @@ const RECENT: Millis = 600_000;
 const SLOW_ROUNDS: u64 = 30;
 
 impl Node {
-    /// Tracks pending payments, checks received tips, verifies names, syncs friends and announces a recovery,
+    /// Tracks pending payments, checks received tips, verifies names, syncs friends, updates the exported folder and announces a recovery,
     /// until `stop`. It calls no RPC endpoint before the user has used a payment feature.
     pub async fn run_background_checks(self, stop: CancellationToken) {
         let Some(events) = self.daemon().events().cloned() else {
@@ -44,7 +44,8 @@ impl Node {
             tokio::join!(
                 node.watch_payments(events.hear()),
                 node.watch_names(events.hear()),
-                node.watch_friends(events.hear())
+                node.watch_friends(events.hear()),
+                node.watch_export(&stop)
             )
         };
         stop.run_until_cancelled(work).await;
@@ -104,7 +105,7 @@ impl Node {
         }
     }
 
-    async fn run_job<E: std::fmt::Display>(
+    pub(super) async fn run_job<E: std::fmt::Display>(
         self: &Arc<Self>,
         job: impl FnOnce(&Self) -> Result<(), E> + Send + 'static,
     ) {

@@ -15,6 +15,7 @@ use super::{
     target::{FollowTarget, Who},
 };
 use crate::{
+    disk::{self, Need},
     follows::{self, AccountOptions, FollowError},
     home::HomeError,
     mirror::{self, MirrorError},
@@ -278,6 +279,7 @@ impl Node {
     /// [`FollowsError`].
     pub fn unfollow(&self, target: &FollowTarget) -> Result<Followee, FollowsError> {
         let (home, now) = (self.home(), self.now());
+        disk::make_room(home.path(), Need::Delete);
         let followee = match target {
             FollowTarget::WebFeed(url) => {
                 let open = || webfeeds::with_login(url).map(|(url, _)| url);
@@ -300,6 +302,7 @@ impl Node {
                 None => self.unfollow_account(*account)?,
             },
         }
+        mirror::partial::tidy(home)?;
         self.daemon().wake(Wake::Changed);
         Ok(followee)
     }

@@ -11,6 +11,7 @@ mod composer;
 mod contacts;
 mod daemon;
 mod demo;
+mod export;
 mod follows;
 mod friends;
 mod gittorrent;
@@ -22,6 +23,7 @@ mod node;
 mod notifications;
 mod payments;
 mod people;
+mod podcast;
 mod posts;
 mod private;
 mod public;
@@ -38,6 +40,7 @@ mod views;
 
 pub use composer::Composer;
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
+pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
 pub use import::Imported;
 pub use messages::Addressee;
@@ -49,6 +52,7 @@ pub use ourspace_store::{
     Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
     Timeline, WebFeed,
 };
+pub use podcast::PodcastFiles;
 pub use posts::{Reaction, ReactionError};
 pub use private::EncryptedFile;
 pub use public::{Content, FindError, Found, PublicFiles, Resource};

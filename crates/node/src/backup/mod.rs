@@ -18,6 +18,7 @@ mod restore;
 use std::{
     fs::{self, File},
     io::{self, Read as _, Write},
+    os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
 };
 
@@ -33,7 +34,10 @@ use ourspace_wallet::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::home::{Home, HomeError};
+use crate::{
+    disk::{self, Space},
+    home::{Home, HomeError},
+};
 
 pub use restore::{Restored, restore, restore_from};
 
@@ -165,8 +169,8 @@ pub struct BackedUp {
 ///
 /// Where the home has the account's key, the backup is sealed by the same password.
 ///
-/// `progress` is told how many bytes of how many are done. The disk of the home must have
-/// room for another copy of the database, that of `file` for everything.
+/// `progress` is told how many bytes of how many are done. Some disk must have room for a
+/// copy of the database, and that of `file` for everything.
 ///
 /// # Errors
 /// [`BackupError`]; `file` is not there then.
@@ -184,7 +188,7 @@ pub fn backup(
     let above = file.parent().filter(|above| !above.as_os_str().is_empty());
     let above = above.unwrap_or(Path::new("."));
     let mut target = unfinished(file, above)?;
-    let sources = Sources::collect(home, options.media)?;
+    let sources = Sources::collect(home, above, options.media)?;
     let manifest = Manifest {
         version: VERSION,
         account,
@@ -269,20 +273,36 @@ impl std::fmt::Debug for Options<'_> {
 
 /// The files that go into a backup, by their names there.
 struct Sources {
-    /// The copy of the database lies here, and is removed with it.
-    _scratch: tempfile::TempDir,
+    /// The copy of the database, which no longer has a name.
+    database: File,
+    /// The database comes first.
     files: Vec<(Entry, PathBuf)>,
 }
 
+/// A private folder with room for a copy of the database. That is not encrypted, so it goes to the
+/// backup's disk only if it fits nowhere else.
+fn scratch(home: &Path, beside: &Path) -> Result<tempfile::TempDir, BackupError> {
+    let needed = disk::database_bytes(home) + (1 << 20);
+    let fits = |place: &&Path| Space::of(place).is_some_and(|space| space.free >= needed);
+    let temporary = std::env::temp_dir();
+    let places = [home, &temporary, Path::new("/dev/shm"), beside];
+    let place = places.into_iter().find(fits).unwrap_or(home);
+    let mut folder = tempfile::Builder::new();
+    folder
+        .prefix(SCRATCH)
+        .permissions(fs::Permissions::from_mode(0o700));
+    folder
+        .tempdir_in(place)
+        .map_err(BackupError::file("write to", place))
+}
+
 impl Sources {
-    fn collect(home: &Home, media: bool) -> Result<Self, BackupError> {
+    fn collect(home: &Home, beside: &Path, media: bool) -> Result<Self, BackupError> {
         clear_scratch(home.path());
-        let scratch = tempfile::Builder::new()
-            .prefix(SCRATCH)
-            .tempdir_in(home.path())
-            .map_err(BackupError::file("write to", home.path()))?;
+        let scratch = scratch(home.path(), beside)?;
         let copy = scratch.path().join("store.db");
         let kept = home.store().snapshot(&copy, media)?;
+        let database = File::open(&copy).map_err(BackupError::file("open", &copy))?;
         let mut files = vec![(entry("store.db", size(&copy)?), copy)];
         for name in KEYS {
             let path = home.path().join("keys").join(name);
@@ -296,10 +316,7 @@ impl Sources {
             }
             files.push((entry(&format!("files/{}", file.name), file.size), file.path));
         }
-        Ok(Self {
-            _scratch: scratch,
-            files,
-        })
+        Ok(Self { database, files })
     }
 
     fn entries(&self) -> Vec<Entry> {
@@ -324,9 +341,13 @@ impl Sources {
             &*manifest,
         )
         .map_err(BackupError::file("write", Path::new("manifest.json")))?;
-        for (entry, path) in &self.files {
+        for (at, (entry, path)) in self.files.iter().enumerate() {
             let failed = BackupError::file("read", path);
-            let file = File::open(path).map_err(BackupError::file("open", path))?;
+            let file = match at {
+                0 => self.database.try_clone(),
+                _ => File::open(path),
+            };
+            let file = file.map_err(BackupError::file("open", path))?;
             let counted = Counted {
                 from: file.take(entry.size),
                 told: |read| {

@@ -7,31 +7,57 @@ use std::{
 };
 
 use ourspace_protocol::{
+    account::Account,
     dag::{Block, Cid},
     feed::model::File,
     seams::{Arrival, Session},
 };
-use ourspace_store::Stage;
+use ourspace_store::{Incoming, Stage, StoreError};
 
-use super::{error::MirrorError, pause::is_paused, pieces::pieces};
-use crate::home::Home;
+use super::{error::MirrorError, partial, pause::is_paused, pieces::pieces};
+use crate::{disk, home::Home};
 
-/// Pieces that are asked for and not written yet: a mebibyte each.
-const WINDOW: usize = 16;
+/// Pieces that are asked for and not written yet: a mebibyte each. An interruption loses them.
+const WINDOW: usize = 8;
 /// So many are asked for in one message.
-const STEP: usize = 4;
+const STEP: usize = 2;
 
-/// Fetches it into a stage; false for what is no file of this size by the profile, or is denied meanwhile.
+/// Fetches it into a stage, resuming an earlier download; false for what is no file of this size by the profile, or
+/// is denied meanwhile.
 pub(super) async fn fetch(
     (home, stage): (&Home, &mut Stage<'_>),
-    (file, cid): (&File, Cid),
+    (account, file, cid): (Account, &File, Cid),
     session: &mut dyn Session,
 ) -> Result<bool, MirrorError> {
     let Some(pieces) = pieces((cid, file.size), session).await? else {
         return Ok(false);
     };
-    let mut incoming = stage.receive()?;
-    let mut window = Window::new(session, &file.path);
+    let mut incoming = stage.resume(account, cid)?;
+    partial::tidy(home)?;
+    let mut missing = pieces.as_slice();
+    while let [(piece, size), rest @ ..] = missing
+        && incoming.reuse(*piece, *size)?
+    {
+        missing = rest;
+        // Checking gigabytes takes seconds.
+        tokio::task::yield_now().await;
+    }
+    let window = Window::new(session, &file.path, incoming.size());
+    if download((home, cid), missing, window, &mut incoming).await? && incoming.size() == file.size
+    {
+        return Ok(stage.received(incoming, cid)?);
+    }
+    incoming.discard();
+    Ok(false)
+}
+
+/// Appends pieces; false if one cannot be the next, or the file is denied.
+async fn download(
+    (home, cid): (&Home, Cid),
+    pieces: &[(Cid, u64)],
+    mut window: Window<'_>,
+    incoming: &mut Incoming<'_>,
+) -> Result<bool, MirrorError> {
     let mut steps = pieces.chunks(STEP);
     loop {
         while window.order.len() + STEP <= WINDOW
@@ -43,12 +69,15 @@ pub(super) async fn fetch(
             if home.store().read()?.denies(&cid)? {
                 return Ok(false);
             }
+            // Other programs may fill the disk meanwhile.
+            if disk::available(home.path()) == 0 {
+                return Err(StoreError::Full.into());
+            }
             window.want(step);
         }
         match window.first().await? {
             Some(piece) if incoming.push(&piece)? => {}
-            Some(_) => return Ok(false),
-            None => return Ok(incoming.size() == file.size && stage.received(incoming, cid)?),
+            rest => return Ok(rest.is_none()),
         }
     }
 }
@@ -65,11 +94,11 @@ struct Window<'s> {
 }
 
 impl<'s> Window<'s> {
-    fn new(session: &'s mut dyn Session, path: &str) -> Self {
+    fn new(session: &'s mut dyn Session, path: &str, start: u64) -> Self {
         Self {
             session,
             path: Arc::from(path),
-            start: 0,
+            start,
             order: VecDeque::new(),
             blocks: HashMap::new(),
         }

@@ -17,19 +17,20 @@ use ourspace_protocol::{
     seams::{Arrival, Session},
     time::Millis,
 };
-use ourspace_store::{Reader, Stage, Tree, TreeState};
+use ourspace_store::{Reader, Stage, StoreError};
 
 use super::{
     error::MirrorError,
     large,
+    media_state::{budget, note_whole},
+    partial,
     pause::is_paused,
     pool::there,
     quotas::Quotas,
     reservation::Reservation,
     space::{Space, cut, make_room},
-    take::wanted,
 };
-use crate::home::Home;
+use crate::{disk, home::Home};
 
 use super::pieces::piece;
 use ourspace_protocol::feed::pages::List;
@@ -55,37 +56,12 @@ pub struct MediaDone {
     pub left_out: u64,
 }
 
-/// Whether a feed that was mirrored names no media, so that there is nothing to ask anybody for.
-///
-/// # Errors
-/// [`MirrorError`] of the store.
-pub fn names_no_media(home: &Home, account: Account) -> Result<bool, MirrorError> {
-    let reader = home.store().read()?;
-    Ok(!reader.trees(account)?.iter().any(is_open) && reader.media(account)?.files == 0)
-}
-
-/// Whether something of an account is to be fetched that its records name: trees, or media.
-///
-/// # Errors
-/// As [`wants_media`].
-pub fn is_missing(home: &Home, account: Account) -> Result<bool, MirrorError> {
-    let lacks = !wanted(home, account)?.is_empty();
-    Ok(lacks || wants_media(home, account)? && home.store().read()?.lacks_media(account)?)
-}
-
-/// Whether media of an account are wanted here.
-///
-/// # Errors
-/// [`MirrorError::NotFollowed`], [`MirrorError::DeniedAccount`], of the store.
-pub fn wants_media(home: &Home, account: Account) -> Result<bool, MirrorError> {
-    Ok(budget(home, account, Quotas::default())?.is_some())
-}
-
 /// Fetches the media of a feed that are not here. Those of the own account have no quota.
 /// Where this is stopped, the next call goes on.
 ///
 /// # Errors
-/// [`MirrorError`], [`MirrorError::Paused`] among them; what was fetched stays.
+/// [`MirrorError`], [`MirrorError::Paused`] among them, and [`StoreError::Full`] if some files did not
+/// fit on the disk; what was fetched stays.
 pub async fn media(
     home: &Home,
     account: Account,
@@ -125,25 +101,13 @@ pub async fn media(
         fetcher.fetch(files, session).await?;
         lists.extend(last.map(|last| (list, Some(last))));
     }
+    if fetcher.reservation.is_disk_short() {
+        return Err(StoreError::Full.into());
+    }
     if fetcher.done.missing == 0 {
         note_whole(home, account)?;
     }
     Ok(fetcher.done)
-}
-
-/// Bytes that may be kept of an account; none where no media are fetched.
-fn budget(home: &Home, account: Account, quotas: Quotas) -> Result<Option<u64>, MirrorError> {
-    let reader = home.store().read()?;
-    if reader.denies_account(account)? {
-        return Err(MirrorError::DeniedAccount(account));
-    }
-    if home.account()? == account {
-        return Ok(Some(u64::MAX));
-    }
-    let follow = reader
-        .follow(account)?
-        .ok_or(MirrorError::NotFollowed(account))?;
-    Ok((!follow.text_only).then(|| follow.quota.unwrap_or(quotas.account)))
 }
 
 /// A file that is to be fetched, and the date of its post.
@@ -296,8 +260,7 @@ impl<'h> MediaFetcher<'h, '_> {
         self.go_on(come)?;
         let (mut open, mut wants) = (HashMap::new(), Vec::new());
         for (file, cid, date) in files {
-            if !self.has_room(file.size, *date)? {
-                self.done.left_out += 1;
+            if !self.admit(file.size, 0, *date)? {
                 continue;
             }
             let taken = file.size.min(self.left);
@@ -357,11 +320,12 @@ impl<'h> MediaFetcher<'h, '_> {
         session: &mut dyn Session,
     ) -> Result<(), MirrorError> {
         self.go_on(come)?;
-        if !self.has_room(file.size, date)? {
-            self.done.left_out += 1;
+        let have = partial::size(self.home, self.account, cid);
+        if !self.admit(file.size, have, date)? {
             return Ok(());
         }
-        match large::fetch((self.home, &mut come.stage), (&file, cid), session).await {
+        let wanted = (self.account, &file, cid);
+        match large::fetch((self.home, &mut come.stage), wanted, session).await {
             Ok(true) => {
                 self.left = self.left.saturating_sub(file.size);
                 self.came((cid, file.size), come);
@@ -372,6 +336,7 @@ impl<'h> MediaFetcher<'h, '_> {
             }
             Ok(false) => self.done.left_out += 1,
             Err(MirrorError::Missing(_) | MirrorError::Paused) => self.done.missing += 1,
+            Err(MirrorError::Store(StoreError::Full)) => self.reservation.note_disk_short(),
             Err(error) => return Err(error),
         }
         self.stays_away(file.size);
@@ -398,6 +363,22 @@ impl<'h> MediaFetcher<'h, '_> {
         come.bytes += size;
         self.done.files += 1;
         self.done.bytes += size;
+    }
+
+    /// Reserves room for a file within the quotas and on the disk, which has `have` bytes of it.
+    fn admit(&mut self, size: u64, have: u64, date: Millis) -> Result<bool, MirrorError> {
+        let under_way = *self.home.room().promised();
+        if !self.has_room(size, date)? {
+            self.done.left_out += 1;
+            return Ok(false);
+        }
+        let needed = size.saturating_sub(have).saturating_add(under_way);
+        let fits = needed <= disk::available(self.home.path());
+        if !fits {
+            self.stays_away(size);
+            self.reservation.note_disk_short();
+        }
+        Ok(fits)
     }
 
     /// Whether there is room for a file of a post of this date. It is promised then. Older files give way for it,
@@ -469,21 +450,4 @@ fn pathless(size: u64) -> File {
         mime: String::new(),
         pixels: None,
     }
-}
-
-/// Whether media of a tree may still be to come.
-fn is_open(tree: &Tree) -> bool {
-    tree.state == TreeState::Sources
-}
-
-fn note_whole(home: &Home, account: Account) -> Result<(), MirrorError> {
-    if !home.store().read()?.trees(account)?.iter().any(is_open) {
-        return Ok(());
-    }
-    home.store().write(|writer| {
-        for tree in writer.trees(account)?.iter().filter(|tree| is_open(tree)) {
-            writer.put_tree_state(account, tree.root, TreeState::Whole)?;
-        }
-        Ok(())
-    })
 }

@@ -12,12 +12,27 @@ use crate::home::Home;
 pub(crate) struct Reservation<'h> {
     home: &'h Home,
     bytes: u64,
+    disk_short: bool,
 }
 
 impl<'h> Reservation<'h> {
     /// Of nothing yet.
     pub(crate) fn new(home: &'h Home) -> Self {
-        Self { home, bytes: 0 }
+        Self {
+            home,
+            bytes: 0,
+            disk_short: false,
+        }
+    }
+
+    /// Records that a file within the quotas did not fit on the disk.
+    pub(crate) fn note_disk_short(&mut self) {
+        self.disk_short = true;
+        self.home.room().note_disk_short();
+    }
+
+    pub(crate) fn is_disk_short(&self) -> bool {
+        self.disk_short
     }
 
     /// Promises room for one more file, as long as no more than `total` bytes are kept in all,

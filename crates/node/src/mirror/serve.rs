@@ -125,6 +125,20 @@ impl Served {
         Ok(found.filter(|bytes| cid.matches(bytes)))
     }
 
+    /// Calls `read` if the block is a piece of a media file that may be served.
+    pub(super) fn with_media<T>(
+        &self,
+        cid: &Cid,
+        read: impl FnOnce(&Reader<'_>) -> Result<Option<T>, StoreError>,
+    ) -> Result<Option<T>, StoreError> {
+        let reader = self.home.store().read()?;
+        let is_media = cid.codec() == Codec::Raw && reader.is_open_file(self.own, cid)?;
+        match is_media && !reader.denies(cid)? {
+            true => read(&reader),
+            false => Ok(None),
+        }
+    }
+
     /// A directory, an inner node or a page; not checked yet.
     fn of_feed(&self, reader: Reader<'_>, cid: &Cid) -> Result<Option<Vec<u8>>, ServeError> {
         if let Some(bytes) = assets().get(cid) {

@@ -219,6 +219,12 @@ impl Rounds {
             if let Err(error) = mirror::index_pages(&home, PAGES) {
                 tracing::warn!(%error, "could not index pages");
             }
+            if let Err(error) = mirror::partial::tidy(&home) {
+                tracing::debug!(%error, "could not tidy unfinished downloads");
+            }
+            if let Err(error) = crate::disk::keep_emergency_space(home.path()) {
+                tracing::debug!(%error, "could not set emergency disk space aside");
+            }
             let most = Quotas::of(&home).unwrap_or_default().total;
             if evicts && let Err(error) = mirror::evict(&home, most, &*mirrors) {
                 tracing::warn!(%error, "could not evict mirrored data to free disk space");

@@ -8,11 +8,7 @@ use std::{
 
 use zip::{CompressionMethod, ZipWriter, write::SimpleFileOptions};
 
-use super::{
-    error::ExportError,
-    export::{Watch, export},
-    folder::FileError,
-};
+use super::{error::ExportError, export::Watch, folder::FileError, start::export};
 use crate::home::Home;
 
 /// Exports the feed of a home and packs the site into a ZIP file. That has no name, and is gone when it is

@@ -2,8 +2,11 @@
 //! nodes of large files.
 
 use ourspace_protocol::dag::{
-    Block, BlockSource, Cid, Codec, DagError, Link, load, pb::PbNode, unixfs::UnixFs,
+    Block, BlockSink, BlockSource, Cid, Codec, DagError, FileBuilder, FileDag, Leaf, Link, load,
+    pb::PbNode, unixfs::UnixFs,
 };
+
+use super::error::ExportError;
 
 /// What is found in the directories of a tree.
 #[derive(Debug)]
@@ -31,6 +34,27 @@ pub fn each_part<E: From<DagError>>(
         source,
         visit,
         path: String::new(),
+        skipped: "",
+    };
+    walk.directory(root)
+}
+
+/// Visits the files of a tree that are not below `posts`, whose directories are most of a tree.
+pub(super) fn each_entry_outside_posts(
+    source: &dyn BlockSource,
+    root: Cid,
+    visit: &mut dyn FnMut(&str, Cid),
+) -> Result<(), DagError> {
+    let mut walk = Walk {
+        source,
+        visit: &mut |part| {
+            if let Part::Entry(path, link) = part {
+                visit(path, link.cid);
+            }
+            Ok(())
+        },
+        path: String::new(),
+        skipped: "posts",
     };
     walk.directory(root)
 }
@@ -39,6 +63,8 @@ struct Walk<'w, E> {
     source: &'w dyn BlockSource,
     visit: &'w mut dyn FnMut(Part<'_>) -> Result<(), E>,
     path: String,
+    /// A folder that is visited as an entry.
+    skipped: &'static str,
 }
 
 impl<E: From<DagError>> Walk<'_, E> {
@@ -72,7 +98,7 @@ impl<E: From<DagError>> Walk<'_, E> {
             self.path.push('/');
         }
         self.path.push_str(name);
-        if link.cid.codec() == Codec::DagPb && is_folder(&self.path) {
+        if link.cid.codec() == Codec::DagPb && is_folder(&self.path) && self.path != self.skipped {
             self.directory(link.cid)?;
         } else {
             (self.visit)(Part::Entry(&self.path, link))?;
@@ -89,5 +115,29 @@ fn is_folder(path: &str) -> bool {
         Some("media") => depth <= 3,
         Some("archive" | "posts" | "reactions" | "tombstones") => depth == 1,
         _ => false,
+    }
+}
+
+/// Hands all blocks of a file to `take`.
+pub(super) fn build(bytes: &[u8], take: &mut Take<'_>) -> Result<FileDag, ExportError> {
+    let mut sink = Taker(take);
+    let mut builder = FileBuilder::new();
+    builder.push(bytes, &mut sink)?;
+    builder.finish(&mut sink)
+}
+
+type Take<'t> = dyn FnMut(Cid, &[u8]) -> Result<(), ExportError> + 't;
+
+struct Taker<'t, 'f>(&'t mut Take<'f>);
+
+impl BlockSink for Taker<'_, '_> {
+    type Error = ExportError;
+
+    fn leaf(&mut self, leaf: Leaf<'_>) -> Result<(), ExportError> {
+        (self.0)(leaf.cid, leaf.bytes)
+    }
+
+    fn node(&mut self, block: Block) -> Result<(), ExportError> {
+        (self.0)(block.cid(), block.bytes())
     }
 }

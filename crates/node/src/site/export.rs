@@ -5,32 +5,30 @@
 //! file had are lent to `blocks/` before they are replaced, the record comes last, and
 //! only then goes what belongs to the old version alone.
 
-use std::{fs, io, ops::ControlFlow, path::Path};
+use std::{io, ops::ControlFlow};
 
 use ourspace_protocol::{
     account::Account,
-    dag::{
-        Block, BlockSink, Cid, Codec, DagError, FileBuilder, FileDag, Leaf, Link, load, pb::PbNode,
-    },
-    feed::all,
+    dag::{Cid, Codec, DagError, FileDag, Link, load, pb::PbNode},
+    feed::{all, read::rendered},
     limits,
     record::SignedRecord,
     time::Millis,
     verify::Verified,
 };
-use ourspace_store::Reader;
+use ourspace_store::{Feed, Reader};
 
 use super::{
-    ABSOLUTE, FOLDER, NO_JEKYLL, RECORD, RECORD_JSON, RECORD_MOST, SUCCESSION, block_path,
-    blocks::{Part, each_part},
+    ABSOLUTE, FOLDER, NO_JEKYLL, RECORD, RECORD_JSON, SUCCESSION, block_path,
+    blocks::{Part, build, each_part},
     error::{BaseUrl, ExportError},
-    folder::{FileError, Folder, Found},
-    list::{self, Lists},
-    newer, place,
+    folder::{Folder, Found},
+    list::Lists,
+    podcast::{self, Channel, Cover, Show},
+    previous::Previous,
     record::record_json,
     sums::Sums,
 };
-use crate::{home::Home, recover};
 
 /// Bytes of a page that are held in memory to be kept reachable.
 const PAGE_MOST: u64 = 2 * limits::JSON_BYTES as u64;
@@ -71,125 +69,46 @@ pub enum Step<'a> {
 /// before the step that it is told of.
 pub type Watch<'w> = dyn FnMut(Step<'_>) -> ControlFlow<()> + 'w;
 
-/// Writes the feed of a home into the folder `to`, which is made if it is not there. Of
-/// an earlier export only what is different is touched.
-///
-/// Takes memory for the largest page, not for the feed.
-///
-/// # Errors
-/// [`ExportError`]. Whatever the error, the record in the folder is one whose blocks are
-/// all there.
-pub fn export(
-    home: &Home,
-    to: &Path,
-    base: Option<&BaseUrl>,
-    watch: &mut Watch<'_>,
-) -> Result<Exported, ExportError> {
-    let account = home.account()?;
-    let reader = home.store().read()?;
-    let root = reader.root(account)?.ok_or(ExportError::NotSigned)?;
-    let heads = reader.heads(account)?;
-    let record = heads
-        .iter()
-        .filter(|head| head.record().root == root.cid)
-        .max_by_key(|head| head.order())
-        .ok_or(ExportError::NotSigned)?;
-    place::admit(home, to)?;
-    let made = fs::create_dir_all(to);
-    made.map_err(|source| FileError {
-        doing: "create the folder",
-        path: to.to_owned(),
-        source,
-    })?;
-    let folder = Folder::open(to)?;
-    let _lock = folder
-        .lock()?
-        .ok_or_else(|| ExportError::Busy(to.to_owned()))?;
-    admit(&folder, account)?;
-    newer::admit(&folder, &reader, record)?;
-    let mut export = Export {
-        folder: &folder,
-        reader: &reader,
-        lists: Lists::begin(&folder, account)?,
-        watch,
-        sums: Sums::default(),
-        succession: recover::kept(home)?.map(|statement| statement.to_bytes()),
-        done: Exported {
-            account,
-            root: root.cid,
-            timestamp: record.record().timestamp,
-            files: 0,
-            bytes: 0,
-            written: 0,
-            removed: 0,
-        },
-    };
-    export.run(record, base)
-}
-
-/// Lets only an empty folder pass, or one with an earlier export of the same account.
-fn admit(folder: &Folder, account: Account) -> Result<(), ExportError> {
-    let owner = match list::owner(folder)? {
-        Some(owner) => Some(owner),
-        None => folder
-            .read(RECORD, RECORD_MOST)?
-            .and_then(|bytes| SignedRecord::from_bytes(&bytes).ok())
-            .map(|signed| signed.record.account),
-    };
-    match owner {
-        Some(owner) if owner == account => Ok(()),
-        Some(owner) => Err(ExportError::OtherAccount {
-            folder: folder.path().to_owned(),
-            owner,
-        }),
-        None if is_bare(folder)? => Ok(()),
-        None => Err(ExportError::NotOurs(folder.path().to_owned())),
-    }
-}
-
-/// Whether nothing is in a folder but what the very first step of an export makes.
-fn is_bare(folder: &Folder) -> Result<bool, FileError> {
-    for (path, only) in [
-        ("", ".well-known"),
-        (".well-known", "ourspace"),
-        (FOLDER, "new"),
-    ] {
-        let mut bare = true;
-        folder.names::<FileError>(path, &mut |name, _| {
-            bare &= name == only;
-            Ok(())
-        })?;
-        if !bare {
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
-struct Export<'e, 'w> {
-    folder: &'e Folder,
-    reader: &'e Reader<'e>,
-    lists: Lists<'e>,
-    watch: &'e mut Watch<'w>,
-    sums: Sums,
+pub(super) struct Export<'e, 'w> {
+    pub(super) folder: &'e Folder,
+    pub(super) reader: &'e Reader<'e>,
+    pub(super) lists: Lists<'e>,
+    pub(super) watch: &'e mut Watch<'w>,
+    pub(super) sums: Sums,
+    pub(super) previous: Option<&'e Previous>,
+    pub(super) seen: Seen,
     /// What the successor of a lost account says, encoded.
-    succession: Option<Vec<u8>>,
-    done: Exported,
+    pub(super) succession: Option<Vec<u8>>,
+    pub(super) done: Exported,
+}
+
+/// What the walk through the tree has found.
+#[derive(Debug, Default)]
+pub(super) struct Seen {
+    /// The posts and pages that the previous export does not have.
+    changed: Vec<String>,
+    /// The size of the largest media file.
+    pub(super) largest: u64,
+    pub(super) has_episodes: bool,
 }
 
 impl Export<'_, '_> {
-    fn run(
+    pub(super) fn run(
         &mut self,
         record: &Verified<SignedRecord>,
-        base: Option<&BaseUrl>,
-    ) -> Result<Exported, ExportError> {
+        podcast: Option<(&BaseUrl, &Show)>,
+    ) -> Result<(), ExportError> {
         let account = self.done.account;
-        let counts = self.reader.counts(account)?;
-        self.tell(Step::Total(counts.posts))?;
+        if self.previous.is_none() {
+            self.tell(Step::Total(self.reader.counts(account)?.posts))?;
+        }
         self.directories()?;
         self.detached()?;
         let feed = self.reader.feed(account)?;
-        all::each_file(&feed, account, &mut |files| self.files(&files))?;
+        match self.previous {
+            Some(_) => self.changed(&feed)?,
+            None => all::each_file(&feed, account, &mut |files| self.files(&files))?,
+        }
         let live = all::live(&feed, account)?;
         for (_, bytes) in &live {
             self.live_blocks(bytes)?;
@@ -198,9 +117,8 @@ impl Export<'_, '_> {
             let FileDag { cid, tsize, .. } = self.page(path, bytes)?;
             self.sums.made(&[(path, Link { cid, tsize })])?;
         }
-        if let Some(base) = base {
-            let bytes = all::absolute(&feed, account, base.as_str())?;
-            self.put(ABSOLUTE, &bytes)?;
+        if let Some((base, show)) = podcast {
+            self.podcast(&feed, base, show)?;
         }
         if matches!(self.folder.find(NO_JEKYLL)?, Found::Nothing) {
             self.begin_write(NO_JEKYLL)?;
@@ -216,8 +134,66 @@ impl Export<'_, '_> {
         self.put(RECORD_JSON, &record_json(record))?;
         self.put(RECORD, &record.get().to_bytes())?;
         self.folder.sync()?;
-        self.sweep()?;
-        Ok(self.done.clone())
+        self.lists.flush()?;
+        self.sweep()
+    }
+
+    /// Renders what differs from the previous export: posts first, because pages link to them.
+    fn changed(&mut self, feed: &Feed<'_>) -> Result<(), ExportError> {
+        let mut changed = std::mem::take(&mut self.seen.changed);
+        let is_post = |path: &String| path.starts_with("posts/");
+        changed.sort_by_cached_key(|path| (!is_post(path), path.clone()));
+        self.tell(Step::Total(changed.partition_point(is_post) as u64))?;
+        for entry in changed {
+            let paths = match is_post(&entry) {
+                true => vec![
+                    format!("{entry}/index.html"),
+                    format!("{entry}/history.json"),
+                ],
+                false => vec![entry],
+            };
+            let mut files = Vec::new();
+            for path in paths {
+                files.extend(rendered(feed, self.done.account, &path)?.map(|bytes| (path, bytes)));
+            }
+            self.files(&files)?;
+        }
+        Ok(())
+    }
+
+    /// Keeps an entry of the tree that is in place, or notes that it has to be rendered.
+    fn entry(&mut self, path: &str, link: Link) -> Result<(), ExportError> {
+        if let Some(previous) = self.previous.filter(|_| path.contains('/')) {
+            if let Some(files) = previous.files_of(path, link) {
+                for file in files {
+                    self.lists.want(&file)?;
+                    if !file.starts_with(FOLDER) {
+                        self.count(previous.size(&file).unwrap_or(0));
+                    }
+                }
+                return Ok(());
+            }
+            self.seen.changed.push(path.to_owned());
+        }
+        self.sums.named(path, link.cid);
+        Ok(())
+    }
+
+    fn podcast(&mut self, feed: &Feed<'_>, base: &BaseUrl, show: &Show) -> Result<(), ExportError> {
+        let episodes = match self.seen.has_episodes {
+            true => podcast::episodes(feed)?,
+            false => Vec::new(),
+        };
+        let cover = Cover::of(self.reader, feed)?;
+        if let Some(Cover { path, jpeg }) = &cover {
+            self.put(path, jpeg)?;
+        }
+        let cover = cover.as_ref().map(|cover| cover.path.as_str());
+        let channel = Channel { base, show, cover };
+        self.put(
+            ABSOLUTE,
+            &channel.render(feed, self.done.account, &episodes)?,
+        )
     }
 
     fn tell(&mut self, step: Step<'_>) -> Result<(), ExportError> {
@@ -236,8 +212,7 @@ impl Export<'_, '_> {
                 if path.starts_with("media/") {
                     return self.media(path, link.cid);
                 }
-                self.sums.named(path, link.cid);
-                Ok(())
+                self.entry(path, link)
             }
         })
     }
@@ -278,6 +253,8 @@ impl Export<'_, '_> {
         }
         let mut kept = self.reader.file(cid)?.ok_or_else(missing)?;
         self.count(kept.size());
+        self.seen.largest = self.seen.largest.max(kept.size());
+        self.seen.has_episodes |= podcast::is_episode_path(path);
         self.lists.want(path)?;
         // The path says what is in it, and it was written whole or not at all.
         let there = matches!(self.folder.find(path)?, Found::File(_, size) if size == kept.size());
@@ -345,7 +322,7 @@ impl Export<'_, '_> {
     /// there the old record may still be in place.
     fn lend(&mut self, path: &str, size: u64) -> Result<(), ExportError> {
         // What is larger than any page is nothing that an export has written.
-        if path.starts_with(FOLDER) || path == ABSOLUTE || size > PAGE_MOST {
+        if path.starts_with(".well-known/") || path == ABSOLUTE || size > PAGE_MOST {
             return Ok(());
         }
         let Some(old) = self.folder.read(path, size)? else {
@@ -375,11 +352,15 @@ impl Export<'_, '_> {
 
     /// Whether a block is there; its bytes are what its name says, as it came whole.
     fn is_block(&self, path: &str, bytes: &[u8]) -> Result<bool, ExportError> {
+        if self.previous.and_then(|previous| previous.size(path)) == Some(bytes.len() as u64) {
+            return Ok(true);
+        }
         let found = self.folder.find(path)?;
         Ok(matches!(found, Found::File(_, size) if size == bytes.len() as u64))
     }
 
     fn begin_write(&mut self, path: &str) -> Result<(), ExportError> {
+        self.lists.flush()?;
         self.tell(Step::Write(path))?;
         self.done.written += 1;
         Ok(())
@@ -410,29 +391,5 @@ impl Export<'_, '_> {
             Ok(())
         })?;
         Ok(lists.finish()?)
-    }
-}
-
-/// Hands all blocks of a file to `take`.
-fn build(bytes: &[u8], take: &mut Take<'_>) -> Result<FileDag, ExportError> {
-    let mut sink = Taker(take);
-    let mut builder = FileBuilder::new();
-    builder.push(bytes, &mut sink)?;
-    builder.finish(&mut sink)
-}
-
-type Take<'t> = dyn FnMut(Cid, &[u8]) -> Result<(), ExportError> + 't;
-
-struct Taker<'t, 'f>(&'t mut Take<'f>);
-
-impl BlockSink for Taker<'_, '_> {
-    type Error = ExportError;
-
-    fn leaf(&mut self, leaf: Leaf<'_>) -> Result<(), ExportError> {
-        (self.0)(leaf.cid, leaf.bytes)
-    }
-
-    fn node(&mut self, block: Block) -> Result<(), ExportError> {
-        (self.0)(block.cid(), block.bytes())
     }
 }

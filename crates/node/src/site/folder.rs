@@ -47,6 +47,14 @@ pub enum Found {
     Other(&'static str),
 }
 
+/// The size of a regular file, and when its content and its inode last changed.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Stat {
+    pub(super) size: u64,
+    pub(super) modified: i128,
+    pub(super) changed: i128,
+}
+
 /// An open folder.
 #[derive(Debug)]
 pub struct Folder {
@@ -125,6 +133,17 @@ impl Folder {
             }
             FileType::Directory => Found::Folder,
             _ => Found::Other("not a regular file"),
+        })
+    }
+
+    /// Looks at a regular file with one system call, which follows links among the folders above.
+    pub(super) fn stat(&self, path: &str) -> Option<Stat> {
+        let found = fs::statat(&self.root, path, AtFlags::SYMLINK_NOFOLLOW).ok()?;
+        let nanos = |seconds: i128, nanos: i128| seconds * 1_000_000_000 + nanos;
+        (FileType::from_raw_mode(found.st_mode) == FileType::RegularFile).then(|| Stat {
+            size: found.st_size.unsigned_abs(),
+            modified: nanos(found.st_mtime.into(), found.st_mtime_nsec.into()),
+            changed: nanos(found.st_ctime.into(), found.st_ctime_nsec.into()),
         })
     }
 

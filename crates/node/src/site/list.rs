@@ -10,7 +10,7 @@ use std::{
     collections::{BTreeSet, HashSet},
     fs::File,
     hash::{DefaultHasher, Hash as _, Hasher as _},
-    io::{self, BufRead as _, BufReader, Read as _, Write as _},
+    io::{self, BufRead as _, BufReader, BufWriter, Read as _, Write as _},
 };
 
 use ourspace_protocol::account::Account;
@@ -22,6 +22,7 @@ use super::{
 
 /// Paths of a list that are held in memory at once.
 const AT_ONCE: u64 = 200_000;
+const TICK: std::time::Duration = std::time::Duration::from_millis(11);
 /// A line longer than this is none of ours.
 const LINE: u64 = 4096;
 
@@ -29,8 +30,8 @@ const LINE: u64 = 4096;
 #[derive(Debug)]
 pub(super) struct Lists<'f> {
     folder: &'f Folder,
-    new: File,
-    wanted: u64,
+    new: BufWriter<File>,
+    pub(super) wanted: u64,
 }
 
 impl<'f> Lists<'f> {
@@ -56,7 +57,7 @@ impl<'f> Lists<'f> {
         folder.put(NEW_LIST, header.as_bytes())?;
         Ok(Self {
             folder,
-            new: folder.append(NEW_LIST)?,
+            new: BufWriter::new(folder.append(NEW_LIST)?),
             wanted: 0,
         })
     }
@@ -66,6 +67,13 @@ impl<'f> Lists<'f> {
         self.wanted += 1;
         let noted = self.new.write_all(format!("{path}\n").as_bytes());
         noted.map_err(|error| self.folder.io("write", NEW_LIST, error))
+    }
+
+    /// Writes out what was noted, as it must be before a file is written or the list is read.
+    pub(super) fn flush(&mut self) -> Result<(), FileError> {
+        self.new
+            .flush()
+            .map_err(|error| self.folder.io("write", NEW_LIST, error))
     }
 
     /// Calls `remove` with every path that the new version does not have.
@@ -92,8 +100,18 @@ impl<'f> Lists<'f> {
         Ok(())
     }
 
-    /// The new list is the list now.
+    /// The new list is the list now. Its modification time marks the end of the export.
     pub(super) fn finish(&self) -> Result<(), FileError> {
+        // File times may be as coarse as a tick of the kernel's clock.
+        std::thread::sleep(TICK);
+        let (tv_sec, tv_nsec) = (0, rustix::fs::UTIME_NOW);
+        let now = rustix::fs::Timespec { tv_sec, tv_nsec };
+        let times = rustix::fs::Timestamps {
+            last_access: now,
+            last_modification: now,
+        };
+        // Without it, the next export only takes longer.
+        rustix::fs::futimens(self.new.get_ref(), &times).unwrap_or(());
         self.folder.rename(NEW_LIST, LIST)
     }
 }
@@ -125,6 +143,14 @@ pub(super) fn owner(folder: &Folder) -> Result<Option<Account>, FileError> {
 /// Whether an export has begun and not come to its end.
 pub(crate) fn is_unfinished(folder: &Folder) -> Result<bool, FileError> {
     Ok(matches!(folder.find(NEW_LIST)?, Found::File(..)))
+}
+
+/// Visits every path that the last complete export wrote.
+pub(super) fn each_path(folder: &Folder, visit: &mut dyn FnMut(&str)) -> Result<(), FileError> {
+    lines(folder, LIST, &mut |path| {
+        visit(path);
+        Ok(())
+    })
 }
 
 /// Takes out of `paths` all that an export has written.

@@ -10,10 +10,14 @@ mod error;
 mod export;
 pub mod folder;
 mod hosts;
+mod kept;
 mod list;
 mod newer;
 mod place;
+pub(crate) mod podcast;
+mod previous;
 pub mod record;
+mod start;
 mod sums;
 
 pub(crate) use hosts::is_of_host;
@@ -22,7 +26,10 @@ pub(crate) use sums::Sums;
 
 pub use archive::archive;
 pub use error::{BaseUrl, BaseUrlError, ExportError, Unknown};
-pub use export::{Exported, Step, Watch, export};
+pub use export::{Exported, Step, Watch};
+pub use kept::KeptExport;
+pub use podcast::{Category, Show, UnknownCategory};
+pub use start::{ExportOptions, ExportReport, export, export_with};
 
 /// The folder beside the tree that is no part of it.
 pub const FOLDER: &str = ".well-known/ourspace";

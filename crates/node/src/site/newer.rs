@@ -24,6 +24,7 @@ use super::{
     RECORD, RECORD_MOST,
     error::{ExportError, Unknown},
     folder::{FileError, Folder},
+    previous::Previous,
 };
 use crate::sources::{Fault, Files, REACTIONS, Read, Sources, TOMBSTONES};
 
@@ -32,6 +33,7 @@ pub(super) fn admit(
     folder: &Folder,
     reader: &Reader<'_>,
     own: &Verified<SignedRecord>,
+    previous: Option<&Previous>,
 ) -> Result<(), ExportError> {
     let account = own.record().account;
     let there = folder.read(RECORD, RECORD_MOST)?;
@@ -60,6 +62,7 @@ pub(super) fn admit(
         folder,
         feed: &feed,
         account,
+        previous,
         unknown: Unknown::default(),
     };
     site.look()?;
@@ -77,13 +80,17 @@ struct Site<'s> {
     folder: &'s Folder,
     feed: &'s Feed<'s>,
     account: Account,
+    previous: Option<&'s Previous>,
     unknown: Unknown,
 }
 
 impl Site<'_> {
     fn look(&mut self) -> Result<(), ExportError> {
         let sources = Sources::of(self.folder, self.account);
-        for path in sources.pages()? {
+        // A page that the home has byte for byte adds nothing.
+        let previous = self.previous;
+        let differs = |path: &String| !previous.is_some_and(|previous| previous.has_page(path));
+        for path in sources.pages()?.into_iter().filter(differs) {
             let page = readable(sources.page(&path))?;
             for item in page.map(|page| page.items).unwrap_or_default() {
                 let id = item.id;
@@ -92,16 +99,19 @@ impl Site<'_> {
                 self.item(id, &versions)?;
             }
         }
-        for path in sources.paths(REACTIONS)? {
+        for path in sources.paths(REACTIONS)?.into_iter().filter(differs) {
             for item in readable(sources.reactions(&path))?.unwrap_or_default() {
                 self.item(item.id, &[item])?;
             }
         }
-        for path in sources.paths(TOMBSTONES)? {
+        for path in sources.paths(TOMBSTONES)?.into_iter().filter(differs) {
             for dead in readable(sources.tombstones(&path))?.unwrap_or_default() {
                 let known = self.feed.tombstone(dead.id).map_err(TreeError::from)?;
                 self.unknown.deletions += u64::from(known.is_none());
             }
+        }
+        if previous.is_some() {
+            return self.about(&sources);
         }
         // Pages that are damaged or gone say nothing of posts that may still lie there.
         for name in Files::names(self.folder, "posts")? {

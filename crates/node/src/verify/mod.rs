@@ -147,7 +147,17 @@ fn read_record(
     faults: &mut Faults,
 ) -> Result<Option<Verified<SignedRecord>>, FileError> {
     let most = limits::RECORD_BYTES as u64;
-    let (name, bytes, large) = match beside {
+    // record.json repeats record.cbor for other tools, and lies beside it.
+    let is_json = beside.is_some_and(|path| path.extension().is_some_and(|end| end == "json"));
+    let cbor = beside
+        .filter(|_| is_json)
+        .map(|path| path.with_extension("cbor"));
+    if let Some(json) = beside.filter(|_| cbor.as_ref().is_some_and(|cbor| !cbor.exists())) {
+        let what = "this is the copy for Ethereum tools; pass record.cbor from the same folder of the site";
+        faults.add(&json.display().to_string(), what);
+        return Ok(None);
+    }
+    let (name, bytes, large) = match cbor.as_deref().or(beside) {
         None => (
             RECORD.to_owned(),
             folder.read(RECORD, most)?,

@@ -5,7 +5,7 @@
 
 use ourspace_protocol::{
     account::Account,
-    feed::{all, error::TreeError, json::JsonError, tree::link_of},
+    feed::{all, error::TreeError, json::JsonError, state::FeedState as _, tree::link_of},
     limits,
     record::SignedRecord,
     verify::Verified,
@@ -17,6 +17,7 @@ use crate::{
     site::{
         ABSOLUTE, BaseUrl,
         folder::{FileError, Folder},
+        podcast::{self, Channel, Cover, Show},
     },
     sources::{Fault, RebuildError, SourceError, listing, rebuild},
 };
@@ -204,11 +205,18 @@ impl<'s> Sources<'s> {
         let text = String::from_utf8_lossy(&bytes);
         let base = text
             .split_once("<atom:link rel=\"self\" href=\"")
-            .and_then(|(_, rest)| rest.split_once("feed.xml\""))
+            .and_then(|(_, rest)| rest.split_once('"')?.0.rsplit_once('/'))
             .and_then(|(base, _)| BaseUrl::new(&base.replace("&amp;", "&")).ok());
-        let same = match base {
-            Some(base) => all::absolute(feed, self.account(), base.as_str())? == bytes,
-            None => false,
+        let same = match (&base, &Show::in_feed(&text)) {
+            (Some(base), Some(show)) => {
+                let cover = Cover::path(&feed.profile().map_err(TreeError::from)?);
+                let cover = cover.as_deref().filter(|path| text.contains(path));
+                let (channel, episodes) = (Channel { base, show, cover }, podcast::episodes(feed)?);
+                channel.render(feed, self.account(), &episodes)? == bytes
+            }
+            // Release 0.1.0 wrote the live feed alone.
+            (Some(base), None) => all::absolute(feed, self.account(), base.as_str())? == bytes,
+            (None, _) => false,
         };
         if !same {
             faults.add(

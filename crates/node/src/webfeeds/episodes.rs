@@ -60,6 +60,8 @@ pub(super) async fn fetch(
         let post = (feed.account, episode.id);
         // Before it is fetched: else it would come, and go, each time that its feed is read.
         let most = Space::of(home, feed.account, (quota, quotas.total))?.at(item.date);
+        // It exists three times until it is stored.
+        let most = most.min(crate::disk::available(home.path()) / 3);
         if most == 0 || home.room().is_vain(post, most) {
             continue;
         }

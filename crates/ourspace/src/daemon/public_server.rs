@@ -56,7 +56,9 @@ impl PublicServer {
                 true => Ipv4Addr::LOCALHOST,
                 false => Ipv4Addr::UNSPECIFIED,
             };
-            let listener = Port::usual(PORT).listen(host).await;
+            let listener = Port::usual(PORT)
+                .listen(host, self.site.home().path())
+                .await;
             let listener = listener.map_err(|failure| failure.text())?;
             let port = listener.local_addr().map(|at: SocketAddr| at.port());
             let stop = self.stop.child_token();

@@ -2,7 +2,7 @@
 
 use std::{
     net::{Ipv4Addr, SocketAddr},
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::{Arc, Mutex},
 };
 
@@ -46,7 +46,7 @@ pub(crate) struct WebServer {
 impl WebServer {
     /// Serves the app at a port. It shows nothing yet. `home` is none where there is no account.
     pub(crate) async fn listen(
-        port: Port,
+        (port, folder): (Port, &Path),
         home: Option<&Home>,
         stop: CancellationToken,
     ) -> Result<Self, Failure> {
@@ -54,7 +54,7 @@ impl WebServer {
         if let Some(home) = home {
             key = key.of(home)?;
         }
-        let listener = port.listen(Ipv4Addr::LOCALHOST).await?;
+        let listener = port.listen(Ipv4Addr::LOCALHOST, folder).await?;
         let address = listener.local_addr()?;
         let router = AppRouter::new(Hosts::loopback(address), key.clone());
         let until = stop.clone().cancelled_owned();
@@ -66,6 +66,11 @@ impl WebServer {
             stop,
             tasks: vec![tokio::spawn(serving)],
         })
+    }
+
+    /// The app's port.
+    pub(crate) fn port(&self) -> u16 {
+        self.address.port()
     }
 
     /// The link that lets a browser in.
@@ -100,7 +105,7 @@ impl WebServer {
             Some(node) => Arc::new(self.daemon(node, &site, &messenger)?),
             None => Arc::new(Offline),
         };
-        let listener = port.listen(Ipv4Addr::LOCALHOST).await?;
+        let listener = port.listen(Ipv4Addr::LOCALHOST, home.path()).await?;
         let address = listener.local_addr()?;
         let router = Arc::clone(&site).router(Hosts::loopback(address));
         let until = self.stop.clone().cancelled_owned();

@@ -12,7 +12,7 @@ use ourspace_node::{
     Home,
     discovery::Discovery,
     gittorrent::Outputs,
-    mirror::Served,
+    mirror::{PeerBlocks, Served},
     network::{Adapters, EventBus, Input, NEWS, Runtime, Transfers},
     notices::{Letter, NoticeService},
 };
@@ -24,6 +24,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     clock::now,
+    daemon::port::Port,
     daemon::{
         bootstrap::Bootstrap,
         gittorrent::GitTorrentSwitch,
@@ -36,6 +37,7 @@ use crate::{
     },
     egress::{Egress, Purpose},
     failure::Failure,
+    net,
 };
 
 /// The port at which other nodes are listened for, if it is free: routers may be told of it.
@@ -76,7 +78,7 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
     restore_peers(home, &memory)?;
     let served = Arc::new(Served::new(Arc::clone(home))?);
     let config = config(options, &memory, &served)?;
-    let (node, events, mut task) = listen(options, &memory, config)?;
+    let (node, events, mut task) = listen((home.path(), options), &memory, config)?;
     task.persist_contact_entries(Arc::new(ContactEntryStore(Arc::clone(&memory))));
     let transfers = Arc::new(Transfers::default());
     let own = home.account()?;
@@ -146,7 +148,7 @@ fn config(
         listen,
         peers: peers.clone(),
         clock: Arc::new(now),
-        blocks: served.clone(),
+        blocks: Arc::new(PeerBlocks::new(Arc::clone(served))),
         shelf: Some(memory.clone()),
         switches: options.switches,
         budget: Budget::default(),
@@ -257,9 +259,9 @@ async fn pass_on(
     }
 }
 
-/// At the usual port, or at any that is free.
+/// At the home's port, or at any that is free.
 fn listen(
-    options: &NetworkOptions,
+    (home, options): (&std::path::Path, &NetworkOptions),
     memory: &NetworkStore,
     config: impl Fn(Vec<String>) -> Config,
 ) -> Result<(Node, mpsc::Receiver<Event>, Task), Failure> {
@@ -278,10 +280,22 @@ fn listen(
         internet.optional_listen = both("/ip6/::");
         Task::with_internet(&config(both("/ip4/0.0.0.0")), &internet)
     };
-    match at(options.port.unwrap_or(PORT)) {
-        Err(ourspace_p2p::NodeError::Listen(..)) if options.port.is_none() => Ok(at(0)?),
-        made => Ok(made?),
+    let wanted = Port::usual(PORT);
+    if let Some(port) = options.port {
+        return Ok(at(port)?);
     }
+    for port in wanted.candidates(home) {
+        let port = if port == 0 {
+            net::free_port().unwrap_or(0)
+        } else {
+            port
+        };
+        match at(port) {
+            Err(ourspace_p2p::NodeError::Listen(..)) => {}
+            made => return Ok(made.inspect(|_| wanted.remember(home, port))?),
+        }
+    }
+    Ok(at(0)?)
 }
 
 /// So long is waited for the sockets to be open.

@@ -7,7 +7,7 @@ use super::{
     error::TreeError,
     live::{live_files, renderer, with_head},
     model::{Item, ItemKey},
-    page::Archive,
+    page::{Archive, Head},
     pages::List,
     render,
     render::Files,
@@ -63,6 +63,27 @@ pub fn live(state: &dyn FeedState, account: Account) -> Result<Files, TreeError>
 /// [`TreeError`] of the state or of an unknown renderer.
 pub fn absolute(state: &dyn FeedState, account: Account, base: &str) -> Result<Vec<u8>, TreeError> {
     with_head(state, account, |_, head| Ok(rss::absolute(head, base)))
+}
+
+/// Like [`absolute`], with those of `more` (newest first) that are older than the live feed.
+///
+/// # Errors
+/// [`TreeError`] of the state or of an unknown renderer.
+pub fn absolute_with(
+    state: &dyn FeedState,
+    account: Account,
+    base: &str,
+    more: &[Item],
+) -> Result<Vec<u8>, TreeError> {
+    with_head(state, account, |_, head| {
+        let oldest = head.entries.last().map(|entry| entry.item.key());
+        let mut entries = head.entries.to_vec();
+        for item in more.iter().filter(|item| Some(item.key()) < oldest) {
+            entries.push(render::entry(item.renderer, item)?);
+        }
+        let entries = &entries;
+        Ok(rss::absolute(&Head { entries, ..*head }, base))
+    })
 }
 
 /// A page among its neighbours.

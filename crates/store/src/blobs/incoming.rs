@@ -1,13 +1,20 @@
 //! Receives a large file as a stream of already verified blocks. Each block is written on arrival
 //! and is not hashed again.
 
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
 use ourspace_protocol::{
-    dag::{Block, Codec},
+    account::Account,
+    dag::{Block, Cid, Codec},
     limits::CHUNK_BYTES,
 };
 
 use crate::{
     blobs::{
+        partial,
         piece::{Output, Piece},
         volume::{Kind, VolumeId, Volumes},
         whole::{Whole, assemble},
@@ -16,31 +23,81 @@ use crate::{
     steps::Step,
 };
 
-/// A file that is being received; made by [`Stage::receive`](crate::Stage::receive). Dropped,
-/// it removes what it has written.
+/// A file that is being received. Dropped, one from [`Stage::receive`](crate::Stage::receive)
+/// removes what it has written, and one from [`Stage::resume`](crate::Stage::resume) keeps it.
 #[derive(Debug)]
 pub struct Incoming<'s> {
     volumes: &'s Volumes,
-    volume: VolumeId,
+    /// The volume to remove on drop. A resumable file gets one only when it is complete.
+    volume: Option<VolumeId>,
+    path: PathBuf,
     output: Output,
     /// Where each piece lies while it is written.
     room: Piece,
     pieces: Vec<[u8; 32]>,
-    /// Whether somebody else answers for the file now.
-    given: bool,
 }
 
 impl<'s> Incoming<'s> {
     pub(crate) fn new(volumes: &'s Volumes) -> Result<Self, StoreError> {
         let (volume, file) = volumes.create(Kind::Whole)?;
-        Ok(Self {
+        Ok(Self::of(
+            volumes,
+            Some(volume),
+            (file, volumes.path(volume)),
+        ))
+    }
+
+    pub(crate) fn resumable(
+        volumes: &'s Volumes,
+        account: Account,
+        cid: Cid,
+    ) -> Result<Self, StoreError> {
+        let home = volumes.folder().parent().unwrap_or(Path::new("."));
+        Ok(Self::of(volumes, None, partial::open(home, account, cid)?))
+    }
+
+    fn of(
+        volumes: &'s Volumes,
+        volume: Option<VolumeId>,
+        (file, path): (fs::File, PathBuf),
+    ) -> Self {
+        Self {
             volumes,
             volume,
-            output: Output::new(file, &volumes.path(volume)),
+            output: Output::new(file, &path),
+            path,
             room: Piece::new(),
             pieces: Vec::new(),
-            given: false,
-        })
+        }
+    }
+
+    /// Takes the next piece from the disk if an earlier download has left it there intact, and says
+    /// whether it has.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the disk.
+    pub fn reuse(&mut self, cid: Cid, size: u64) -> Result<bool, StoreError> {
+        if !self.is_next(cid, size) {
+            return Ok(false);
+        }
+        let found = self.output.reuse(size as usize, |bytes| cid.matches(bytes));
+        let found = found.map_err(StoreError::file("read", &self.path))?;
+        self.pieces.extend(found.then_some(*cid.digest()));
+        Ok(found)
+    }
+
+    fn is_next(&self, cid: Cid, size: u64) -> bool {
+        let chunk = CHUNK_BYTES as u64;
+        cid.codec() == Codec::Raw
+            && self.size().is_multiple_of(chunk)
+            && (1..=chunk).contains(&size)
+    }
+
+    /// Removes what was written, even if it could be resumed.
+    pub fn discard(self) {
+        if let Err(error) = fs::remove_file(&self.path) {
+            tracing::debug!(%error, "could not remove an unfinished download");
+        }
     }
 
     /// Bytes so far.
@@ -56,14 +113,12 @@ impl<'s> Incoming<'s> {
     /// [`StoreError::Full`] and the other errors of the disk.
     pub fn push(&mut self, piece: &Block) -> Result<bool, StoreError> {
         let bytes = piece.bytes();
-        let whole = self.size().is_multiple_of(CHUNK_BYTES as u64);
-        let fits = !bytes.is_empty() && bytes.len() <= CHUNK_BYTES;
-        if piece.cid().codec() != Codec::Raw || !whole || !fits {
+        if !self.is_next(piece.cid(), bytes.len() as u64) {
             return Ok(false);
         }
         self.room.fill(&mut &*bytes)?;
         let written = self.output.push(&self.room);
-        written.map_err(StoreError::file("write", &self.volumes.path(self.volume)))?;
+        written.map_err(StoreError::file("write", &self.path))?;
         self.pieces.push(*piece.cid().digest());
         Ok(true)
     }
@@ -72,12 +127,21 @@ impl<'s> Incoming<'s> {
     pub(crate) fn finish(mut self) -> Result<Whole, StoreError> {
         self.volumes.observer.reached(Step::WholeWritten);
         let synced = self.output.sync();
-        synced.map_err(StoreError::file("sync", &self.volumes.path(self.volume)))?;
+        synced.map_err(StoreError::file("sync", &self.path))?;
         self.volumes.observer.reached(Step::WholeSynced);
         let (dag, nodes) = assemble(&self.pieces, self.size());
-        self.given = true;
+        let volume = match self.volume {
+            Some(volume) => volume,
+            None => {
+                let volume = *self.volume.insert(self.volumes.create(Kind::Whole)?.0);
+                let moved = fs::rename(&self.path, self.volumes.path(volume));
+                moved.map_err(StoreError::file("move", &self.path))?;
+                volume
+            }
+        };
+        self.volume = None;
         Ok(Whole {
-            number: self.volume.number,
+            number: volume.number,
             dag,
             pieces: std::mem::take(&mut self.pieces),
             nodes,
@@ -87,8 +151,8 @@ impl<'s> Incoming<'s> {
 
 impl Drop for Incoming<'_> {
     fn drop(&mut self) {
-        if !self.given
-            && let Err(error) = self.volumes.remove(self.volume)
+        if let Some(volume) = self.volume
+            && let Err(error) = self.volumes.remove(volume)
         {
             tracing::warn!(%error, "could not remove an unused file; will retry at next startup");
         }

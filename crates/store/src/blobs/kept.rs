@@ -1,5 +1,5 @@
 //! Reads stored files and their blocks. Every byte is verified against its CID before it is
-//! returned.
+//! returned, except for peers, which verify it themselves.
 
 use std::{
     fs::File,
@@ -207,6 +207,16 @@ pub(crate) fn block(
     folder: &Path,
     cid: &Cid,
 ) -> Result<Lookup<Vec<u8>>, StoreError> {
+    block_if(conn, folder, cid, |bytes| cid.matches(bytes))
+}
+
+/// The first copy of a block that `is_intact` accepts.
+pub(crate) fn block_if(
+    conn: &Connection,
+    folder: &Path,
+    cid: &Cid,
+    is_intact: impl Fn(&[u8]) -> bool,
+) -> Result<Lookup<Vec<u8>>, StoreError> {
     let mut find = conn.prepare_cached(
         "SELECT volume, start, length, body, cid IS NULL
          FROM block JOIN volume ON number = volume WHERE digest = ?",
@@ -231,7 +241,7 @@ pub(crate) fn block(
                     .map_err(StoreError::file("read", &path))?
             }
         };
-        match bytes.filter(|bytes: &Vec<u8>| cid.matches(bytes)) {
+        match bytes.filter(|bytes: &Vec<u8>| is_intact(bytes)) {
             Some(bytes) => return Ok(Lookup::Here(bytes)),
             None => damaged = true,
         }

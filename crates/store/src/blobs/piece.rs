@@ -13,7 +13,7 @@ use std::{
 
 use ourspace_protocol::limits::CHUNK_BYTES;
 
-use crate::error::StoreError;
+use crate::{blobs::volume::read_at, error::StoreError};
 
 /// What addresses are multiples of: the largest that disks of our days ask for.
 const ALIGNMENT: usize = 4096;
@@ -114,6 +114,17 @@ impl Output {
         }
     }
 
+    /// Counts the next bytes of the file as written, if they are there and `is_right` says so.
+    pub(crate) fn reuse(
+        &mut self,
+        length: usize,
+        is_right: impl Fn(&[u8]) -> bool,
+    ) -> io::Result<bool> {
+        let found = read_at(&self.file, self.size, length)?.is_some_and(|bytes| is_right(&bytes));
+        self.size += if found { length as u64 } else { 0 };
+        Ok(found)
+    }
+
     /// Bytes written.
     pub(crate) fn size(&self) -> u64 {
         self.size
@@ -121,6 +132,8 @@ impl Output {
 
     /// Waits until the disk has everything.
     pub(crate) fn sync(&self) -> io::Result<()> {
+        // A crash may have left more than was reused.
+        self.file.set_len(self.size)?;
         self.file.sync_data()
     }
 }

@@ -3,7 +3,10 @@
 
 use std::{collections::HashSet, io::Read};
 
-use ourspace_protocol::dag::{Cid, Codec, FileDag};
+use ourspace_protocol::{
+    account::Account,
+    dag::{Cid, Codec, FileDag},
+};
 
 use crate::{
     blobs::{
@@ -101,6 +104,15 @@ impl<'s> Stage<'s> {
     /// [`StoreError`] of the disk.
     pub fn receive(&self) -> Result<Incoming<'s>, StoreError> {
         Incoming::new(self.volumes)
+    }
+
+    /// Like [`receive`](Self::receive), but what arrives stays as a [`PartialFile`](crate::PartialFile)
+    /// for the next call.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the disk.
+    pub fn resume(&self, account: Account, cid: Cid) -> Result<Incoming<'s>, StoreError> {
+        Incoming::resumable(self.volumes, account, cid)
     }
 
     /// Ends it: syncs the file, and adds it if it is the one that was expected; gives

@@ -2,6 +2,7 @@
 
 use std::{fs, path::Path};
 
+use ourspace_protocol::account::Account;
 use ourspace_protocol::dag::{BlockSource, Cid, Codec, SourceError};
 use rusqlite::Connection;
 
@@ -39,6 +40,41 @@ pub struct Info {
 }
 
 impl Reader<'_> {
+    /// A block of a stored file as it is on the disk, for a receiver that checks it against its CID.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database and the disk.
+    pub fn unverified_block(&self, cid: Cid) -> Result<Option<Vec<u8>>, StoreError> {
+        self.look_up(cid, |conn, folder| {
+            kept::block_if(conn, folder, &cid, |_| true)
+        })
+    }
+
+    /// The length of a block of a stored file.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn block_length(&self, cid: &Cid) -> Result<Option<usize>, StoreError> {
+        let mut find = self
+            .conn()?
+            .prepare_cached("SELECT length FROM block WHERE digest = ?")?;
+        let mut rows = find.query([cid.digest()])?;
+        let length: Option<u32> = rows.next()?.map(|row| row.get(0)).transpose()?;
+        Ok(length.map(|length| length as usize))
+    }
+
+    /// Whether an account's feed has a file.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn uses_file(&self, account: Account, cid: Cid) -> Result<bool, StoreError> {
+        let mut find = self.conn()?.prepare_cached(
+            "SELECT 1 FROM file_use JOIN account ON number = file_use.account
+             WHERE digest = ? AND address = ? AND uses > 0",
+        )?;
+        Ok(find.exists(rusqlite::params![cid.digest(), account.0])?)
+    }
+
     /// A kept file, to read from: also when the snapshot has ended, and whatever becomes
     /// of the file meanwhile.
     ///

@@ -95,15 +95,21 @@ impl Problem {
 
     /// What was asked for cannot be done, for a reason that the caller can mend.
     pub(super) fn refused(why: impl std::fmt::Display) -> Self {
-        Self::new(StatusCode::UNPROCESSABLE_ENTITY, why)
+        Self::disk_full(&why).unwrap_or_else(|| Self::new(StatusCode::UNPROCESSABLE_ENTITY, why))
+    }
+
+    /// Errors wrap the store's transparently, at any depth, so only their text shows it.
+    fn disk_full(error: &impl std::fmt::Display) -> Option<Self> {
+        let full = ourspace_node::api::StoreError::Full.to_string();
+        let is_full = error.to_string().starts_with(&full);
+        is_full.then(|| Self::new(StatusCode::INSUFFICIENT_STORAGE, full))
     }
 
     pub(super) fn failed(error: impl std::fmt::Display) -> Self {
         tracing::error!(%error, "API request failed");
-        Self::new(
-            StatusCode::INTERNAL_SERVER_ERROR,
-            "internal error; see the node's log for details",
-        )
+        let hidden = "internal error; see the node's log for details";
+        Self::disk_full(&error)
+            .unwrap_or_else(|| Self::new(StatusCode::INTERNAL_SERVER_ERROR, hidden))
     }
 
     pub(super) fn new(status: StatusCode, detail: impl std::fmt::Display) -> Self {

@@ -34,6 +34,7 @@ const SCHEMAS: &[(&str, &str)] = schemas![
     "starter-pack-follow",
     "starter-packs",
     "device-list",
+    "export-folder",
     "file",
     "follow-search",
     "follows",

@@ -8,6 +8,7 @@ mod answer;
 mod call;
 mod contacts;
 mod describe;
+mod export;
 mod follow_options;
 mod friends;
 mod gittorrent;
@@ -123,6 +124,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(messages::ROUTES)
         .chain(tor::ROUTES)
         .chain(gittorrent::ROUTES)
+        .chain(export::ROUTES)
         .chain(contacts::ROUTES)
         .chain(suggestions::ROUTES)
 }

@@ -199,6 +199,9 @@ impl From<UploadError> for Problem {
             UploadError::Busy => StatusCode::LOCKED,
             UploadError::Unfinished { .. } => StatusCode::UNPROCESSABLE_ENTITY,
             UploadError::Broken => StatusCode::BAD_REQUEST,
+            UploadError::Disk(disk) if disk.kind() == std::io::ErrorKind::StorageFull => {
+                StatusCode::INSUFFICIENT_STORAGE
+            }
             UploadError::Disk(_) => return Self::failed(error),
         };
         Self::new(status, error)

@@ -206,15 +206,6 @@ impl Draft {
     }
 }
 
-/// A new item, and the warnings about its files.
-#[derive(serde::Serialize)]
-struct WithWarnings<T> {
-    #[serde(flatten)]
-    item: T,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
-}
-
 pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
     let (home, key) = (asked.app.node.home(), asked.key());
     // The files of the first call may be gone.
@@ -251,8 +242,10 @@ pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
     };
     let posted = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
-    let item = asked.view(asked.app.node.account(), posted.id)?;
-    let item = Answer::of(&WithWarnings { item, warnings })?;
+    let mut item = asked.shown(posted.id)?;
+    if !warnings.is_empty() {
+        item = item.with("warnings", warnings.into());
+    }
     Ok(match posted.published.changed {
         true => item.made(),
         false => item,

@@ -18,6 +18,7 @@ use ourspace_wallet::{
     keystore,
 };
 use serde::Deserialize;
+use serde_json::Value;
 use zeroize::Zeroizing;
 
 use super::{
@@ -129,7 +130,7 @@ struct Asked {
     device: Account,
     fingerprint: String,
     /// What a wallet in the browser signs: typed data (EIP-712), as a list in JSON. None where the key is here.
-    requests: Option<String>,
+    requests: Option<(String, String)>,
 }
 
 /// Shows what is going to be signed.
@@ -142,8 +143,8 @@ pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Respo
                     devices::may_revoke(home, (device, Keep::Newest), now)?;
                     let draft = || devices::draft_revocation(home, (device, Keep::Newest), now);
                     let typed = |draft: devices::Revocation| {
-                        let grants = draft.grants.iter().map(TypedData::typed_data);
-                        std::iter::once(draft.record.typed_data())
+                        let grants = draft.grants.iter().map(both_forms);
+                        std::iter::once(both_forms(&draft.record))
                             .chain(grants)
                             .collect()
                     };
@@ -153,7 +154,7 @@ pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Respo
                     let known = wish.what == What::Renew;
                     devices::propose(home, device, known, now)?;
                     let draft = || devices::draft(home, device, known, now);
-                    elsewhere(request, draft, |draft| vec![draft.typed_data()])?
+                    elsewhere(request, draft, |draft| vec![both_forms(&draft)])?
                 }
             };
             let snapshot = request.snapshot()?;
@@ -173,12 +174,23 @@ pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Respo
 fn elsewhere<D>(
     request: &PageRequest,
     draft: impl FnOnce() -> Result<D, devices::DevicesError>,
-    typed: impl FnOnce(D) -> Vec<serde_json::Value>,
-) -> Result<Option<String>, PageError> {
+    typed: impl FnOnce(D) -> Vec<(Value, String)>,
+) -> Result<Option<(String, String)>, PageError> {
     match request.home().keystore_path().exists() {
         true => Ok(None),
-        false => Ok(Some(serde_json::Value::from(typed(draft()?)).to_string())),
+        false => {
+            let (typed, texts): (Vec<Value>, Vec<String>) = typed(draft()?).into_iter().unzip();
+            Ok(Some((
+                Value::from(typed).to_string(),
+                Value::from(texts).to_string(),
+            )))
+        }
     }
+}
+
+/// Typed data, and the text for wallets that refuse it.
+fn both_forms(value: &impl TypedData) -> (Value, String) {
+    (value.typed_data(), value.personal_text())
 }
 
 /// The consent: the password of the key, or signatures of a wallet with spaces between them.

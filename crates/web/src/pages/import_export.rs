@@ -6,14 +6,15 @@ use std::{ops::ControlFlow, path::Path, sync::Arc, thread};
 
 use askama::Template;
 use axum::{
-    extract::Multipart,
+    extract::{Form as Fields, Multipart},
     http::header::REFRESH,
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::{
     import::{Options, Progress, Source},
-    site::{self, Step},
+    site::{self, Category, KeptExport, Show, Step},
 };
+use serde::Deserialize;
 
 use super::{
     backup::saved,
@@ -28,6 +29,8 @@ use crate::{import_export::State, state::AppState};
 struct Page {
     shell: Shell,
     state: State,
+    kept: Option<KeptExport>,
+    categories: Vec<Category>,
 }
 
 /// What can be moved, or how far it is.
@@ -41,6 +44,8 @@ pub(super) async fn page(request: PageRequest) -> Response {
             let page = html(&Page {
                 shell: request.shell(&view, "settings", request.words.t("moving"))?,
                 state,
+                kept: request.node().kept_export()?,
+                categories: Category::all().collect(),
             })?;
             Ok(match going {
                 true => ([(REFRESH, "1")], page).into_response(),
@@ -65,21 +70,60 @@ fn begin(
     go("/moving")
 }
 
+fn watch(app: &AppState, step: Step<'_>) -> ControlFlow<()> {
+    match step {
+        Step::Total(total) => app.import_export.step(|_| 0, Some(total)),
+        Step::Done => app.import_export.step(|done| done + 1, None),
+        Step::Write(_) | Step::Remove(_) => {}
+    }
+    ControlFlow::Continue(())
+}
+
+/// The form for the folder that is kept up to date. Without a folder, that ends.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Keep {
+    folder: String,
+    base_url: String,
+    category: Category,
+    explicit: Option<String>,
+}
+
+/// Starts or stops keeping a folder up to date.
+pub(super) async fn keep(request: PageRequest, Fields(form): Fields<Keep>) -> Response {
+    request
+        .answer(move |request| {
+            if form.folder.trim().is_empty() {
+                request.node().stop_exporting()?;
+                *request.app.import_export.state() = State::Nothing;
+                return Ok(go("/moving"));
+            }
+            let kept = KeptExport {
+                folder: form.folder.trim().into(),
+                base_url: Some(form.base_url.trim().to_owned()).filter(|url| !url.is_empty()),
+                show: Show {
+                    category: form.category,
+                    explicit: form.explicit.is_some(),
+                },
+                problem: None,
+            };
+            Ok(begin(request, |app| {
+                match app.node.keep_exported(kept, &mut |step| watch(app, step)) {
+                    Ok(report) => State::Exported(report.warnings),
+                    Err(error) => State::Failed(error.to_string()),
+                }
+            }))
+        })
+        .await
+}
+
 /// Begins to pack the own site.
 pub(super) async fn pack(request: PageRequest) -> Response {
     request
         .answer(|request| {
             Ok(begin(request, |app| {
-                let mut watch = |step: Step<'_>| {
-                    match step {
-                        Step::Total(total) => app.import_export.step(|_| 0, Some(total)),
-                        Step::Done => app.import_export.step(|done| done + 1, None),
-                        Step::Write(_) | Step::Remove(_) => {}
-                    }
-                    ControlFlow::Continue(())
-                };
                 let above = app.node.home().path().parent().unwrap_or(Path::new("."));
-                match site::archive(app.node.home(), above, &mut watch) {
+                match site::archive(app.node.home(), above, &mut |step| watch(app, step)) {
                     Ok(file) => State::Packed(Arc::new(file)),
                     Err(error) => State::Failed(error.to_string()),
                 }

@@ -142,6 +142,7 @@ fn import_and_export() -> Router<Arc<AppState>> {
                 .post(import_export::take)
                 .layer(files()),
         )
+        .route("/moving/folder", post(import_export::keep))
         .route("/moving/pack", post(import_export::pack))
         .route("/moving/ourspace.zip", get(import_export::packed))
 }

@@ -22,6 +22,7 @@ use ourspace_node::{
     },
     attach::MediaWarning,
     discovery::Discovery,
+    mirror::DiskProblem,
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 
@@ -108,11 +109,19 @@ pub(super) struct Shell {
     pub(super) look: String,
     /// All that had changed in the node when the page was made.
     pub(super) heard: String,
-    pub(super) posted: Option<Posted>,
+    pub(super) banners: Banners,
     /// What was written already, where it could not be published.
     pub(super) typed: Typed,
     /// The folder of styles and scripts, which changes with them.
     pub(super) assets: String,
+}
+
+/// What is shown above a page's content.
+#[derive(Clone, Debug)]
+pub(super) struct Banners {
+    pub(super) posted: Option<Posted>,
+    /// A lack of disk space.
+    pub(super) disk: Option<String>,
 }
 
 /// The state of the composer.
@@ -275,7 +284,15 @@ impl PageRequest {
             ),
             look: view.snapshot.setting(&THEME)?,
             heard: self.heard.clone(),
-            posted: self.posted(view)?,
+            banners: Banners {
+                posted: self.posted(view)?,
+                disk: DiskProblem::noticed(self.home())?.map(|problem| match problem {
+                    DiskProblem::Short(bytes) => {
+                        self.words.n("disk-short", bytes.div_ceil(1_000_000))
+                    }
+                    _ => self.words.t("disk-full"),
+                }),
+            },
             typed: Typed {
                 groups: view.snapshot.group_names()?,
                 unconfirmed: view.snapshot.unconfirmed_friends()?,

@@ -55,6 +55,8 @@ struct Sign {
     account: Account,
     /// What the wallet shows and signs: typed data (EIP-712), as a list of one in JSON.
     request: String,
+    /// The same as text, for wallets that refuse the typed data.
+    texts: String,
     successor: Vec<&'static str>,
 }
 
@@ -103,6 +105,7 @@ pub(super) async fn choose(
                 assets: assets::folder(),
                 account: asked.grant.account,
                 request: json!([asked.grant.typed_data()]).to_string(),
+                texts: json!([asked.grant.personal_text()]).to_string(),
                 successor,
             };
             *beginning.asked() = Some(asked);

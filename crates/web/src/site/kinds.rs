@@ -28,8 +28,11 @@ pub(crate) fn kind(path: &str) -> Kind {
         "opml" => "text/x-opml; charset=utf-8",
         "ico" => "image/x-icon",
         "cbor" => "application/vnd.ipld.dag-cbor",
+        "jpg" if path.starts_with(".well-known/") => "image/jpeg",
+        // The trustless gateway specification requires `Content-Disposition: attachment`.
         _ if path.starts_with(".well-known/") || path.starts_with("ipfs/") => {
-            "application/vnd.ipld.raw"
+            let (mime, shown) = ("application/vnd.ipld.raw", false);
+            return Kind { mime, shown };
         }
         _ => return media(ending),
     };

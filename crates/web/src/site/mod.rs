@@ -20,10 +20,16 @@ use axum::{
     Router,
     body::Bytes,
     extract::{Request, State},
+    http::{header::HOST, request::Parts},
     response::Response,
 };
 pub(crate) use ourspace_node::api::{Content, FindError, Found, Resource};
-use ourspace_node::{Home, HomeError, api::PublicFiles, mirror::Served};
+use ourspace_node::{
+    Home, HomeError,
+    api::{PodcastFiles, PublicFiles},
+    mirror::Served,
+    site::BaseUrl,
+};
 use ourspace_protocol::account::Account;
 
 use crate::{auth::Hosts, i18n::Locale};
@@ -36,7 +42,7 @@ static ICON: &[u8] = include_bytes!("../../assets/favicon.ico");
 
 /// The feed of one home.
 #[derive(Debug)]
-pub struct Site(PublicFiles);
+pub struct Site(PublicFiles, PodcastFiles);
 
 impl Site {
     /// The feed of `home`, which may be open for reading only, and the blocks that it gives to others.
@@ -44,7 +50,10 @@ impl Site {
     /// # Errors
     /// [`HomeError::NoAccount`].
     pub fn new(home: Arc<Home>, served: Arc<Served>) -> Result<Self, HomeError> {
-        PublicFiles::new(home, served).map(Self)
+        Ok(Self(
+            PublicFiles::new(home, served)?,
+            PodcastFiles::default(),
+        ))
     }
 
     /// The home.
@@ -86,6 +95,19 @@ impl Site {
     }
 }
 
+/// The URL under which the client has reached this server, perhaps through a reverse proxy.
+fn base(request: &Parts) -> Option<BaseUrl> {
+    let host = request.headers.get(HOST)?.to_str().ok()?;
+    let is_secure = request
+        .headers
+        .get("x-forwarded-proto")
+        .is_some_and(|scheme| scheme == "https");
+    let scheme = if is_secure { "https" } else { "http" };
+    BaseUrl::new(&format!("{scheme}://{host}/"))
+        .ok()
+        .filter(|_| !host.contains('/'))
+}
+
 async fn answer(
     State((site, hosts)): State<(Arc<Site>, Arc<Hosts>)>,
     request: Request,
@@ -103,10 +125,14 @@ async fn answer(
         Locale::wanted(&parts.headers),
     );
     let openly = hosts.are_any();
+    let podcast = PodcastFiles::has(&path).then(|| base(&parts)).flatten();
     // Rendering and reading block.
     let found = tokio::task::spawn_blocking(move || match path.strip_prefix(READER) {
         Some(pay::FILE) => Ok(Found::in_memory(&path, pay::answer(&site.0, &query, words))),
-        _ => site.find(&path, openly),
+        _ => match podcast {
+            Some(base) => site.1.find((site.home(), site.account()), &path, &base),
+            None => site.find(&path, openly),
+        },
     })
     .await;
     match found {

@@ -37,7 +37,6 @@ fn span(cell: &Node, name: &str) -> usize {
     value.unwrap_or(1).clamp(1, SPAN)
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "the signature of a handler")]
 pub(super) fn handle(handlers: &dyn Handlers, element: Element<'_>) -> Option<HandlerResult> {
     let sections = children(element.node, &["thead", "tbody", "tfoot"]);
     let rows = sections.iter().flat_map(|part| children(part, &["tr"]));

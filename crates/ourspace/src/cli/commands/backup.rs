@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::Outcome;
 use crate::cli::{context::Context, password::PasswordArgs};
+use ourspace_node::disk::{self, Need};
 
 /// What `backup` takes.
 #[derive(Debug, Args)]
@@ -65,6 +66,7 @@ struct RestoreAnswer {
 
 /// Makes a backup.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    disk::make_room(&context.home, Need::Open);
     let home = context.open()?;
     let password = match home.keystore_path().exists() {
         // Its password is checked, so it need not be asked for twice.

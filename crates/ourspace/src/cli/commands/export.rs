@@ -3,7 +3,7 @@
 use std::{ops::ControlFlow, path::PathBuf, process::ExitCode};
 
 use clap::Args;
-use ourspace_node::site::{self, BaseUrl, Exported, Step};
+use ourspace_node::site::{self, Category, ExportReport, KeptExport, Show, Step};
 use ourspace_protocol::{account::Account, dag::Cid, time::Millis};
 use serde::Serialize;
 
@@ -17,6 +17,8 @@ const EXAMPLES: &str = "\
 Examples:
   ourspace export site
   ourspace export /var/www/blog --base-url https://example.org/blog/
+  ourspace export /var/www/blog --keep-updated
+  ourspace export --stop
 
 This writes your whole feed, with its signed record, as a static site for any web host.
 Export to the same directory again to update it: only changed files are written, in an
@@ -30,11 +32,29 @@ copied last:
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
     /// Output directory: new, empty, or a previous export of this feed
-    #[arg(value_name = "DIR")]
-    folder: PathBuf,
+    #[arg(value_name = "DIR", required_unless_present_any = ["stop", "show"])]
+    folder: Option<PathBuf>,
     /// Public URL of the site; adds podcast.xml, a feed with absolute URLs
     #[arg(long, value_name = "URL")]
     base_url: Option<String>,
+    /// Category in podcast.xml, such as Technology [default: Society & Culture]
+    #[arg(long, value_name = "NAME", requires = "base_url")]
+    category: Option<Category>,
+    /// Mark podcast.xml as explicit
+    #[arg(long, requires = "base_url")]
+    explicit: bool,
+    /// Compare every file, even if the directory looks untouched
+    #[arg(long, conflicts_with = "keep_updated")]
+    full: bool,
+    /// Have the node export again after each change, whenever it runs
+    #[arg(long)]
+    keep_updated: bool,
+    /// Show which directory the node keeps up to date
+    #[arg(long, conflicts_with_all = ["folder", "stop", "keep_updated", "base_url", "full"])]
+    show: bool,
+    /// Stop keeping a directory up to date
+    #[arg(long, conflicts_with_all = ["folder", "keep_updated", "base_url", "full"])]
+    stop: bool,
 }
 
 /// What it answers.
@@ -47,10 +67,13 @@ struct Answer {
     bytes: u64,
     written: u64,
     removed: u64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
-impl From<Exported> for Answer {
-    fn from(exported: Exported) -> Self {
+impl From<ExportReport> for Answer {
+    fn from(report: ExportReport) -> Self {
+        let exported = report.exported;
         Self {
             account: exported.account,
             root: exported.root,
@@ -59,35 +82,80 @@ impl From<Exported> for Answer {
             bytes: exported.bytes,
             written: exported.written,
             removed: exported.removed,
+            warnings: report.warnings,
         }
     }
 }
 
 /// Writes the site.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let base = arguments.base_url.as_deref().map(BaseUrl::new);
-    let base = base
-        .transpose()
+    let Some(folder) = &arguments.folder else {
+        return kept_folder(arguments.stop, context);
+    };
+    let kept = KeptExport {
+        folder: std::path::absolute(folder).unwrap_or_else(|_| folder.clone()),
+        base_url: arguments.base_url.clone(),
+        show: Show {
+            category: arguments.category.unwrap_or_default(),
+            explicit: arguments.explicit,
+        },
+        problem: None,
+    };
+    let mut options = kept
+        .options()
         .map_err(|error| Failure::usage(error.to_string()))?;
-    let home = context.open_reader()?;
+    options.full = arguments.full;
+    let node = context.read_only_node()?;
     let bar = context.output.progress(0, "posts");
-    let exported = site::export(&home, &arguments.folder, base.as_ref(), &mut |step| {
+    let mut watch = |step: Step<'_>| {
         match step {
             Step::Total(total) => bar.set_length(total),
             Step::Done => bar.inc(1),
             Step::Write(_) | Step::Remove(_) => {}
         }
         ControlFlow::Continue(())
-    })?;
+    };
+    let answer = Answer::from(match arguments.keep_updated {
+        true => node.keep_exported(kept, &mut watch)?,
+        false => site::export_with(node.home(), folder, &options, &mut watch)?,
+    });
     bar.finish_and_clear();
-    let text = format!(
+    let mut text = format!(
         "exported {} ({} bytes) to {}; {} written, {} removed",
-        format::counted(exported.files, "file"),
-        exported.bytes,
-        arguments.folder.display(),
-        exported.written,
-        exported.removed
+        format::counted(answer.files, "file"),
+        answer.bytes,
+        folder.display(),
+        answer.written,
+        answer.removed
     );
-    context.output.answer(&Answer::from(exported), text)?;
+    if arguments.keep_updated {
+        text.push_str("\nthe node now updates it after each change, whenever it runs");
+    }
+    for warning in &answer.warnings {
+        context.output.say(format_args!("warning: {warning}"));
+    }
+    context.output.answer(&answer, text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Shows the folder that is kept up to date, after ending that if `stop`.
+fn kept_folder(stop: bool, context: &Context) -> Outcome {
+    let node = context.read_only_node()?;
+    if stop {
+        node.stop_exporting()?;
+    }
+    let kept = node.kept_export()?;
+    let text = match &kept {
+        None => "no directory is kept up to date".to_owned(),
+        Some(KeptExport {
+            folder, problem, ..
+        }) => match problem {
+            None => format!("{} is kept up to date", folder.display()),
+            Some(why) => format!("{} is out of date: {why}", folder.display()),
+        },
+    };
+    context
+        .output
+        .answer(&serde_json::json!({ "kept": kept }), text)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -22,6 +22,10 @@ use crate::{
     daemon::control::{Client, Request},
     failure::Failure,
 };
+use ourspace_node::{
+    disk::{self, Need},
+    mirror::DiskProblem,
+};
 
 /// How often it is looked how far the node has come.
 const LOOK: Duration = Duration::from_millis(200);
@@ -101,6 +105,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         change(arguments, whom, context)?;
     }
     if let Some(total) = arguments.total {
+        disk::make_room(&context.home, Need::Open);
         context.node()?.set_storage_limit(total)?;
     }
     if arguments.pause || arguments.resume {
@@ -113,7 +118,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     let shown = look(whom, &home)?;
     let mut said = text(&shown);
-    if let Some(little) = format::little_room(&context.home) {
+    let problem = DiskProblem::of(&home)?.map(|problem| problem.to_string());
+    if let Some(little) = problem.or_else(|| format::little_room(&context.home)) {
         push(&mut said, format_args!("\n{little}"));
     }
     context.output.answer(&shown, said)?;

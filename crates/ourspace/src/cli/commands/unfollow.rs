@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::Outcome;
 use crate::cli::context::Context;
+use ourspace_node::disk::{self, Need};
 
 /// What it takes.
 #[derive(Debug, Args)]
@@ -27,6 +28,7 @@ struct Answer<'a> {
 
 /// Forgets.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    disk::make_room(&context.home, Need::Delete);
     let whom = context
         .signing_node()?
         .unfollow(&arguments.whom)?

@@ -53,6 +53,7 @@ pub(crate) struct GitTorrentOptions {
 #[derive(Clone)]
 pub(crate) struct GitTorrentSwitch {
     pub(crate) service: GitTorrent,
+    home: Arc<Home>,
     directories: Directories,
     node: Node,
     served: Arc<Served>,
@@ -76,6 +77,7 @@ impl GitTorrentSwitch {
         let client = super::swarm::client(directories.clone(), gittorrent::quarantine(home.path()));
         Ok(Self {
             service: GitTorrent::new(Arc::clone(home), client)?,
+            home: Arc::clone(home),
             directories,
             node: node.clone(),
             served: Arc::clone(served),
@@ -106,7 +108,7 @@ impl GitTorrentSwitch {
             true => Ipv4Addr::LOCALHOST,
             false => Ipv4Addr::UNSPECIFIED,
         };
-        let listener = port.listen(host).await?;
+        let listener = port.listen(host, self.home.path()).await?;
         let port = listener.local_addr()?.port();
         let seeder = Arc::new(Seeding::start(port, self.options.upnp).await?);
         let server = self

@@ -41,7 +41,7 @@ impl DemoAccount {
         let home = Arc::new(Home::open_resident(&person.home)?);
         let node = wiring::start(&home, &options(peers))?;
         let stop = CancellationToken::new();
-        let mut pages = WebServer::listen(ANY, Some(&home), stop.clone()).await?;
+        let mut pages = WebServer::listen((ANY, home.path()), Some(&home), stop.clone()).await?;
         let url = pages.open(home, Some(&node), ANY, None).await?;
         let app = pages.link();
         claim.announce(&app)?;

@@ -11,6 +11,7 @@ use clap::Args;
 use ourspace_node::{
     Home, HomeError,
     account::{self, Place, Unfinished},
+    disk::{self, Need},
     running::Running as Claim,
 };
 use ourspace_protocol::{account::Account, onion::Onion};
@@ -150,6 +151,7 @@ type Opened = (Arc<Home>, Option<Claim>);
 
 /// The home; none where there is no account and nothing was begun: a browser leads through that.
 fn open(context: &Context) -> Result<Option<Opened>, Failure> {
+    disk::make_room(&context.home, Need::Open);
     let reader = match Home::open_reader(&context.home) {
         Ok(home) => home,
         Err(HomeError::NoAccount(_) | HomeError::Store(StoreError::Absent(_)))
@@ -192,7 +194,8 @@ async fn serve(
     if let Some(home) = home.filter(|_| arguments.new_link) {
         new_key()?.replace(home)?;
     }
-    let mut pages = WebServer::listen(arguments.app_port(), home, stop.clone()).await?;
+    let port = arguments.app_port();
+    let mut pages = WebServer::listen((port, &context.home), home, stop.clone()).await?;
     let opened = match opened {
         Some(opened) => Some(opened),
         None => begin(&pages, context, &stop).await?,
@@ -201,6 +204,7 @@ async fn serve(
         pages.ended().await;
         return Ok(ExitCode::SUCCESS);
     };
+    port.remember(home.path(), pages.port());
     if home.is_tor_only()? {
         arguments.check_tor_only()?;
     }
