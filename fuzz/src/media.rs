@@ -2,7 +2,7 @@
 
 use std::io::Cursor;
 
-use ourspace_media::{clean as clean_stream, picture as make_picture, sniff};
+use ourspace_media::{Heif, clean as clean_stream, picture as make_picture, sniff};
 
 /// Larger pictures are for the tests of the media crate.
 const LARGEST: usize = 64 * 1024;
@@ -12,6 +12,10 @@ pub fn picture(bytes: &[u8]) {
     if bytes.len() > LARGEST {
         return;
     }
+    if let Some(heif) = Heif::of(bytes) {
+        let is_square = heif.pixels.0 == heif.pixels.1;
+        assert!(heif.check().is_err() || !is_square || heif.is_whole(heif.pixels));
+    }
     let Ok(picture) = make_picture(bytes, true) else {
         return;
     };
@@ -19,7 +23,7 @@ pub fn picture(bytes: &[u8]) {
         .into_iter()
         .flatten()
     {
-        assert!(made.width.max(made.height) <= 1600);
+        assert!(made.width.max(made.height) <= 16_383);
         assert!(sniff(&made.bytes).is_ok_and(|kind| kind.mime == made.mime));
     }
     if let Some(original) = &picture.original {

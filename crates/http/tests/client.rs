@@ -287,3 +287,31 @@ async fn who_asks_to_be_left_alone_is() {
     assert_eq!(text(&client, "http://b.example/").await, "fine");
     assert_eq!(village.dialled(), 2);
 }
+
+#[tokio::test]
+async fn a_login_in_the_url_goes_to_its_host_alone() {
+    let village = Village::new();
+    let echo = async |headers: HeaderMap| format!("{:?}", headers.get(header::AUTHORIZATION));
+    let router = Router::new()
+        .route("/", get(echo))
+        .route("/here", get(async || Redirect::to("/")))
+        .route("/away", get(async || Redirect::to("http://b.example/")));
+    village.serve("a.example", router.clone()).await;
+    village.serve("b.example", router).await;
+    let client = village.client();
+    let at = |path: &str| format!("http://ada:p%40ss@a.example/{path}");
+    for path in ["", "here"] {
+        assert_eq!(
+            text(&client, &at(path)).await,
+            "Some(\"Basic YWRhOnBAc3M=\")"
+        );
+    }
+    assert_eq!(text(&client, &at("away")).await, "None");
+    let error = ask(&client, "http://ada:p%40ss@c.example/")
+        .await
+        .unwrap_err();
+    assert!(
+        !format!("{error} {error:?}").contains("p%40ss"),
+        "{error:?}"
+    );
+}

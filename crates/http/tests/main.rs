@@ -8,5 +8,6 @@ mod support;
 // Tests. Modules named `peers_*` need third-party programs.
 mod client;
 mod hostile;
+mod peers_proxy;
 mod sites;
 mod web;

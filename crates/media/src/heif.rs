@@ -1,10 +1,11 @@
 //! Recognises HEIC and AVIF images (ISO/IEC 23008-12), which the caller has another program decode.
 
 use crate::{
-    MediaError,
+    MediaError, Type,
     limits::{PICTURE_PIXELS, PICTURE_SIDE},
     sniff::{AVIF, HEIC, sniff},
     source::be32,
+    strip::{only_orientation, strip},
 };
 
 /// Bytes at the start of a file in which its `meta` box is looked for.
@@ -20,6 +21,10 @@ pub struct Heif {
     pub pixels: (u32, u32),
     /// Whether it has transparency.
     pub has_alpha: bool,
+    /// Whether the container rotates or mirrors it, which overrides its EXIF orientation.
+    is_transformed: bool,
+    /// Whether the container rotates it by 90 or 270 degrees.
+    is_sideways: bool,
 }
 
 impl Heif {
@@ -42,6 +47,8 @@ impl Heif {
             is_avif,
             pixels: sizes.max_by_key(|size| area(*size)).unwrap_or_default(),
             has_alpha: has(b"auxiliary:alpha") || has(b"hevc:2015:auxid:1\0"),
+            is_transformed: has(b"\0\0\0\x09irot") || has(b"\0\0\0\x09imir"),
+            is_sideways: has(b"\0\0\0\x09irot\x01") || has(b"\0\0\0\x09irot\x03"),
         })
     }
 
@@ -57,12 +64,37 @@ impl Heif {
         }
     }
 
-    /// Whether a decoded image is the whole one. Some decoders give one tile or the thumbnail, and
-    /// all may crop the padding of small images.
+    /// Whether a decoded image is the whole one, rotated. Some decoders give one tile or the
+    /// thumbnail, or ignore the rotation, and all may crop the padding of small images.
     #[must_use]
     pub fn is_whole(&self, decoded: (u32, u32)) -> bool {
         let padded = (decoded.0.saturating_add(64), decoded.1.saturating_add(64));
-        area(padded) >= area(self.pixels) / 10 * 9
+        let is_unrotated = self.is_sideways && decoded == self.pixels && decoded.0 != decoded.1;
+        area(padded) >= area(self.pixels) / 10 * 9 && !is_unrotated
+    }
+
+    /// A decoded JPEG or PNG without the EXIF orientation that libheif before 1.16 leaves in it
+    /// after it has rotated the pixels.
+    #[must_use]
+    pub fn upright(&self, decoded: Vec<u8>) -> Vec<u8> {
+        let media = sniff(decoded.get(..8192).unwrap_or(&decoded));
+        let stripped = media.and_then(|media| strip(&decoded, media));
+        let Some(mut file) = stripped.ok().filter(|_| self.is_transformed) else {
+            return decoded;
+        };
+        // The bytes of the segment or chunk before and after its EXIF block.
+        let (before, after) = if file.media == Type::JPEG {
+            (10, 0)
+        } else {
+            (8, 4)
+        };
+        let exif = only_orientation(file.orientation);
+        if file.orientation != 1
+            && let Some(at) = file.bytes.windows(exif.len()).position(|part| part == exif)
+        {
+            file.bytes.drain(at - before..at + exif.len() + after);
+        }
+        file.bytes
     }
 }
 

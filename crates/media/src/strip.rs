@@ -14,7 +14,7 @@ mod parts;
 mod png;
 mod webp;
 
-pub(crate) use self::parts::Stripped;
+pub(crate) use self::parts::{Stripped, only_orientation};
 use crate::{MediaError, Type};
 
 /// Strips a picture whose kind is known.

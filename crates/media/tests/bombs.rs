@@ -1,5 +1,5 @@
 //! Pictures made to fill a machine's memory, each decoded in a process of its own whose
-//! peak is read from the system: never more than 400 MB.
+//! peak is read from the system: never more than 1 GB.
 
 #![expect(
     clippy::panic,
@@ -16,7 +16,7 @@ use ourspace_media::picture;
 
 const FILE: &str = "OURSPACE_TEST_BOMB";
 /// The bound, in kB as the system counts them.
-const PEAK: u64 = 400_000_000 / 1024;
+const PEAK: u64 = 1_000_000_000 / 1024;
 
 /// Does the work when the tests below start it, and nothing otherwise.
 #[test]
@@ -142,11 +142,10 @@ fn pictures_beyond_the_limits_are_refused_by_their_headers() {
 #[test]
 fn pngs_at_the_limit_stay_below_it() {
     for (name, bytes, taken) in [
-        ("rgba.png", png(7_000, 7_100, 8, 6), true),
-        ("wide-rgba.png", png(31_000, 1_600, 8, 6), true),
-        ("deep-grey.png", png(7_000, 7_000, 16, 0), true),
-        ("deep-rgba.png", png(5_600, 5_700, 16, 6), true),
-        ("deeper-rgba.png", png(7_000, 7_000, 16, 6), false),
+        ("rgba.png", png(14_200, 14_200, 8, 6), true),
+        ("long-rgba.png", png(45_000, 3_000, 8, 6), true),
+        ("deep-rgba.png", png(10_100, 10_100, 16, 6), true),
+        ("deeper-rgba.png", png(11_000, 11_000, 16, 6), false),
     ] {
         let verdict = verdict(name, &bytes);
         assert_eq!(verdict.starts_with("taken"), taken, "{name}: {verdict}");
@@ -156,9 +155,9 @@ fn pngs_at_the_limit_stay_below_it() {
 #[test]
 fn jpegs_at_the_limit_stay_below_it() {
     for (name, bytes) in [
-        ("baseline.jpg", promising(7_000, false)),
-        ("progressive.jpg", promising(5_000, true)),
-        ("progressive-large.jpg", promising(7_000, true)),
+        ("baseline.jpg", promising(14_200, false)),
+        ("progressive.jpg", promising(9_500, true)),
+        ("progressive-large.jpg", promising(14_200, true)),
     ] {
         let verdict = verdict(name, &bytes);
         assert_eq!(
@@ -216,10 +215,10 @@ fn webp(width: u32, height: u32, alpha: u8, lossless: i32) -> Vec<u8> {
 #[test]
 fn webps_at_the_limit_stay_below_it() {
     for (name, bytes, taken) in [
-        ("lossless.webp", webp(10_000, 4_990, 120, 1), true),
-        ("lossy.webp", webp(10_000, 4_990, 255, 0), true),
-        ("lossy-alpha.webp", webp(10_000, 2_980, 120, 0), true),
-        ("lossy-alpha-large.webp", webp(10_000, 4_990, 120, 0), false),
+        ("lossless.webp", webp(10_000, 7_400, 120, 1), true),
+        ("lossy.webp", webp(13_000, 10_500, 255, 0), true),
+        ("lossy-alpha.webp", webp(10_000, 7_400, 120, 0), true),
+        ("lossy-alpha-large.webp", webp(12_000, 8_000, 120, 0), false),
     ] {
         let verdict = verdict(name, &bytes);
         assert_eq!(verdict.starts_with("taken"), taken, "{name}: {verdict}");

@@ -86,8 +86,30 @@ fn sizes_are_bounded_and_nothing_is_enlarged() {
     let little = picture(&jpeg(&quarters(300, 480)), false).unwrap();
     assert_eq!((little.wide.width, little.wide.height), (300, 480));
     assert!(little.small.is_none());
-    let thin = picture(&jpeg(&quarters(5000, 1)), false).unwrap();
-    assert_eq!((thin.wide.width, thin.wide.height), (1600, 1));
+}
+
+#[test]
+fn long_pictures_are_scaled_by_their_shorter_side() {
+    for (size, scaled) in [
+        ((1080, 4000), (1080, 4000)),
+        ((1440, 4000), (1080, 3000)),
+        ((5000, 1), (5000, 1)),
+        ((100, 32_766), (50, 16_383)),
+        // A phone's screen is not long.
+        ((1080, 2400), (720, 1600)),
+    ] {
+        let made = picture(&jpeg(&quarters(size.0, size.1)), false).unwrap();
+        assert_eq!((made.wide.width, made.wide.height), scaled);
+    }
+}
+
+#[test]
+fn stray_bytes_between_segments_are_skipped() {
+    let clean = jpeg(&quarters(320, 192));
+    let tables = clean.windows(2).position(|two| two == [0xFF, 0xDB]);
+    let (head, rest) = clean.split_at(tables.unwrap());
+    let made = picture(&[head, &[0, 7], rest].concat(), false).unwrap();
+    assert_eq!(made.wide.bytes, picture(&clean, false).unwrap().wide.bytes);
 }
 
 #[test]

@@ -17,7 +17,12 @@ fn what_is_taken_has_its_media_type() {
         ]
         .concat()
     };
-    let cases: [(&[u8], &str, &str); 16] = [
+    let cases: [(&[u8], &str, &str); 17] = [
+        (
+            b"\x1A\x45\xDF\xA3\xA3\x42\x82\x88matroska",
+            "video/webm",
+            "webm",
+        ),
         (b"\xFF\xD8\xFF\xE0\0\x10JFIF\0", "image/jpeg", "jpg"),
         (b"\x89PNG\r\n\x1a\n\0\0\0\x0DIHDR", "image/png", "png"),
         (b"GIF89a\x01\0\x01\0", "image/gif", "gif"),
@@ -70,8 +75,6 @@ fn what_is_refused_says_what_to_do() {
     }
     let avif = refused(b"\0\0\0\x1Cftypmif1\0\0\0\0avifmif1miaf");
     assert!(avif.contains("AVIF") && avif.contains("JPEG"), "{avif}");
-    let mkv = refused(b"\x1A\x45\xDF\xA3\xA3\x42\x82\x88matroska");
-    assert!(mkv.contains("Matroska") && mkv.contains("MP4"), "{mkv}");
     let avi = refused(b"RIFF\0\0\0\0AVI LIST");
     assert!(avi.contains("AVI") && avi.contains("MP4"), "{avi}");
     assert!(refused(b"%PDF-1.7").contains("PDF"));

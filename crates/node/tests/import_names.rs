@@ -89,7 +89,7 @@ fn what_has_no_date_does_not_replace_what_has_one() {
     // Twice in one source, in either order.
     for turned in [false, true] {
         let desk = Desk::new();
-        let mut both = [item("1", "dated", DATED), item("1", "undated", "")];
+        let mut both = [item("1", "dated", DATED), item("1", "dated", "")];
         if turned {
             both.reverse();
         }

@@ -35,6 +35,7 @@ mod mirror_killed;
 mod mirror_order;
 mod mirror_space;
 mod notices;
+mod peer_blocks;
 mod peers_feeds;
 mod publish_order;
 mod restore_begun;

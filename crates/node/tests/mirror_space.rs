@@ -77,7 +77,7 @@ fn media_are_kept_within_the_quota_newest_first() {
 }
 
 #[test]
-fn a_long_file_comes_whole_and_what_stands_in_it_twice_in_a_row_comes_once() {
+fn a_large_download_resumes_and_fetches_a_repeated_piece_once() {
     let author = Place::new();
     let salts = [1, 1, 2, 1].into_iter().chain(3..22).chain([1]);
     let mut long: Vec<u8> = salts.flat_map(|salt| vec![salt; 1 << 20]).collect();
@@ -106,14 +106,16 @@ fn a_long_file_comes_whole_and_what_stands_in_it_twice_in_a_row_comes_once() {
     let mut line = Line::new(&source);
     line.hidden.insert(piece(5));
     assert_eq!((fetch(&mut line).missing, bytes(&reader)), (1, 0));
+    assert_eq!(line.came.iter().filter(|cid| **cid == piece(1)).count(), 1);
     assert!(
         line.next().now_or_never().is_none(),
         "the rest is taken back"
     );
     let mut line = Line::new(&source);
     assert_eq!(fetch(&mut line).files, 1);
-    let first = piece(1);
-    assert_eq!(line.came.iter().filter(|cid| **cid == first).count(), 2);
+    // The pieces before the missing one were kept. Only the last copy of the first comes again.
+    let count = |salt| line.came.iter().filter(|cid| **cid == piece(salt)).count();
+    assert_eq!([1, 2, 4, 5].map(count), [1, 0, 0, 1]);
     assert_eq!(files(&reader), files(&author));
     all_blocks(&served(&reader.home), files(&reader)[0].0);
 }

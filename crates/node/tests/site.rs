@@ -9,11 +9,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::filled::{assert_complete, change, exported, files, filled, id, verified};
+use crate::filled::{
+    assert_complete, change, exported, files, filled, id, item, publish, verified,
+};
 use ourspace_node::{
-    site::{BLOCKS, BaseUrl, ExportError, RECORD, RECORD_JSON, export},
+    site::{BLOCKS, BaseUrl, ExportError, RECORD, RECORD_JSON, Step, export},
     verify::{self, State},
 };
+use ourspace_protocol::feed::set::Changes;
 use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
@@ -334,4 +337,49 @@ fn a_base_is_the_address_of_a_folder_on_the_web() {
     }
     let right = BaseUrl::new("http://localhost:8080/~ada").unwrap();
     assert_eq!(right.as_str(), "http://localhost:8080/~ada/");
+}
+
+#[test]
+fn a_second_export_renders_only_what_changed_and_repairs_what_was_touched() {
+    let place = filled();
+    let folder = TempDir::new().unwrap();
+    let site = folder.path().join("site");
+    // The posts that an export renders, and the files that it writes.
+    let run = || {
+        let mut rendered = 0;
+        let mut watch = |step: Step<'_>| {
+            rendered += u32::from(matches!(step, Step::Done));
+            ControlFlow::Continue(())
+        };
+        let written = export(&place.home, &site, None, &mut watch)
+            .unwrap()
+            .written;
+        (rendered, written)
+    };
+    let all = run().0;
+    let items = vec![item(400)];
+    publish(
+        &place,
+        NOW + 4_000_100,
+        Changes {
+            items,
+            ..Changes::default()
+        },
+        &[],
+    );
+    let (rendered, written) = run();
+    assert!(
+        rendered < all / 3 && written < 30,
+        "{rendered} of {all}, {written}"
+    );
+    assert_complete(&site);
+
+    let page = site.join(format!("posts/{}/index.html", id(3)));
+    let good = fs::read(&page).unwrap();
+    fs::write(&page, vec![b'x'; good.len()]).unwrap();
+    assert_eq!(run().1, 1);
+    assert_eq!(fs::read(&page).unwrap(), good);
+    fs::remove_file(&page).unwrap();
+    assert_eq!(run().1, 1);
+    assert_complete(&site);
 }

@@ -80,11 +80,20 @@ fn keys_alone_lead_everywhere_and_films_play() {
 
 #[test]
 fn a_wallet_in_the_browser_signs_once_and_for_each_device() {
+    sign_in_the_browser(false);
+}
+
+#[test]
+fn a_wallet_that_refuses_typed_data_signs_text() {
+    sign_in_the_browser(true);
+}
+
+fn sign_in_the_browser(text_only: bool) {
     let (place, further) = (Place::empty(), Place::empty());
     let (_app, app) = beginning(&place);
     let (_further, joining) = beginning(&further);
     let modules = peers().join("node/node_modules");
-    let job = json!({ "modules": modules, "app": app, "further": joining });
+    let job = json!({ "modules": modules, "app": app, "further": joining, "textOnly": text_only });
     let report = browse(include_str!("peers/wallet.mjs"), &job);
     assert_eq!(report["complaints"], json!([]), "{report:#}");
     let whoami = place.json(&["whoami"]);
@@ -148,10 +157,9 @@ fn anybodys_browser_checks_a_feed() {
             root.as_str().unwrap()
         )
     };
-    assert_eq!(
-        served::send(host, block().as_bytes()).ok().headers["access-control-allow-origin"],
-        "*"
-    );
+    let headers = served::send(host, block().as_bytes()).ok().headers;
+    assert_eq!(headers["access-control-allow-origin"], "*");
+    assert!(headers["content-disposition"].starts_with("attachment"));
     guest.send("/network/public", &[]);
     assert!(std::net::TcpStream::connect(host).is_err());
 }

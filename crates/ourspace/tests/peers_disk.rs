@@ -5,8 +5,11 @@
 
 use std::{fs, process::Output};
 
-use crate::support;
-use crate::support::Place;
+use crate::{
+    gittorrent::recording,
+    nodes::Node,
+    support::{self, Place},
+};
 
 /// Runs a script as the root of a namespace of its own, where `disk` is a file system of so
 /// many KiB with a copy of the home.
@@ -64,9 +67,11 @@ fn a_full_disk_is_said_and_changes_nothing() {
     let without_size = |name: &str| {
         let mut status: serde_json::Value = serde_json::from_str(&read(name)).unwrap();
         status["database_bytes"] = serde_json::Value::Null;
+        status["warnings"] = serde_json::Value::Null;
         status
     };
     assert_eq!(without_size("status.before"), without_size("status.after"));
+    assert!(read("status.after").contains("the disk is full"));
     assert_eq!(read("files.before"), read("files.after"));
     assert!(
         out.contains("\"after\"") && out.contains("\"before\""),
@@ -149,4 +154,68 @@ fn a_read_only_home_is_read_and_not_written() {
     assert!(out.contains("1 post,"), "{out}{err}");
     assert!(out.contains("\"content_text\": \"before\""), "{out}{err}");
     assert!(output.status.success(), "{out}{err}");
+}
+
+/// Shell functions: `start` and `stop` a node, and `await` a command's success for a minute.
+const NODE: &str = "export OURSPACE_LOCAL=1; trap 'kill $pid 2>/dev/null || true' EXIT; \
+    await() { for n in $(seq 300); do if \"$@\"; then return; fi; sleep 0.2; done; \
+              echo \"timed out: $*\"; exit 1; }; \
+    start() { : > served; $OURSPACE run --local --no-tox --port 0 --feed-port 0 --node-port 0 --json > served & \
+              pid=$!; await grep -q url served; }; \
+    stop() { kill -TERM $pid; wait $pid; }; \
+    says() { $OURSPACE $1 | grep -q \"$2\"; }; \
+    app() { curl -sLb /dev/null \"$(sed 's/.*\"app\": *\"\\([^\"]*\\)\".*/\\1/' served)\"; }; ";
+
+fn assert_succeeds(output: &Output) -> String {
+    let (out, err) = (text(&output.stdout), text(&output.stderr));
+    assert!(output.status.success(), "{out}{err}");
+    out
+}
+
+#[test]
+fn a_file_that_does_not_fit_is_not_started_and_comes_once_there_is_room() {
+    let (author, reader) = (Node::new(), Place::new());
+    let file = recording(&author.place, 20_000_000);
+    author.post(&["A long recording", "--media", file.to_str().unwrap()]);
+    reader
+        .run(&["follow", &author.account, "--peer", &author.listen])
+        .ok();
+    // 21 MB are free: enough for the file, but not for the reserve too.
+    let script = "head -c 38M /dev/zero > disk/rest; start; await says timeline 'A long recording'; \
+        await says status 'does not fit on the disk'; \
+        shows() { app | grep -q 'role=\"alert\">[^<]*disk'; }; await shows; \
+        stop; test ! -e disk/home/partial; test $(du -sk disk/home | cut -f1) -lt 5000; \
+        rm disk/rest; start; await says 'mirror --json' '\"media_files_here\": 1'; \
+        $OURSPACE status; stop";
+    let out = assert_succeeds(&on_a_disk(&reader, 61_440, &[NODE, script].concat()));
+    assert!(!out.contains("the disk"), "{out}");
+}
+
+#[test]
+fn backup_run_and_unfollow_work_on_a_full_disk() {
+    let (author, reader) = (Node::new(), Place::new());
+    let file = recording(&author.place, 8_000_000);
+    author.post(&["A recording", "--media", file.to_str().unwrap()]);
+    reader.run(&["post", "mine"]).ok();
+    reader
+        .run(&["follow", &author.account, "--peer", &author.listen])
+        .ok();
+    let script = format!(
+        "fill() {{ cat /dev/zero >> disk/rest 2>/dev/null || true; }}; \
+         start; await says 'mirror --json' '\"media_files_here\": 1'; \
+         await test -s disk/home/reserve; stop; \
+         fill; says status 'the disk is full'; $OURSPACE backup saved; \
+         fill; start; fill; app | grep -q 'role=\"alert\">[^<]*disk is full'; stop; \
+         fill; $OURSPACE unfollow {}; $OURSPACE post 'There is room again'; $OURSPACE verify",
+        author.account
+    );
+    assert_succeeds(&on_a_disk(&reader, 61_440, &[NODE, &script].concat()));
+    let restored = Place::empty();
+    restored
+        .run(&["restore", reader.folder().join("saved").to_str().unwrap()])
+        .ok();
+    assert_eq!(
+        restored.json(&["search", "mine"])[0]["content_text"],
+        "mine"
+    );
 }

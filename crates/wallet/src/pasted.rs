@@ -15,9 +15,12 @@ pub fn text(bytes: &[u8]) -> Option<Zeroizing<String>> {
             return Some(Zeroizing::new(text.to_owned()));
         }
     };
+    let (units, []) = rest.as_chunks() else {
+        return None;
+    };
     // With room for all of it, no copy is left behind by growing.
     let mut text = Zeroizing::new(String::with_capacity(rest.len() * 2));
-    for character in char::decode_utf16(rest.as_chunks().0.iter().copied().map(unit)) {
+    for character in char::decode_utf16(units.iter().copied().map(unit)) {
         text.push(character.ok()?);
     }
     Some(text)

@@ -164,7 +164,12 @@ impl Authority {
     }
 
     /// Puts TLS before a server, under a name.
-    pub(crate) async fn guard(&self, village: &Village, name: &str, server: SocketAddr) {
+    pub(crate) async fn guard(
+        &self,
+        village: &Village,
+        name: &str,
+        server: SocketAddr,
+    ) -> SocketAddr {
         let acceptor = self.acceptor.clone();
         village
             .act(name, move |outer| {
@@ -179,6 +184,6 @@ impl Authority {
                         .ok();
                 }
             })
-            .await;
+            .await
     }
 }

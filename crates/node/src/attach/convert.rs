@@ -104,7 +104,7 @@ fn decode(program: &Path, heif: Heif, folder: &Path, input: &str) -> Option<Vec<
     let read = |name| fs::read(folder.join(format!("{name}.{extension}"))).ok();
     let image = read("out").or_else(|| read("out-1"))?;
     match ourspace_media::dimensions(&image) {
-        Ok(size) => heif.is_whole(size).then_some(image),
+        Ok(size) => heif.is_whole(size).then(|| heif.upright(image)),
         // The caller reports that it is too large.
         Err(MediaError::TooLarge { .. } | MediaError::TooMuchMemory { .. }) => Some(image),
         Err(_) => None,

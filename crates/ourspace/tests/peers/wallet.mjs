@@ -40,7 +40,11 @@ let unlocked = false
 await page.exposeFunction('ask', async (method, params) => {
   if (!unlocked) return { error: { code: -32002, message: 'Already processing eth_requestAccounts.' } }
   if (method === 'eth_requestAccounts') return { result: [own.address] }
-  if (method !== 'eth_signTypedData_v4') return { error: { code: 4200, message: method } }
+  if (job.textOnly && method === 'personal_sign') {
+    if (!signs) return { error: { code: 4001, message: 'User rejected the request.' } }
+    return { result: await signs.signMessage({ message: { raw: params[0] } }) }
+  }
+  if (job.textOnly || method !== 'eth_signTypedData_v4') return { error: { code: 4200, message: method } }
   validateTypedSignatureRequest({
     currentChainId: '0x1',
     internalAccounts: [own.address],

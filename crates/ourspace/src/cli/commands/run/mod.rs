@@ -225,10 +225,7 @@ async fn serve(
     if let Some(running) = &running {
         running.announce(&link)?;
     }
-    let listen = match &node {
-        Some(node) => node.listening().await,
-        None => Vec::new(),
-    };
+    let listen = listen_addresses(node.as_ref()).await;
     let tor = node.as_ref().map(|node| &node.uplink.tor);
     let answer = Answer {
         app: &link,
@@ -248,6 +245,13 @@ async fn serve(
         shut_down(node, &home).await;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn listen_addresses(node: Option<&wiring::Running>) -> Vec<String> {
+    match node {
+        Some(node) => node.listening().await,
+        None => Vec::new(),
+    }
 }
 
 async fn shut_down(node: wiring::Running, home: &Home) {

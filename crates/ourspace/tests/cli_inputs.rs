@@ -1,0 +1,194 @@
+//! Feeds, subscription lists and keys as people really have them.
+
+use std::fs;
+
+use ourspace_testkit::web_host::WebHost;
+use serde_json::{Value, json};
+
+use crate::{
+    nodes::{Node, until},
+    schema,
+    support::Place,
+};
+
+fn rss(items: &str) -> String {
+    format!(
+        "<rss version='2.0' xmlns:media='http://search.yahoo.com/mrss/'><channel><title>t</title>\
+         <link>https://garden.example/</link>{items}</channel></rss>"
+    )
+}
+
+fn item(day: u8, fields: &str) -> String {
+    format!("<item><pubDate>{day} Mar 2024 10:00:00 GMT</pubDate>{fields}</item>")
+}
+
+fn import(place: &Place, bytes: impl AsRef<[u8]>) -> Value {
+    fs::write(place.folder().join("file"), bytes).unwrap();
+    let report = place.json(&["import", "file"]);
+    schema::holds("import", &report);
+    report
+}
+
+/// One field of every post, newest first.
+fn fields(place: &Place, name: &str) -> Value {
+    let posts = place.json(&["timeline"]);
+    let posts = posts.as_array().unwrap().iter();
+    posts.map(|post| post[name].clone()).collect()
+}
+
+#[test]
+fn items_that_share_a_link_or_guid_are_different_posts() {
+    for shared in [
+        "<link>https://garden.example/news</link>",
+        "<guid isPermaLink='false'>0</guid>",
+    ] {
+        let place = Place::new();
+        let one = |day, title| item(day, &format!("{shared}<title>{title}</title>"));
+        assert_eq!(import(&place, rss(&one(1, "Peas")))["added"], 1);
+        let all = [
+            one(3, "Kale"),
+            one(2, "Beans"),
+            one(2, "Beans"),
+            one(1, "Peas"),
+        ];
+        assert_eq!(import(&place, rss(&all.concat()))["added"], 2);
+        for again in [all.concat(), one(3, "Kale")] {
+            let report = import(&place, rss(&again));
+            assert_eq!(json!([report["added"], report["updated"]]), json!([0, 0]));
+        }
+        assert_eq!(fields(&place, "title"), json!(["Kale", "Beans", "Peas"]));
+    }
+}
+
+#[test]
+fn links_keep_their_brackets_and_start_from_their_post() {
+    let place = Place::new();
+    let html = "<a href='/Pea_(plant)'>pea</a> <img src='pod.jpg' alt='Pod'> <a href='#n'>note</a>";
+    let post = format!(
+        "<link>https://garden.example/2024/peas/</link><description><![CDATA[{html}]]></description>"
+    );
+    import(&place, rss(&item(1, &post)));
+    let text = "[pea](https://garden.example/Pea_%28plant%29) \
+        ![Pod](https://garden.example/2024/peas/pod.jpg) [note](https://garden.example/2024/peas/#n)";
+    assert_eq!(fields(&place, "content_text"), json!([text]));
+}
+
+#[test]
+fn a_followed_feed_is_read_relative_to_its_url_in_its_real_encoding() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::create_dir(folder.path().join("blog")).unwrap();
+    let feed = b"<?xml version='1.0' encoding='UTF-8'?><rss><channel><item><link>1/</link>\
+        <description>Cr\xE8me br\xFBl\xE9e &lt;a href='b.html'>f\xFCr 5 \x80&lt;/a></description>\
+        </item></channel></rss><br><b>Warning</b>: no database";
+    fs::write(folder.path().join("blog/feed.xml"), feed).unwrap();
+    let (host, node) = (WebHost::start(folder.path()).unwrap(), Node::new());
+    let url = format!("{}blog/feed.xml", host.url);
+    node.place.run(&["follow", "--private", &url]).ok();
+    until("the post", || fields(&node.place, "id") != json!([]));
+    let text = format!("Crème brûlée [für 5 €]({}blog/1/b.html)", host.url);
+    assert_eq!(fields(&node.place, "content_text"), json!([text]));
+}
+
+#[test]
+fn guessed_encodings_and_unclear_dates_get_warnings() {
+    let place = Place::new();
+    let feed = rss("<item><title>Gr@n</title><pubDate>03/04/2024</pubDate></item>");
+    let bytes: Vec<u8> = feed
+        .bytes()
+        .map(|byte| if byte == b'@' { 0xFC } else { byte })
+        .collect();
+    let warnings = import(&place, bytes)["warnings"].to_string();
+    assert!(
+        warnings.contains("windows-1252") && warnings.contains("date"),
+        "{warnings}"
+    );
+    assert_eq!(fields(&place, "title"), json!(["Grün"]));
+    assert!(!fields(&place, "date").to_string().contains("2024"));
+}
+
+#[test]
+fn a_videos_description_is_its_text() {
+    let place = Place::new();
+    let text = format!("{}\n\nSecond paragraph.", "Dig deep. ".repeat(80).trim());
+    let post = format!(
+        "<title>Digging</title><media:group><media:description>{text}</media:description></media:group>"
+    );
+    import(&place, rss(&item(1, &post)));
+    assert_eq!(fields(&place, "content_text"), json!([text]));
+}
+
+#[test]
+fn an_opml_file_is_followed_quietly() {
+    let place = Place::new();
+    let opml = "\u{feff}<?xml version='1.0'?>\r\n<opml><body><outline text='Folder'>\
+        <outline xmlUrl='https://a.example/feed?a=1&amp;b=2'/><outline xmlurl='https://b.example/rss'/>\
+        <outline xmlUrl='https://b.example/rss'/><outline xmlUrl='ftp://c.example/'/>\
+        </outline></body></opml>";
+    fs::write(place.folder().join("file"), opml).unwrap();
+    assert_eq!(place.json(&["import", "--dry-run", "file"])["added"], 2);
+    assert_eq!(place.json(&["status"])["web_feeds"], 0);
+    let report = import(&place, opml);
+    assert_eq!(json!([report["added"], report["skipped"]]), json!([2, 1]));
+    assert!(
+        report["warnings"].to_string().contains("c.example"),
+        "{report}"
+    );
+    let follows = place.json(&["follows"]).to_string();
+    assert!(
+        follows.contains("https://a.example/feed?a=1&b=2"),
+        "{follows}"
+    );
+    assert_eq!(follows.matches("\"quiet\":true").count(), 2, "{follows}");
+    assert_eq!(import(&place, opml)["added"], 0);
+}
+
+#[test]
+fn a_feeds_password_is_neither_shown_nor_published() {
+    let place = Place::new();
+    let url = "https://ada:s3cret@radio.example/members.rss";
+    let mut shown = place.run(&["follow", url, "--public"]).ok().to_owned();
+    for command in [
+        &["follows"][..],
+        &["follows", "--json"],
+        &["mirror"],
+        &["export", "site"],
+    ] {
+        shown.push_str(place.run(command).ok());
+    }
+    shown.push_str(&fs::read_to_string(place.folder().join("site/follows.json")).unwrap());
+    assert!(
+        shown.contains("https://radio.example/members.rss"),
+        "{shown}"
+    );
+    assert!(!shown.contains("s3cret"), "{shown}");
+}
+
+#[test]
+fn keys_are_accepted_as_they_were_printed_or_saved() {
+    let first = Place::empty();
+    let printed = first.run(&["init", "--yes"]);
+    let account = first.json(&["whoami"])["account"].clone();
+    let words = printed.ok().lines().nth(1).unwrap().split(' ');
+    let numbered = words.zip(1..).map(|(word, n)| format!("{n:4}. {word:10}"));
+    let numbered: Vec<String> = numbered.collect();
+    let lines: Vec<String> = numbered.chunks(4).map(<[String]>::concat).collect();
+    let second = Place::empty();
+    let init = ["init", "--yes", "--json", "--mnemonic", "-"];
+    assert_eq!(
+        second.run_with(&init, &lines.join("\r\n")).json()["account"],
+        account
+    );
+
+    let third = Place::empty();
+    let keystore = fs::read_to_string(first.home().join("keys/account.json")).unwrap();
+    fs::write(
+        third.folder().join("key.json"),
+        format!("\u{feff}{keystore}\r\n"),
+    )
+    .unwrap();
+    let made = third.json(&["init", "--yes", "--import-keystore", "key.json"]);
+    assert_eq!(made["account"], account);
+
+    let code = format!("ethereum:{}@0x1", account.as_str().unwrap());
+    assert_eq!(Place::new().json(&["follow", &code])["account"], account);
+}
