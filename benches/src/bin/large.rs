@@ -14,6 +14,7 @@ use anyhow::{Context as _, Result};
 use ourspace_bench::{
     Cost, Goal, TABLE, line,
     place::{NOW, Posts, make},
+    program::ALONE,
 };
 use ourspace_node::{Home, publish::publish};
 use ourspace_protocol::{
@@ -165,6 +166,7 @@ fn starting(folder: &Path) -> Result<()> {
     let program = env::current_exe()?.with_file_name("ourspace");
     let began = Instant::now();
     let mut child = Command::new(&program)
+        .args(ALONE)
         .args(["--json", "--port", "0", "--home"])
         .arg(folder)
         .stdout(Stdio::piped())
