@@ -35,6 +35,7 @@ const REMOTE_MEMORY: u64 = 330_000_000;
 /// A picture whose sides differ by more than this, in tenths, is long: a scrolling screenshot or
 /// a panorama. It is scaled by its shorter side, so that text stays readable.
 const LONG_RATIO: u64 = 25;
+const SCREENSHOT_RATIO: u64 = 15;
 const LONG_WIDTH: u64 = 1080;
 /// A long result takes more memory to encode, which leaves this much for decoding.
 const LONG_MEMORY: u64 = 550_000_000;
@@ -79,7 +80,13 @@ pub fn remote_picture(bytes: &[u8]) -> Result<Picture, MediaError> {
 fn longest_side(file: &Stripped) -> u32 {
     let (width, height) = (u64::from(file.width), u64::from(file.height));
     let (long, short) = (width.max(height), width.min(height));
-    let side = match long * 10 > short * LONG_RATIO && file.memory <= LONG_MEMORY {
+    let is_screenshot = file.media == Type::PNG && height > width;
+    let ratio = if is_screenshot {
+        SCREENSHOT_RATIO
+    } else {
+        LONG_RATIO
+    };
+    let side = match long * 10 > short * ratio && file.memory <= LONG_MEMORY {
         true => (long * short.min(LONG_WIDTH) / short).min(WEBP_SIDE),
         false => 0,
     };

@@ -58,8 +58,17 @@ pub(crate) fn database_bytes(home: &Path) -> u64 {
     fs::metadata(home.join("store.db")).map_or(0, |file| file.len())
 }
 
+/// Whether nothing more can be stored in a data directory.
+#[must_use]
+pub fn is_full(home: &Path) -> bool {
+    Space::of(home).is_some_and(Space::is_full)
+}
+
 /// Creates or refills the emergency file, if the disk has room for it.
-pub(crate) fn keep_emergency_space(home: &Path) -> io::Result<()> {
+///
+/// # Errors
+/// If it cannot be written.
+pub fn keep_emergency_space(home: &Path) -> io::Result<()> {
     let Some(space) = Space::of(home) else {
         return Ok(());
     };
@@ -113,7 +122,7 @@ pub fn make_room(home: &Path, need: Need) {
     {
         tracing::debug!(%error, "no emergency disk space is left");
     }
-    if Space::of(home).is_some_and(Space::is_full) {
+    if is_full(home) {
         PartialFile::all(home).iter().for_each(PartialFile::remove);
     }
 }

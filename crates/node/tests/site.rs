@@ -357,10 +357,10 @@ fn a_second_export_renders_only_what_changed_and_repairs_what_was_touched() {
         (rendered, written)
     };
     let all = run().0;
-    let items = vec![item(400)];
+    let items = vec![item(330)];
     publish(
         &place,
-        NOW + 4_000_100,
+        NOW + 20,
         Changes {
             items,
             ..Changes::default()

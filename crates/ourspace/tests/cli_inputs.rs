@@ -61,6 +61,42 @@ fn items_that_share_a_link_or_guid_are_different_posts() {
 }
 
 #[test]
+fn a_feed_with_one_item_at_a_time_does_not_overwrite_it() {
+    let place = Place::new();
+    let counts = |day, title: &str, text: &str| {
+        let link = "<link>https://garden.example/latest</link>";
+        let post = format!("{link}<title>{title}</title><description>{text}</description>");
+        let report = import(&place, rss(&item(day, &post)));
+        json!([report["added"], report["updated"]])
+    };
+    assert_eq!(counts(1, "Peas", "Sown."), json!([1, 0]));
+    assert_eq!(counts(2, "Peas", "Sown today."), json!([0, 1]));
+    assert_eq!(counts(3, "Kale", "Cut."), json!([1, 0]));
+    assert_eq!(counts(3, "Kale", "Cut."), json!([0, 0]));
+    assert_eq!(fields(&place, "title"), json!(["Kale", "Peas"]));
+}
+
+#[test]
+fn character_references_are_read_as_they_were_meant() {
+    let place = Place::new();
+    let post = "<description>It&#146;s &#x93;fine&#x94; &#xD83D;&#56832; &#233;</description>";
+    import(&place, rss(&item(1, post)));
+    assert_eq!(fields(&place, "content_text"), json!(["It’s “fine” 😀 é"]));
+}
+
+#[test]
+fn two_phrases_that_are_also_one_get_a_warning() {
+    let halves = "labor sweet shrug segment oak hazard share include tiny dry estate never\n\
+        autumn pair clay benefit brass luxury train race surface poverty game card";
+    let done = Place::empty().run_with(&["init", "--yes", "--mnemonic", "-"], halves);
+    assert!(
+        done.code == 0 && done.err.contains("on one line"),
+        "{}",
+        done.err
+    );
+}
+
+#[test]
 fn links_keep_their_brackets_and_start_from_their_post() {
     let place = Place::new();
     let html = "<a href='/Pea_(plant)'>pea</a> <img src='pod.jpg' alt='Pod'> <a href='#n'>note</a>";
@@ -111,7 +147,8 @@ fn a_videos_description_is_its_text() {
     let place = Place::new();
     let text = format!("{}\n\nSecond paragraph.", "Dig deep. ".repeat(80).trim());
     let post = format!(
-        "<title>Digging</title><media:group><media:description>{text}</media:description></media:group>"
+        "<title>Digging</title><media:group><media:content url='https://v.example/v/a' type='application/x-shockwave-flash'/>\
+         <media:description>{text}</media:description></media:group>"
     );
     import(&place, rss(&item(1, &post)));
     assert_eq!(fields(&place, "content_text"), json!([text]));

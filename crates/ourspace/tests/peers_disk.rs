@@ -16,7 +16,7 @@ use crate::{
 fn on_a_disk(place: &Place, kib: u32, script: &str) -> Output {
     fs::create_dir_all(place.folder().join("disk")).unwrap();
     let mount = format!(
-        "set -e; mount -t tmpfs -o size={kib}k,mode=700 none disk; cp -a home disk/home; \
+        "set -e; mount -t tmpfs -o size={kib}k,mode=700 none disk; rm -f home/reserve; cp -a home disk/home; \
          export OURSPACE_HOME=$PWD/disk/home; {script}"
     );
     let mut command = std::process::Command::new("unshare");
@@ -210,6 +210,12 @@ fn backup_run_and_unfollow_work_on_a_full_disk() {
         author.account
     );
     assert_succeeds(&on_a_disk(&reader, 61_440, &[NODE, &script].concat()));
+    // Also when the reserve is used up.
+    let script = "cat /dev/zero > disk/rest 2>/dev/null || true; $OURSPACE backup again";
+    assert_succeeds(&on_a_disk(&reader, 4_000, script));
+    Place::empty()
+        .run(&["restore", reader.folder().join("again").to_str().unwrap()])
+        .ok();
     let restored = Place::empty();
     restored
         .run(&["restore", reader.folder().join("saved").to_str().unwrap()])

@@ -178,6 +178,9 @@ fn a_screenshot_that_is_too_long_to_stay_readable_gets_a_warning() {
     save(&place, "long.png", (600, 4_000));
     assert_eq!(post(&place, "long.png", &[]).json().get("warnings"), None);
     assert_eq!(size(&newest(&place).0), json!([600, 4_000]));
+    save(&place, "page.png", (1_440, 3_000));
+    post(&place, "page.png", &[]).ok();
+    assert_eq!(size(&newest(&place).0), json!([1_080, 2_250]));
     save(&place, "endless.png", (300, 40_000));
     let posted = post(&place, "endless.png", &[]).json();
     assert!(

@@ -30,9 +30,9 @@ impl Store {
     /// published; so this is for whoever holds the home.
     ///
     /// # Errors
-    /// [`StoreError::ReadersOnly`]; [`StoreError`] of the database and the disk.
+    /// [`StoreError`] of the database and the disk.
     pub fn snapshot(&self, into: &Path, media: bool) -> Result<Vec<SnapshotFile>, StoreError> {
-        self.with_writer(|conn| {
+        let copy = |conn: &Connection| {
             let name = into.to_str().ok_or_else(|| {
                 StoreError::file("write", into)(std::io::ErrorKind::InvalidFilename.into())
             })?;
@@ -45,7 +45,14 @@ impl Store {
                 "PRAGMA journal_mode = DELETE; DELETE FROM block; DELETE FROM volume;",
             )?;
             Ok(Vec::new())
-        })
+        };
+        if self.is_writable() {
+            return self.with_writer(copy);
+        }
+        // On a full disk, only a reader can be opened.
+        let conn = crate::db::schema::open_reader(&crate::db::shared::database(self.home()))?;
+        conn.execute_batch("PRAGMA query_only = OFF")?;
+        copy(&conn)
     }
 
     /// Reads all of the database once and looks whether its pages fit each other.

@@ -73,11 +73,19 @@ pub enum MnemonicError {
     Random(#[from] RandomError),
 }
 
-/// The words of a phrase, without numbers and punctuation. If all are numbered, as in a table that
+/// A line without a label such as `Seed phrase:`.
+fn unlabelled(line: &str) -> &str {
+    let is_label = |text: &str| !text.trim_end().ends_with(|c: char| c.is_ascii_digit());
+    let split = line.split_once(':').filter(|(label, _)| is_label(label));
+    split.map_or(line, |(_, rest)| rest)
+}
+
+/// The words of a phrase, without labels, numbers and punctuation. If all are numbered, as in a table that
 /// is read by columns, the numbers give their order.
 pub(crate) fn words(text: &str) -> Vec<&str> {
     let (mut words, mut number) = (Vec::new(), None);
-    for piece in text.split(|c: char| !c.is_alphanumeric()) {
+    let lines = text.split(['\n', '\r']).map(unlabelled);
+    for piece in lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric())) {
         let word = piece.trim_start_matches(|c: char| c.is_ascii_digit());
         if let Ok(value) = piece[..piece.len() - word.len()].parse::<usize>() {
             number = Some(value);

@@ -34,7 +34,8 @@ pub fn two_phrases(text: &str) -> (&str, Option<&str>) {
     let ends = text.match_indices(['\n', '\r']).map(|(at, _)| at);
     let mut splits = ends
         .map(|at| text.split_at(at))
-        .filter(|(first, _)| !first.trim().is_empty());
+        .take(512)
+        .skip_while(|(first, _)| words(first).is_empty());
 
     let Some((line, rest)) = splits.clone().next() else {
         return (text, None);
@@ -45,7 +46,7 @@ pub fn two_phrases(text: &str) -> (&str, Option<&str>) {
         return (text, None);
     }
     let both = |(first, rest): &(&str, &str)| is_valid(first) && is_valid(rest);
-    match splits.by_ref().take(256).find(both) {
+    match splits.find(both) {
         Some((first, rest)) => (first, Some(rest)),
         None if words(line).len() >= 12 => {
             (line, Some(rest).filter(|rest| !words(rest).is_empty()))
@@ -83,6 +84,7 @@ mod tests {
             by_columns,
             OWN.replace(' ', "\n"),
             quoted,
+            format!("Seed phrase: {OWN}"),
         ] {
             assert_eq!(read(&text), (OWN.to_owned(), None), "{text}");
         }
@@ -92,6 +94,7 @@ mod tests {
     fn a_successor_phrase_may_follow() {
         for text in [
             format!("\n{OWN}\n\n{NEXT}\n"),
+            format!("recovery phrase (12 words):\n{OWN}\n\nsuccessor:\n{NEXT}"),
             table(OWN, 0..12) + &table(NEXT, 0..12),
             format!("{OWN} {NEXT}").replace(' ', "\n"),
         ] {

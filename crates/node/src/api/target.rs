@@ -84,9 +84,9 @@ impl FromStr for FollowTarget {
     type Err = TargetError;
 
     fn from_str(text: &str) -> Result<Self, TargetError> {
-        let text = text.trim();
+        let text = text.trim_matches(is_blank);
         if PaymentRequest::is_meant(text) {
-            return match text.parse() {
+            return match payment_uri(text).parse() {
                 Ok(PaymentRequest {
                     to,
                     token: Some(token),
@@ -136,6 +136,22 @@ impl FromStr for FollowTarget {
     }
 }
 
+/// White space, and the invisible marks that come with text copied from a page or a chat.
+fn is_blank(c: char) -> bool {
+    c.is_whitespace()
+        || matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}')
+        || matches!(c, '\u{2066}'..='\u{2069}' | '\u{feff}')
+}
+
+/// An `ethereum:` URI without `//`, and in lower case if a QR code had it in capitals.
+fn payment_uri(text: &str) -> String {
+    let uri = text.replacen("://0x", ":0x", 1);
+    match uri.contains(char::is_lowercase) {
+        true => uri,
+        false => uri.to_lowercase(),
+    }
+}
+
 /// The address in a text that also names a chain: `did:pkh:eip155:137:0x…` (CAIP-10), `oeth:0x…`
 /// (EIP-3770) or `0x…@10`. An account is the same on every chain.
 fn without_chain(text: &str) -> Option<&str> {
@@ -176,7 +192,7 @@ impl FromStr for Who {
 
     fn from_str(text: &str) -> Result<Self, TargetError> {
         // A payment must not lose the chain that its recipient has named.
-        if !PaymentRequest::is_meant(text) && without_chain(text.trim()).is_some() {
+        if !PaymentRequest::is_meant(text) && without_chain(text.trim_matches(is_blank)).is_some() {
             return Ok(Self::Account(text.parse()?));
         }
         match text.parse() {
@@ -210,10 +226,16 @@ mod tests {
             "ethereum:ADA@0xa",
             "did:pkh:eip155:10:ADA",
             "oeth:ADA",
+            "ethereum://ADA",
+            "\u{200e}ADA\u{202c}",
             "ADA@10",
         ] {
             assert_eq!(parse(text).unwrap(), ada, "{text}");
         }
+        assert_eq!(
+            parse(&format!("ethereum:{ADA}").to_uppercase()).unwrap(),
+            ada
+        );
         assert!(format!("oeth:{ADA}").parse::<Who>().is_err());
         assert!(matches!(parse("ourspace:ADA"), Ok(FollowTarget::Invite(_))));
         for text in ["Ada.ETH", "@ada.eth", "ourspace:ada.eth"] {

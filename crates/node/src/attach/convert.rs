@@ -23,7 +23,7 @@ const VIDEO_TIMEOUT: Duration = Duration::from_secs(1800);
 const POLL: Duration = Duration::from_millis(10);
 
 const INSTALL: &str = "install heif-convert (`apt install libheif-examples`, `dnf install libheif-tools` or `brew install libheif`) and try again, or export it as JPEG";
-const FAILED: &str = "the installed heif-convert or ffmpeg could not decode it; install or update libheif with its HEVC and AV1 decoders, or export it as JPEG";
+const FAILED: &str = "the installed heif-convert or ffmpeg could not decode it; unless it is damaged, install or update libheif with its HEVC and AV1 decoders, or export it as JPEG";
 
 fn installed(program: &str) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;

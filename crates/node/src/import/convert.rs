@@ -34,6 +34,8 @@ pub(super) struct Ready {
     pub(super) item: Item,
     /// What only its own feed calls it: its id follows when all of the feed is known.
     pub(super) bare: Option<Box<str>>,
+    /// Whether the source has given it an id.
+    pub(super) has_guid: bool,
     /// What it is about, by what its source calls it.
     pub(super) about: Option<Box<Reference>>,
     /// Files of the source that it names and that are not yet a part of it.
@@ -50,6 +52,7 @@ impl Ready {
         Self {
             item,
             bare: None,
+            has_guid: true,
             about: None,
             media: Vec::new(),
             missing: false,
@@ -134,6 +137,7 @@ impl Workshop {
         Some(Ready {
             item,
             bare,
+            has_guid: draft.identity.is_some(),
             about: draft.about.map(Box::new),
             media,
             missing: false,

@@ -135,7 +135,9 @@ fn time(text: &str) -> Option<(i64, i64, i64, i64)> {
     let millis: String = fraction.chars().chain("000".chars()).take(3).collect();
     let millis = number(&millis)?;
     match fields[..] {
-        [hour] => Some((hour, 0, 0, 0)),
+        [hour] if fraction.is_empty() => Some((hour, 0, 0, 0)),
+        // `3.30pm`
+        [hour] if fraction.len() == 2 => Some((hour, number(fraction)?, 0, 0)),
         [hour, minute] => Some((hour, minute, 0, 0)),
         [hour, minute, second] => Some((hour, minute, second, millis)),
         _ => None,
@@ -159,7 +161,7 @@ fn zone(text: &str) -> Option<i64> {
     let hours = match text.to_ascii_uppercase().as_str() {
         "" | "Z" | "UT" | "UTC" | "GMT" | "WET" => 0,
         "EST" => -5,
-        "EDT" | "AST" => -4,
+        "EDT" => -4,
         "CST" => -6,
         "CDT" => -5,
         "MST" => -7,
@@ -275,6 +277,7 @@ mod tests {
             ("2019/06/07 10:00:00", "2019-06-07T10:00"),
             ("07.06.2019 10:00", "2019-06-07T10:00"),
             ("25/06/2019", "2019-06-25T00:00"),
+            ("March 5, 2024 3.30pm", "2024-03-05T15:30"),
             ("6/25/2019 1:00 PM", "2019-06-25T13:00"),
             ("2019年6月7日 下午3:00", "2019-06-07T15:00"),
             ("2019년 6월 7일 오전 9:00", "2019-06-07T09:00"),

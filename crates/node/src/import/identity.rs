@@ -49,7 +49,7 @@ pub(super) fn assign(
             // The others may have dropped out of the source since.
             if let Some(feed) = feed
                 && !is_stored_as(feed, &post.item)?
-                && is_known(feed, content_id(post))?
+                && (is_known(feed, content_id(post))? || is_another_post(feed, post)?)
             {
                 post.item.id = content_id(post);
             }
@@ -75,6 +75,20 @@ fn is_known(feed: &dyn FeedState, id: ItemId) -> Result<bool, StateError> {
 fn is_stored_as(feed: &dyn FeedState, item: &Item) -> Result<bool, StateError> {
     let same = |known: &Item| known.title == item.title && known.text == item.text;
     Ok(feed.versions(item.id)?.iter().any(same))
+}
+
+/// Whether its id belongs to an earlier post of a feed that shows one item at a time. An edit
+/// keeps the date, the title or the text.
+fn is_another_post(feed: &dyn FeedState, post: &Ready) -> Result<bool, StateError> {
+    let new = &post.item;
+    let differs = |old: &Item| {
+        let is_untitled = new.title.is_none() && !post.has_guid;
+        old.date != new.date
+            && (old.title != new.title || is_untitled)
+            && (old.text != new.text || new.text.is_empty())
+    };
+    let versions = feed.versions(new.id)?;
+    Ok(new.date != UNDATED && !versions.is_empty() && versions.iter().all(differs))
 }
 
 fn content_id(post: &Ready) -> ItemId {

@@ -71,8 +71,8 @@ pub(super) struct Converter {
 }
 
 /// Elements whose contents are not for readers.
-const DROPPED: [&str; 15] = [
-    "style", "head", "title", "noscript", "template", "form", "input", "button", "select",
+const DROPPED: [&str; 16] = [
+    "rp", "style", "head", "title", "noscript", "template", "form", "input", "button", "select",
     "textarea", "svg", "object", "embed", "canvas", "nav",
 ];
 
@@ -123,6 +123,7 @@ impl Converter {
                     frame(handlers, &element, &for_frames)
                 },
             )
+            .add_handler(vec!["rt"], ruby_text)
             .add_handler(vec!["table"], table::handle)
             .add_handler(vec!["sup", "sub"], formula::script_position)
             .add_handler(vec!["math", "script", "span"], formula::handle)
@@ -196,6 +197,12 @@ fn around(
             .replacen(inner, &format!("{open}{inner}{close}"), 1)
             .into(),
     )
+}
+
+/// The reading of a word in Japanese or Chinese.
+#[expect(clippy::needless_pass_by_value, reason = "the signature of a handler")]
+fn ruby_text(handlers: &dyn Handlers, element: Element<'_>) -> Option<HandlerResult> {
+    around(handlers, &element, ["(", ")"])
 }
 
 fn anchor(

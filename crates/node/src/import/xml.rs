@@ -6,6 +6,7 @@
 
 mod entry;
 mod names;
+mod numeric;
 mod visibility;
 
 use std::io::BufRead;
@@ -283,7 +284,8 @@ impl Walk {
         if self.capture.is_none() {
             return;
         }
-        if let Ok(Some(character)) = reference.resolve_char_ref() {
+        let captured = self.capture.as_mut().map(|capture| &mut capture.text);
+        if let Some(character) = captured.and_then(|text| numeric::character(reference, text)) {
             self.text(character.encode_utf8(&mut [0; 4]));
         } else if let Some(text) = resolve_xml_entity(reference) {
             self.text(text);

@@ -24,6 +24,9 @@ pub(crate) fn with_login(text: &str) -> Option<(String, Option<String>)> {
         None => text.to_owned(),
     };
     let mut url = Url::parse(&whole).ok()?;
+    if url.username().is_empty() && url.port().is_some() && has_stray_login(&whole) {
+        return None;
+    }
     let web = matches!(url.scheme(), "http" | "https") && url.has_host();
     url.set_fragment(None);
     let whole = url.to_string();
@@ -31,6 +34,22 @@ pub(crate) fn with_login(text: &str) -> Option<(String, Option<String>)> {
     let fits = whole.len() <= limits::URL_BYTES;
     let login = Some(whole).filter(|whole| whole != url.as_str());
     (web && fits).then(|| (url.into(), login))
+}
+
+/// Whether `https://me:12/cd@host.example/` was meant as a login, which parses as a host and port.
+fn has_stray_login(text: &str) -> bool {
+    text.split_once('@').is_some_and(|(before, after)| {
+        let host = after.split(['/', '?', '#']).next().unwrap_or_default();
+        host.contains('.') && !before.ends_with('/') && !before.contains('=')
+    })
+}
+
+/// The start of a text that is not a valid URL, without what may be a password.
+pub(super) fn redacted(text: &str) -> String {
+    let (mark, rest) = text
+        .rsplit_once('@')
+        .map_or(("", text), |(_, rest)| ("…@", rest));
+    mark.chars().chain(rest.chars().take(200)).collect()
 }
 
 /// The URL of a feed's file, with the feed's login if both have the same origin.
@@ -104,6 +123,21 @@ mod tests {
             &format!("https://blog.example/{}", "x".repeat(limits::URL_BYTES)),
         ] {
             assert_eq!(canonical(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_password_is_never_taken_for_a_port() {
+        for password in ["12/cd", "12#cd", "12?cd", "ab/cd"] {
+            let text = format!("https://me:{password}@blog.example/rss");
+            assert_eq!(with_login(&text), None);
+            assert_eq!(redacted(&text), "…@blog.example/rss");
+        }
+        for text in [
+            "https://a.example:8443/@ada.rss",
+            "https://a.example:8/?to=a@b.example",
+        ] {
+            assert_eq!(canonical(text).as_deref(), Some(text));
         }
     }
 

@@ -16,7 +16,7 @@ use crate::{
 pub enum WebFeedError {
     /// The address is none of a web feed.
     #[error(
-        "{0} is not a valid web feed URL; use one that starts with https:// or http:// and has no password"
+        "{0} is not a valid web feed URL; use one that starts with https:// or http://, and in a password write / as %2F, ? as %3F and # as %23"
     )]
     Address(String),
     /// It is in a private network, and that was not allowed.

@@ -60,7 +60,7 @@ pub fn follow(
     url: &str,
     options: WebFeedOptions<'_>,
 ) -> Result<Account, WebFeedError> {
-    let wrong = || WebFeedError::Address(url.chars().take(200).collect());
+    let wrong = || WebFeedError::Address(address::redacted(url));
     let (url, login) = address::with_login(url).ok_or_else(wrong)?;
     if !options.private && address::is_private(&url) {
         return Err(WebFeedError::Private(url));
@@ -120,7 +120,7 @@ pub fn options_of(home: &Home, url: &str) -> Result<Option<WebFeedOptions<'stati
 /// # Errors
 /// [`WebFeedError`].
 pub fn unfollow(home: &Home, now: Millis, url: &str) -> Result<(), WebFeedError> {
-    let wrong = || WebFeedError::Address(url.chars().take(200).collect());
+    let wrong = || WebFeedError::Address(address::redacted(url));
     let (url, _) = address::with_login(url).ok_or_else(wrong)?;
     let account = address::account(&url);
     let who = Followee::Feed(url.clone());

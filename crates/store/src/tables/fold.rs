@@ -40,6 +40,8 @@ pub fn fold(text: &str) -> String {
 
 /// A tag without differences of case and width. Accents count.
 pub(crate) fn fold_tag(tag: &str) -> impl Iterator<Item = char> {
+    // Folding leaves the dot of a Turkish capital behind.
+    let tag = tag.chars().map(|c| if c == 'İ' { 'i' } else { c });
     let visible = tag.nfkd().filter(|c| !c.is_format());
     visible.default_case_fold().nfkc()
 }

@@ -18,6 +18,12 @@ pub(super) fn script_position(
 ) -> Option<HandlerResult> {
     let content = handlers.walk_children(element.node).content;
     // The mark of a footnote is a link.
+    if content
+        .strip_prefix('[')
+        .is_some_and(|link| link.starts_with(char::is_numeric))
+    {
+        return Some(format!("\\[{content}\\]").into());
+    }
     if content.contains(['[', '<']) {
         return Some(content.into());
     }
@@ -34,12 +40,15 @@ pub(super) fn script_position(
 /// `<math>`, and the elements that MathJax and KaTeX use beside it.
 pub(super) fn handle(handlers: &dyn Handlers, element: Element<'_>) -> Option<HandlerResult> {
     let has = |name, value| attribute(&element, name).is_some_and(|all| all.contains(value));
+    let text = || plain::markdown(&in_line(&linear(element.node)));
     match element.tag {
         // KaTeX draws the formula a second time.
         "span" if has("class", "katex-html") => None,
         "span" => handlers.fallback(element),
         "script" if !has("type", "math/tex") => None,
-        _ => Some(plain::markdown(&in_line(&linear(element.node))).into()),
+        // The converter drops the spaces around a script.
+        "script" => Some(format!(" {} ", text()).into()),
+        _ => Some(text().into()),
     }
 }
 
@@ -56,7 +65,11 @@ fn linear(node: &Rc<Node>) -> String {
             true => text.clone(),
             false => format!("({text})"),
         };
-    let all = || parts.iter().map(linear).collect::<String>();
+    let append = |text: String, part: &Rc<Node>| {
+        let is_mixed_number = tag(part) == "mfrac" && text.ends_with(char::is_numeric);
+        text + if is_mixed_number { " " } else { "" } + &linear(part)
+    };
+    let all = || parts.iter().fold(String::new(), append);
     let separator = match tag(node) {
         "annotation" | "annotation-xml" | "mphantom" => return String::new(),
         "msqrt" => return format!("√{}", group(&all())),

@@ -112,7 +112,30 @@ fn nothing_that_readers_see_is_lost() {
              </math><span class=katex-html>x</span></span>",
             "x",
         ),
-        ("<p><script type='math/tex'>E=mc^2</script></p>", "E=mc^2"),
+        (
+            "<p>Let <script type='math/tex'>x</script> be</p>",
+            "Let x be",
+        ),
+        (
+            "<math><mn>2</mn><mfrac><mn>1</mn><mn>2</mn></mfrac></math>",
+            "2 1/2",
+        ),
+        (
+            "2020<sup><a href='#f'>2</a></sup>",
+            "2020\\[[2](https://b.example/p/#f)\\]",
+        ),
+        (
+            "<ruby>漢<rp>(</rp><rt>かん</rt><rp>)</rp></ruby>",
+            "漢(かん)",
+        ),
+    ] {
+        assert_eq!(markdown(html), expected, "{html}");
+    }
+}
+
+#[test]
+fn addresses_and_table_cells_are_kept() {
+    for (html, expected) in [
         ("Write to <ada@b.example>", "Write to \\<ada@b.example>"),
         (
             "<table><tr><th>a</th><td>1</td></tr><tr><th>b</th><td>2</td></tr></table>",

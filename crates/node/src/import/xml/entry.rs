@@ -178,7 +178,9 @@ impl Entry {
     fn file(&mut self, attributes: &Attributes, url: &str, base: Option<&str>) {
         let url = join(base, url.trim());
         let known = self.draft.media.iter().any(|media| media.url == url);
-        if url.is_empty() || known || self.draft.media.len() >= FILES {
+        // YouTube still names its Flash player.
+        let is_flash = attributes.get("type") == Some("application/x-shockwave-flash");
+        if url.is_empty() || known || is_flash || self.draft.media.len() >= FILES {
             return;
         }
         let seconds = attributes.get("duration").and_then(duration);

@@ -67,7 +67,10 @@ struct RestoreAnswer {
 /// Makes a backup.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     disk::make_room(&context.home, Need::Open);
-    let home = context.open()?;
+    let home = match context.open() {
+        Err(_) if disk::is_full(&context.home) => context.open_reader()?,
+        opened => opened?,
+    };
     let password = match home.keystore_path().exists() {
         // Its password is checked, so it need not be asked for twice.
         true => {

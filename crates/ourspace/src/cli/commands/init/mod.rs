@@ -87,6 +87,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     let is_returning = lists.wallet.is_some() && !made.home.is_tor_only()?;
     let done = made.run(lists, password)?;
+    if let Err(error) = ourspace_node::disk::keep_emergency_space(&context.home) {
+        tracing::debug!(%error, "could not reserve disk space");
+    }
     if is_returning && !context.json {
         context.output.say(NOT_TOR_ONLY);
     }

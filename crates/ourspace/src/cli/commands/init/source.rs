@@ -10,7 +10,11 @@ use std::{
 
 use clap::Args;
 use ourspace_node::account::InitError;
-use ourspace_wallet::{KeystoreError, SecretKey, keystore, mnemonic::Length, pasted};
+use ourspace_wallet::{
+    KeystoreError, SecretKey, keystore,
+    mnemonic::{Length, Mnemonic},
+    pasted,
+};
 use zeroize::Zeroizing;
 
 use super::phrase::{key_of, read_list};
@@ -173,6 +177,13 @@ fn piped() -> Result<Lists, Failure> {
         return Err(Failure::usage("no recovery phrase on standard input"));
     }
     let (own, successor) = pasted::two_phrases(&text);
+    if successor.is_some() && Mnemonic::parse(&text).is_ok() {
+        writeln!(
+            io::stderr().lock(),
+            "warning: these words are read as a recovery phrase and a successor phrase, but are \
+             also valid as one phrase; if they are one, start again with all of them on one line"
+        )?;
+    }
     let wallet = Some(key_of(own, "invalid recovery phrase")?);
     let successor = successor.map(|text| key_of(text, "invalid successor phrase"));
     let successor = successor.transpose()?;
