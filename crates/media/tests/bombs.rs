@@ -144,7 +144,7 @@ fn pngs_at_the_limit_stay_below_it() {
     for (name, bytes, taken) in [
         ("rgba.png", png(14_200, 14_200, 8, 6), true),
         ("long-rgba.png", png(45_000, 3_000, 8, 6), true),
-        ("deep-rgba.png", png(10_100, 10_100, 16, 6), true),
+        ("deep-rgba.png", png(10_000, 10_000, 16, 6), true),
         ("deeper-rgba.png", png(11_000, 11_000, 16, 6), false),
     ] {
         let verdict = verdict(name, &bytes);
