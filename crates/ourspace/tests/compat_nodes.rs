@@ -74,6 +74,43 @@ fn the_release_verifies_a_current_export() {
 }
 
 #[test]
+fn an_upgraded_home_is_indexed_again_and_updates_its_old_export() {
+    let (old, mut new) = (released(), Place::empty());
+    let id = old.json(&["post", "我们去公园散步"])["id"].clone();
+    assert_eq!(old.json(&["search", "公园"]), serde_json::json!([]));
+    let site = old.folder().join("site").display().to_string();
+    let export = ["export", &site, "--base-url", "https://a.example/"];
+    old.run(&export).ok();
+    new.env
+        .push(("OURSPACE_HOME", old.home().display().to_string()));
+    assert_eq!(new.json(&["search", "公园"])[0]["id"], id);
+    new.run(&["verify", &site]).ok();
+    new.run(&["post", "After the upgrade"]).ok();
+    new.run(&export).ok();
+    new.run(&["verify", &site]).ok();
+}
+
+#[test]
+fn a_released_node_mirrors_a_long_screenshot_and_a_large_file() {
+    let (author, old) = (Node::new(), Node::of(released()));
+    let image = image::RgbImage::new(400, 4_000);
+    image.save(author.place.folder().join("long.png")).unwrap();
+    let large = crate::gittorrent::recording(&author.place, 12_000_000);
+    author.post(&[
+        "Both",
+        "--media",
+        "long.png",
+        "--media",
+        large.to_str().unwrap(),
+    ]);
+    old.follow(&author.account, &author);
+    until("the media", || {
+        crate::gittorrent::has_media(&old, &author.account)
+    });
+    old.place.run(&["verify"]).ok();
+}
+
+#[test]
 fn a_released_node_carries_requests_and_encrypted_posts_and_learns_nothing() {
     let released = env::var_os("OURSPACE_RELEASED").unwrap();
     let current = env!("CARGO_BIN_EXE_ourspace");
