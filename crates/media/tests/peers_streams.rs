@@ -14,8 +14,9 @@ const PICTURES: &str = "testsrc2=size=320x180:rate=25:duration=2";
 const SOUND: &str = "sine=frequency=440:duration=2:sample_rate=48000";
 const H264: &str = "-c:v libx264 -preset ultrafast -pix_fmt yuv420p -c:a aac";
 /// Name, inputs (v, a), codecs and options.
-const SAMPLES: [(&str, &str, &str); 25] = [
+const SAMPLES: [(&str, &str, &str); 26] = [
     ("usual.mp4", "va", H264),
+    ("usual.mkv", "va", H264),
     (
         "keys.mp4",
         "va",
@@ -338,7 +339,7 @@ fn what_is_not_taken_is_refused_with_advice() {
         let path = make(folder.path(), name, inputs, options);
         clean(File::open(path).unwrap(), &mut Vec::new()).unwrap_err()
     };
-    let mkv = refused("film.mkv", "va", H264);
+    let mkv = refused("film.mkv", "va", "-c:v ffv1 -c:a aac");
     assert!(mkv.to_string().contains("MKV"), "{mkv}");
     let avi = refused("film.avi", "va", "-c:v mpeg4 -c:a libmp3lame");
     assert!(avi.to_string().contains("AVI"), "{avi}");
