@@ -379,8 +379,12 @@ fn damaged_files_never_panic_and_cut_ones_are_refused() {
         for _ in 0..40 {
             let cut = bytes.len() / 3 + numbers.below(bytes.len() / 3);
             let result = clean(Cursor::new(&bytes[..cut]), &mut Vec::new());
+            // Nor can an MP4 that is cut before the next fragment's header is complete.
+            let is_boundary = bytes[cut - 3..cut + 8]
+                .windows(4)
+                .any(|kind| kind == b"moof");
             assert!(
-                endless || result.is_err() || whole_pages(name),
+                endless || is_boundary || result.is_err() || whole_pages(name),
                 "{name} cut at {cut}: {result:?}"
             );
         }
