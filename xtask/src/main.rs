@@ -12,9 +12,12 @@
 mod bench;
 mod ci;
 mod compat;
+mod dist;
 mod fuzz;
 mod nextest;
 mod peers;
+#[cfg(test)]
+mod peers_dist;
 #[cfg(test)]
 mod peers_linters;
 mod run;
@@ -65,6 +68,12 @@ const TASKS: &[Task] = &[
         arguments: "[PROGRAM]",
         about: "test against the released node, and compile its programs against today's API",
         run: compat::run,
+    },
+    Task {
+        name: "dist",
+        arguments: "[FOLDER]",
+        about: "build a tarball and a .deb, or package the programs in FOLDER",
+        run: dist::run,
     },
     Task {
         name: "peers",

@@ -13,18 +13,21 @@
 //! | friends-only posts | `friends` |
 //! | notifications | `notices`, `mailbox` |
 //! | payments and names | `payments`, `chains`, `names`, `warning`, `services` |
-//! | daemon | `running`, `network`, `discovery`, `connectivity`, `replication_status` |
+//! | signing in to the app | `access` |
+//! | daemon | `running`, `autostart`, `network`, `discovery`, `connectivity`, `replication_status` |
 //!
 //! Below `api`, sequential operations are plain functions that take a [`Home`] and the current
 //! time. They do not access the clock or the terminal, reach the network only through adapters that
 //! they are given, and keep all their state in the store. Everything signed goes through [`publish`](publish::publish), the single write path of a
 //! feed.
 
+pub mod access;
 pub mod account;
 pub mod addresses;
 pub mod api;
 pub mod attach;
 mod autolink;
+pub mod autostart;
 pub mod backup;
 pub mod chains;
 mod compat;

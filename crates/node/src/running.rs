@@ -7,7 +7,7 @@ use std::{
     fs::{File, OpenOptions},
     io::{self, Read as _, Seek as _, Write as _},
     os::unix::fs::OpenOptionsExt as _,
-    path::PathBuf,
+    path::{Path, PathBuf},
     thread,
     time::{Duration, Instant},
 };
@@ -47,6 +47,21 @@ impl RunningError {
     pub fn is_read_only(&self) -> bool {
         matches!(self, Self::File { source, .. } if source.kind() == io::ErrorKind::ReadOnlyFilesystem)
     }
+}
+
+/// The address that the running node of a home has announced: empty while it starts, and `None` if
+/// no node runs.
+#[must_use]
+pub fn address(home: &Path) -> Option<String> {
+    read_locked(&home.join("node.lock"))
+}
+
+/// The text of a lock file, while another process holds the lock.
+#[must_use]
+pub fn read_locked(path: &Path) -> Option<String> {
+    let file = File::open(path).ok()?;
+    let is_held = flock(&file, FlockOperation::NonBlockingLockShared) == Err(Errno::WOULDBLOCK);
+    is_held.then(|| io::read_to_string(file.take(MOST)).unwrap_or_default())
 }
 
 /// The right to be the node of a home; given back when it is dropped.

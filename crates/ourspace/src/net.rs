@@ -5,7 +5,7 @@
 
 use std::{
     io,
-    net::{IpAddr, SocketAddr},
+    net::{IpAddr, Ipv4Addr, SocketAddr},
     path::Path,
     time::Duration,
 };
@@ -76,8 +76,26 @@ pub(crate) struct ThisMachine;
 
 /// A TCP port that is free now, to be used for UDP too.
 pub(crate) fn free_port() -> io::Result<u16> {
-    let probe = std::net::TcpListener::bind((std::net::Ipv4Addr::LOCALHOST, 0))?;
+    let probe = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     Ok(probe.local_addr()?.port())
+}
+
+/// This computer's private IPv4 addresses, without those of container and VM bridges. Home networks
+/// come first, and shared address space (RFC 6598), which mesh VPNs use, last.
+pub(crate) fn lan_addresses() -> Vec<Ipv4Addr> {
+    const VIRTUAL: [&str; 7] = [
+        "docker", "br-", "virbr", "lxdbr", "podman", "vboxnet", "vmnet",
+    ];
+    let mut interfaces = if_addrs::get_if_addrs().unwrap_or_default();
+    interfaces.retain(|one| !VIRTUAL.iter().any(|prefix| one.name.starts_with(prefix)));
+    let private = interfaces.iter().filter_map(|one| match one.ip() {
+        IpAddr::V4(ip) if ip.is_private() || matches!(ip.octets(), [100, 64..128, ..]) => Some(ip),
+        _ => None,
+    });
+    let mut all: Vec<_> = private.collect();
+    all.sort_by_key(|ip| (!ip.is_private(), ip.octets()[0] != 192, *ip));
+    all.dedup();
+    all
 }
 
 /// Listens at a socket of this machine.

@@ -355,7 +355,11 @@ fn a_program_does_what_its_token_allows() {
     live.write_all(head.as_bytes()).unwrap();
     let mut some = [0; 8];
     live.read_exact(&mut some).unwrap();
-    let made = after(&guest.page("/settings"), "name=\"revoke\" value=\"").to_owned();
+    let made = after(
+        &guest.page("/settings?tab=system"),
+        "name=\"revoke\" value=\"",
+    )
+    .to_owned();
     guest.send("/tokens", &[("revoke", &made)]);
     // What was listened to ends, too.
     place.run(&["post", "nothing for others"]).ok();
@@ -415,7 +419,7 @@ fn settings_hold() {
     assert_eq!(guest.upload("/settings", &fields).status, 303);
     assert!(guest.page("/").contains("data-look=\"dark\""));
     guest.send("/settings/alerts", &[("reply", "1")]);
-    let page = guest.page("/settings");
+    let page = guest.page("/settings?tab=preferences");
     assert!(page.contains("name=\"reply\" value=\"1\" checked"));
     assert!(page.contains("name=\"like\" value=\"1\">"));
     // A code of somebody, in a photo.
@@ -442,9 +446,9 @@ fn settings_hold() {
         .find(|one| one["account"] == whom);
     assert_eq!(follow.unwrap()["quota"], 3_000_000_000_u64);
     guest.send("/do/block", &[("account", whom)]);
-    assert!(guest.page("/settings").contains(whom));
+    assert!(guest.page("/settings?tab=moderation").contains(whom));
     guest.send("/do/unblock", &[("account", whom)]);
-    assert!(!guest.page("/settings").contains(whom));
+    assert!(!guest.page("/settings?tab=moderation").contains(whom));
 }
 
 #[test]

@@ -67,9 +67,9 @@ fn a_program_does_what_the_app_does() {
     let silence = json!({ "kind": "word", "what": "found", "until": "2999-01-01T00:00:00.000Z" });
     done(&program, "POST /api/v1/muted", &silence);
     assert_eq!(get("/muted"), json!({ "muted": [silence] }));
-    assert!(guest.page("/settings").contains("found"));
+    assert!(guest.page("/settings?tab=moderation").contains("found"));
     done(&program, "POST /api/v1/muted/end", &silence);
-    assert!(!guest.page("/settings").contains("found"));
+    assert!(!guest.page("/settings?tab=moderation").contains("found"));
     let nobody = json!({ "kind": "account", "what": "somebody" }).to_string();
     assert_eq!(program.call("POST /api/v1/muted", "", &nobody).status, 400);
 

@@ -29,7 +29,7 @@ const ALONE: [(&str, &str); 3] = [
 ];
 
 /// What the app's pages may do.
-const APP: [&str; 10] = [
+pub(crate) const APP: [&str; 10] = [
     "default-src 'none'",
     "script-src 'self'",
     "style-src 'self'",

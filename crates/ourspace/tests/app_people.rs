@@ -38,7 +38,7 @@ fn marks_and_mutes_are_for_oneself() {
     assert_eq!(button("/do/hide"), 303);
     assert!(!shown());
     let again = format!("post:{post}");
-    assert!(guest.page("/settings").contains(&again));
+    assert!(guest.page("/settings?tab=moderation").contains(&again));
     guest.send("/settings/muted", &[("what", &again), ("again", "1")]);
     assert!(shown());
     let whom = [
@@ -55,7 +55,12 @@ fn marks_and_mutes_are_for_oneself() {
         guest.page("/").matches("A spoiler").count() == 2
     });
     guest.send("/do/mute", &whom);
-    assert!(!shown() && guest.page("/settings").contains(&author.account));
+    assert!(
+        !shown()
+            && guest
+                .page("/settings?tab=moderation")
+                .contains(&author.account)
+    );
     guest.send("/do/unmute", &whom[..1]);
     assert!(shown());
     guest.send("/do/block", &whom[..1]);
@@ -160,12 +165,16 @@ fn one_hides_what_somebody_else_advises_to_hide() {
     guest.send("/do/show-anyway", &row[..1]);
     assert!(!thread().contains("sells pills"));
     // The settings say whose advice counts and for whom it does not, and take both back.
-    let settings = guest.page("/settings");
+    let settings = guest.page("/settings?tab=moderation");
     assert!(settings.contains("/do/unsubscribe") && settings.contains("/do/show-by-advice"));
     guest.send("/do/show-by-advice", &row[..1]);
     assert!(thread().contains("sells pills"));
     guest.send("/do/unsubscribe", &[("account", &judge.account)]);
-    assert!(!guest.page("/settings").contains("/do/unsubscribe"));
+    assert!(
+        !guest
+            .page("/settings?tab=moderation")
+            .contains("/do/unsubscribe")
+    );
 }
 
 #[test]

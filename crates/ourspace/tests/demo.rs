@@ -7,8 +7,9 @@ use std::{
     time::{Duration, Instant},
 };
 
+use crate::nodes::{Node, until};
 use crate::schema;
-use crate::served::Guest;
+use crate::served::{self, Guest};
 use crate::support::Place;
 use serde_json::Value;
 
@@ -78,4 +79,33 @@ fn five_neighbours_follow_each_other_and_are_gone_afterwards() {
     assert!(!std::path::Path::new(folder).exists());
     let log = std::fs::read_to_string(log).unwrap();
     assert!(!log.contains("panicked"), "{log}");
+}
+
+#[test]
+fn the_demo_answers_the_first_post_and_no_follower_hears_of_it() {
+    let (user, follower) = (Node::new(), Node::new());
+    let guest = Guest::enter(&user.app);
+    assert_eq!(guest.send("/look", &[]).status, 303);
+    until("the demo's posts", || {
+        guest.page("/").contains("space station")
+    });
+    follower.follow(&user.account, &user);
+    until("the follower", || {
+        guest.page("/alerts").contains("followed you")
+    });
+    let post = user.post(&["My first post"]);
+    until("the notification", || {
+        guest.page("/alerts").contains("Welcome to OurSpace!")
+    });
+    assert_eq!(guest.page("/alerts/count"), "2");
+    user.post(&["Thanks", "--reply-to", &post]);
+    until("the later reply", || {
+        follower.texts(&user.account).len() == 2
+    });
+    assert_eq!(follower.answers(&post), ["Thanks"]);
+    let welcome = served::after(&guest.page("/alerts"), "data-post=\"").to_owned();
+    user.post(&["Hello", "--reply-to", &format!("ourspace:{welcome}")]);
+    assert_eq!(user.answers(&post).len(), 3);
+    guest.send("/look", &[("leave", "1")]);
+    assert_eq!(guest.page("/alerts/count"), "1");
 }

@@ -59,7 +59,7 @@ fn a_newcomer_finds_their_way_in_a_browser() {
     });
     let report = browse(include_str!("peers/app.mjs"), &job);
     assert_eq!(report["complaints"], json!([]), "{report:#}");
-    assert_eq!(report["pages"], 100);
+    assert_eq!(report["pages"], 140);
 }
 
 #[test]
@@ -264,4 +264,34 @@ fn a_thread_grows_while_its_author_is_away() {
     until("the alert", || {
         returned.page("/alerts").contains("Bring one for me")
     });
+}
+
+#[test]
+fn conversations_happen_in_place() {
+    let [ada, bob, cy] = ["Ada", "Bob Stone", "Cy"].map(|name| {
+        let node = Node::new();
+        node.place.run(&["profile", "--name", name]).ok();
+        node
+    });
+    let post = format!("ourspace:{}/{}", ada.account, ada.post(&["Owls tonight"]));
+    for number in 1..=5 {
+        bob.post(&[&format!("Note {number}")]);
+    }
+    for fan in [&bob, &cy] {
+        fan.follow(&ada.account, &ada);
+        fan.place.run(&["like", &post]).ok();
+    }
+    until("the notifications", || {
+        Guest::enter(&ada.app).page("/alerts/count") == "4"
+    });
+    let job = json!({
+        "modules": peers().join("node/node_modules"),
+        "ada": ada.app,
+        "bob": bob.app,
+        "shots": std::env::var("OURSPACE_SHOTS").ok(),
+    });
+    assert_eq!(
+        browse(include_str!("peers/conversations.mjs"), &job),
+        json!([])
+    );
 }

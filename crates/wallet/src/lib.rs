@@ -10,6 +10,7 @@
 //! | [`mnemonic`] | BIP-39 phrases and the Ethereum key derived from them |
 //! | [`key`] | a secp256k1 signing key |
 //! | [`keystore`] | the password-encrypted account key (Web3 Secret Storage, version 3) |
+//! | [`strength`] | an estimate of how hard a password is to guess |
 //! | [`device`] | the device key, without a password, so that restarts publish unattended |
 //! | [`successor`] | the address that takes over the account if its key is lost |
 //! | [`encryption_key`] | the unused encryption key field of a grant |
@@ -36,6 +37,7 @@ pub mod keystore;
 pub mod mnemonic;
 pub mod pasted;
 mod random;
+pub mod strength;
 pub mod successor;
 
 pub use files::FileError;

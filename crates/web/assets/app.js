@@ -41,6 +41,7 @@ async function swap(old, url, body) {
     if (!answer.ok) throw new Error(page.content.textContent);
     const came = [...page.content.children];
     if (recount(old, came[0])) return;
+    if (old.dataset.post && came[0]?.dataset.post) came[0].className = old.className;
     const held = old.contains(document.activeElement);
     old.replaceWith(...came);
     came.forEach(ready);
@@ -85,7 +86,7 @@ document.addEventListener("click", async ({ target }) => {
 
 // What was published can be taken back for ten seconds, and is there to be written again, where it was.
 export function takeBack(undo) {
-  history.replaceState(null, "", location.pathname);
+  if (location.search.includes("posted=")) history.replaceState(null, "", location.pathname);
   setTimeout(() => undo.remove(), 10_000);
   undo.addEventListener("submit", () => {
     const { draft, page, saved } = JSON.parse(sessionStorage.getItem("published") ?? "{}");
@@ -134,6 +135,23 @@ for (const button of all("[data-reveal]")) {
   });
 }
 
+// File inputs lie invisibly on a drop area that shows the chosen files.
+for (const input of all("input[type=file]:not([hidden])")) {
+  const area = Object.assign(document.createElement("span"), { className: "picker" });
+  const thumbnail = Object.assign(new Image(), { alt: "", onload: () => area.append(thumbnail) });
+  const show = () => {
+    area.dataset.text = [...input.files].map((file) => file.name).join(", ") || said.dataset.pick;
+    thumbnail.remove();
+    URL.revokeObjectURL(thumbnail.src);
+    if (input.files[0]?.type.startsWith("image/")) thumbnail.src = URL.createObjectURL(input.files[0]);
+  };
+  input.before(area);
+  area.append(input);
+  input.addEventListener("change", show);
+  addEventListener("pageshow", show);
+  show();
+}
+
 // What takes some seconds says so.
 for (const button of all("[data-busy]"))
   button.form.addEventListener("submit", () => {
@@ -150,11 +168,13 @@ document.addEventListener("click", (event) => {
   const dialog = document.createElement("dialog");
   dialog.className = "zoom";
   const picture = new Image();
+  const caption = Object.assign(document.createElement("p"), { dir: "auto" });
   let at = links.indexOf(link);
   const show = (step) => {
     at = (at + step + links.length) % links.length;
     picture.src = links[at].href;
     picture.alt = $("img", links[at]).alt;
+    caption.textContent = (links.length > 1 ? `${at + 1}/${links.length} ` : "") + picture.alt;
   };
   const button = (text, label, act) => {
     const one = document.createElement("button");
@@ -168,7 +188,7 @@ document.addEventListener("click", (event) => {
   };
   const { close, before, next } = said.dataset;
   show(0);
-  dialog.append(picture, button("×", close, () => dialog.close()));
+  dialog.append(picture, caption, button("×", close, () => dialog.close()));
   if (links.length > 1) dialog.append(button("‹", before, () => show(-1)), button("›", next, () => show(1)));
   dialog.addEventListener("keydown", ({ key }) => show({ ArrowLeft: -1, ArrowRight: 1 }[key] ?? 0));
   dialog.addEventListener("click", () => dialog.close());

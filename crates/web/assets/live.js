@@ -8,7 +8,7 @@ const key = (post) => post.dataset.post + (post.dataset.by ?? "");
 // Those of the first part: what was read on stands in further ones.
 const known = (within) => new Map(all("[data-post]:not(.part ~ .part *)", within).map((post) => [key(post), post]));
 // What somebody is doing in a post is not taken from them.
-const inUse = (post) => $(".menu[open]", post) || all("audio, video", post).some((player) => !player.paused);
+const inUse = (post) => $(".menu[open], .composer", post) || all("audio, video", post).some((player) => !player.paused);
 const busy = (part) => part.contains(document.activeElement) || inUse(part);
 // Then the change waits for them.
 let retry;
@@ -41,9 +41,10 @@ async function newer() {
   if (!page) return;
   const there = known(posts);
   const came = all("[data-post]", page);
+  const wanted = new Set(came.map(key));
   const more = $(".more", page);
   // More has come than one answer holds: the page begins anew, so that nothing is missing between.
-  if (more && came[0] && !there.has(key(came.at(-1))) && !all("[data-post]", posts).some(busy)) {
+  if (more && came[0] && !there.has(key(came.findLast((post) => !post.matches(".joined")))) && !all("[data-post]", posts).some(busy)) {
     posts.replaceChildren(...came[0].parentElement.parentNode.childNodes);
     $(".empty")?.remove();
     return ready(posts);
@@ -53,11 +54,20 @@ async function newer() {
   for (const post of came) {
     const old = there.get(key(post));
     there.delete(key(post));
+    const joined = post.matches(".joined");
     if (old && stays(old, post)) {
+      if (!old.dataset.pinned && !inUse(old)) {
+        old.className = post.className;
+        if (joined && old.previousElementSibling !== last) last.after(old);
+      }
       last = old;
       continue;
     }
+    // A conversation that has grown stays where it is, so the page's order can differ from the response's.
+    const below = !old && !joined && [...there.values()].find((one) => wanted.has(key(one)));
+    if (old?.dataset.pinned) pin(post);
     if (old) replace(old, post);
+    else if (below) (below.previousElementSibling?.matches(".read") ? below.previousElementSibling : below).before(post);
     else if (last) last.after(post);
     else posts.prepend(post);
     ready(post);
@@ -65,7 +75,7 @@ async function newer() {
   }
   // Of what stands further down the answer says nothing, unless it holds all that there is.
   const before = (post) => last && post.compareDocumentPosition(last) & Node.DOCUMENT_POSITION_FOLLOWING;
-  for (const gone of there.values()) if ((!more || before(gone)) && !waits(gone)) gone.remove();
+  for (const gone of there.values()) if ((!more || before(gone)) && !gone.dataset.pinned && !waits(gone)) gone.remove();
   // Browsers that do not hold the place by themselves.
   if (scrollY > 0 && !CSS.supports("overflow-anchor", "auto"))
     scrollBy(0, document.documentElement.scrollHeight - height);
@@ -86,7 +96,7 @@ function parts(page) {
       patch(part, fresh);
       continue;
     }
-    if (!fresh || fresh.outerHTML === part.outerHTML || busy(part) || $("details[open]:not(.far)", part)) continue;
+    if (!fresh || fresh.outerHTML === part.outerHTML || busy(part) || $("details[open]:not(.far), [data-pinned]", part)) continue;
     unfold(part, fresh);
     part.replaceWith(fresh);
     ready(fresh);
@@ -111,7 +121,7 @@ function patch(part, fresh) {
 // A thread: its parts are asked for anew, and what is the same in them stays.
 async function again(path = location.href) {
   const url = new URL(path, location);
-  url.searchParams.set("shown", all(".thread [data-post]").length);
+  url.searchParams.set("shown", all(".thread [data-post]").length + url.searchParams.has("posted"));
   const page = await get(url);
   if (!page) return;
   const looks = (part) => all("[data-post]", part).map((post) => key(post) + post.dataset.state).join();
@@ -150,11 +160,37 @@ async function placed(path) {
   $(".empty")?.remove();
   return page;
 }
+// Marks a reply that stays below its parent, even on a page that would not list it.
+function pin(post) {
+  post.dataset.pinned = "1";
+  post.classList.add("joined", "direct");
+}
+async function placedBelow(parent, path) {
+  const page = await get("/" + new URL(path, location).search, { "X-Part": "1" });
+  const post = page && $("[data-post]", page);
+  if (!post) return;
+  all(`[data-post="${key(post)}"]`).forEach((early) => early.remove());
+  pin(post);
+  if (parent.nextElementSibling?.matches(".joined")) parent.nextElementSibling.classList.remove("direct");
+  parent.after(post);
+  ready(post);
+  return page;
+}
 // What was published from this page stands on it at once, and can be taken back. Says whether it does.
-export async function published(path) {
-  if (!look || new URL(path, location).pathname !== location.pathname) return false;
+export async function published(path, parent) {
+  const url = new URL(path, location);
+  if (!parent && (!look || url.pathname !== location.pathname)) return false;
+  if (parent) $(".composer", parent)?.remove();
+  const inThread = look === again;
+  const show = inThread ? () => again(parent ? location.pathname + url.search : path) : parent ? () => placedBelow(parent, path) : posts ? placed : look;
   // It is published, whatever becomes of this look at it.
-  const page = await (posts ? placed : look)(path).catch(() => {});
+  const page = await show(path).catch(() => {});
+  if (parent || inThread) {
+    const reply = $(`[data-post$="/${url.searchParams.get("posted")}"]`);
+    if (!reply) return false;
+    if (parent) reply.focus({ preventScroll: true });
+    reply.scrollIntoView({ block: "nearest" });
+  }
   const undo = page && $("[data-undo]", page);
   if (!undo) return false;
   $("#posted").replaceChildren(undo, ...all("[data-warning]", page));
@@ -173,7 +209,9 @@ let counting;
 function countLater() {
   counting ??= setTimeout(() => (counting = void counted().catch(() => {})), 200);
 }
+const title = $("#alerts .badge") ? document.title.replace(/^\(\d+\) /, "") : document.title;
 function setBadge(link, count) {
+  if (link.id === "alerts") document.title = (count ? `(${count}) ` : "") + title;
   $(".badge", link)?.remove();
   if (count === 0) return;
   const badge = document.createElement("b");
@@ -218,7 +256,8 @@ addEventListener("visibilitychange", () => {
   const there = document.hidden ? all("#posts [data-post]:not([data-by])") : [];
   if (!there.length) return;
   const at = there.find((post) => post.getBoundingClientRect().bottom > 0);
-  const seen = { newest: there[0].dataset.post };
+  const date = (post) => $("header time", post).dateTime;
+  const seen = { newest: there.reduce((one, other) => (date(other) > date(one) ? other : one)).dataset.post };
   // Who went on where they were is there also before they read on.
   if (at && (!posts || there.indexOf(at) > 2)) seen.at = at.dataset.post;
   fetch("/read", { method: "POST", body: new URLSearchParams(seen), keepalive: true });
@@ -269,6 +308,8 @@ function hear() {
 // this by itself, and answers.)
 async function lost() {
   const answer = await fetch("/alerts/count").catch(() => undefined);
+  // The login was revoked.
+  if (answer?.status === 401) return location.replace(location.pathname);
   away.hidden = Boolean(answer);
   if (answer || events?.readyState !== EventSource.CLOSED) return;
   events = undefined;

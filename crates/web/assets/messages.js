@@ -69,6 +69,7 @@ attach.addEventListener("submit", async (event) => {
     if (!(await post(attach.action, body, `${file.name}: `))) failed.items.add(file);
   }
   picker.files = failed.files;
+  picker.dispatchEvent(new Event("change"));
   button.disabled = false;
 });
 

@@ -4,94 +4,6 @@ import { $, all, say, why } from "./app.js";
 import { published } from "./live.js";
 
 const PIECE = 4 << 20;
-const composer = $("#composer");
-const text = $("textarea", composer);
-const files = $("[data-files]", composer);
-// What is written about one thing is the same text on every page.
-const about = $("[type=hidden]", composer);
-const draft = "draft:" + (about ? about.name + about.value : "");
-
-const warning = $("[name=warning]", composer);
-// The last audience stays selected. A group that is gone never falls back to Public.
-const audience = $("[name=audience]", composer);
-function address(to) {
-  if (!audience || !to) return;
-  audience.value = to;
-  if (!audience.value) audience.value = "friends";
-}
-if (audience && !("chosen" in audience.dataset)) address(localStorage.getItem("audience"));
-const isPrivate = () => (audience ? audience.value !== "public" : !!$("[data-private]", composer));
-const stored = () => JSON.parse(localStorage.getItem(draft) ?? "{}");
-const saved = stored();
-const alts = saved.alts ?? {};
-// A link whose card was left out.
-let { unwanted } = saved;
-const grow = () => {
-  text.style.height = "auto";
-  text.style.height = text.scrollHeight + "px";
-};
-// Also what was written on another page: beside this one, or before one came back.
-function take({ text: said = "", warning: why = "", to }) {
-  address(to);
-  text.value = said;
-  warning.value = why;
-  if (why) warning.closest("details").open = true;
-  if (said) grow();
-}
-if (!text.defaultValue) take(saved);
-addEventListener("storage", ({ key, newValue }) => {
-  if (key !== draft) return;
-  const there = stored();
-  take(there);
-  unwanted = there.unwanted;
-  for (const [name, address] of there.people ?? []) people.set(name, address);
-  Object.assign(alts, there.alts);
-  for (const alt of all("[data-number]", composer))
-    if (alt !== document.activeElement) alt.value = alts[alt.dataset.number] ?? "";
-  // What was chosen there belongs to the text here, too, until it is published.
-  newValue ? others() : files.replaceChildren();
-});
-addEventListener("pageshow", () => text.defaultValue || take(stored()));
-
-// "@Bo" offers those who are called so. The text keeps the name; what is published has their address.
-const names = $("[data-names]", composer);
-const people = new Map(saved.people);
-let begun;
-text.addEventListener("input", async () => {
-  const before = text.value.slice(0, text.selectionStart);
-  const [, name] = before.match(/(?:^|[\s(])@([\p{L}\p{N}_-]{2,30})$/u) ?? [];
-  if (name === begun) return;
-  begun = name;
-  const answer = name && !name.startsWith("0x") && (await fetch("/names?q=" + encodeURIComponent(name)));
-  if (name === begun) names.innerHTML = answer?.ok ? await answer.text() : "";
-});
-names.addEventListener("click", ({ target }) => {
-  const one = target.closest("button");
-  if (!one) return;
-  const name = "@" + one.dataset.name;
-  people.set(name, "@" + one.value);
-  text.setRangeText(name + " ", text.selectionStart - begun.length - 1, text.selectionStart, "end");
-  text.focus();
-  text.dispatchEvent(new Event("input", { bubbles: true }));
-});
-function written() {
-  const longest = [...people].sort(([one], [other]) => other.length - one.length);
-  const goesOn = (rest) => /^[\p{L}\p{N}]/u.test(rest);
-  return longest.reduce(
-    (text, [name, address]) =>
-      text.replaceAll(name, (same, at) => (goesOn(text.slice(at + name.length)) ? same : address)),
-    text.value,
-  );
-}
-
-function keep() {
-  for (const alt of all("[data-number]", composer)) alts[alt.dataset.number] = alt.value;
-  localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted, to: audience?.value }));
-}
-composer.addEventListener("input", () => {
-  grow();
-  keep();
-});
 
 // Chosen files lie in the browser until they are published: {number, draft, file, at}. Where it keeps
 // nothing, as in some private windows, they are sent all the same.
@@ -118,7 +30,7 @@ async function sent(one) {
 }
 async function refused(answer) {
   const { detail } = await answer.json();
-  return new Error(answer.status === 415 ? `${composer.dataset.kind} (${detail})` : detail);
+  return new Error(answer.status === 415 ? `${$(".composer").dataset.kind} (${detail})` : detail);
 }
 async function create(size) {
   const answer = await fetch("/api/v1/uploads", { method: "POST", headers: { "Upload-Length": size } });
@@ -148,204 +60,318 @@ async function send(one, bar) {
   return one.at.split("/").pop();
 }
 
-// Each has a place with its picture, how far it is, its description, and a way to leave it out.
-const sending = new Set();
-let failed = 0;
-function show(one) {
-  const part = $("[data-file]", composer).content.cloneNode(true);
-  const slot = part.firstElementChild;
-  const [bar, alt, picture] = [$("progress", slot), $("[name=alt]", slot), $("img", slot)];
-  $("legend", slot).textContent = one.file.name;
-  if (one.file.type.startsWith("image/")) {
-    picture.src = URL.createObjectURL(one.file);
-    picture.hidden = false;
+// Sets up a composer: the page's own, or one inside the post `parent` that lasts until `signal`.
+export function attach(composer, parent, signal) {
+  const text = $("textarea", composer);
+  const files = $("[data-files]", composer);
+  // What is written about one thing is the same text on every page.
+  const about = $("[type=hidden]", composer);
+  const draft = "draft:" + (about ? about.name + about.value : "");
+
+  const warning = $("[name=warning]", composer);
+  // The last audience stays selected. A group that is gone never falls back to Public.
+  const audience = $("[name=audience]", composer);
+  function address(to) {
+    if (!audience || !to) return;
+    audience.value = to;
+    if (!audience.value) audience.value = "friends";
   }
-  alt.value = alts[one.number] ?? "";
-  if (one.number) alt.dataset.number = one.number;
-  const leave = async () => {
-    slot.remove();
-    URL.revokeObjectURL(picture.src);
-    await kept((files) => files.delete(one.number));
-    delete alts[one.number];
-    keep();
+  if (audience && !("chosen" in audience.dataset)) address(localStorage.getItem("audience"));
+  const isPrivate = () => (audience ? audience.value !== "public" : !!$("[data-private]", composer));
+  const stored = () => JSON.parse(localStorage.getItem(draft) ?? "{}");
+  const saved = stored();
+  const alts = saved.alts ?? {};
+  // A link whose card was left out.
+  let { unwanted } = saved;
+  const grow = () => {
+    text.style.height = "auto";
+    text.style.height = text.scrollHeight + "px";
   };
-  $("button", slot).addEventListener("click", () => {
-    leave();
-    if (one.at) fetch(one.at, { method: "DELETE" });
-  });
-  files.append(part);
-  // While the node is away, a file waits for it.
-  const begin = () =>
-    send(one, bar).catch(async (error) => {
-      if (error instanceof TypeError) await new Promise((done) => setTimeout(done, 3000));
-      if (!(error instanceof TypeError) || !slot.isConnected) throw error;
-      return begin();
-    });
-  const begun = begin().then(
-    (id) => {
-      $("[name=upload]", slot).value = id;
-      bar.remove();
-    },
-    (error) => {
-      // It was left out, or published from another window.
-      if (!slot.isConnected) return;
-      failed++;
-      const reason = `${one.file.name}: ${why(error)}`;
-      say(reason);
-      // What nobody will take goes. Any other file is tried again when the page is loaded anew, or left out.
-      if (!one.at) return leave();
-      bar.remove();
-      $("legend", slot).textContent = reason;
-    },
-  );
-  sending.add(begun);
-  begun.finally(() => sending.delete(begun));
-  return alt;
-}
-async function choose(chosen) {
-  let first;
-  for (const file of chosen) {
-    const one = { draft, file };
-    if (/hei[cf]|avif/i.test(file.type + file.name)) one.file = await (await import("./photo.js")).decodable(file);
-    one.number = await kept((files) => files.add(one));
-    if (one.number === undefined) delete one.number;
-    const alt = show(one);
-    first ??= alt;
+  // Also what was written on another page: beside this one, or before one came back.
+  function take({ text: said = "", warning: why = "", to }) {
+    address(to);
+    text.value = said;
+    warning.value = why;
+    if (why) warning.closest("details").open = true;
+    if (said) grow();
   }
-  keep();
-  first?.focus();
-}
-// Those that were chosen in another window come, and those that were left out there go.
-async function others() {
-  const there = ((await kept((files) => files.getAll())) ?? []).filter((one) => one.draft === draft);
-  const numbers = there.map((one) => one.number);
-  for (const alt of all("[data-number]", composer))
-    if (!numbers.includes(Number(alt.dataset.number))) alt.closest("fieldset").remove();
-  const shown = all("[data-number]", composer).map((alt) => Number(alt.dataset.number));
-  there.filter((one) => !shown.includes(one.number)).forEach(show);
-}
+  if (!text.defaultValue) take(saved);
+  addEventListener("storage", ({ key, newValue }) => {
+    if (key !== draft) return;
+    const there = stored();
+    take(there);
+    unwanted = there.unwanted;
+    for (const [name, address] of there.people ?? []) people.set(name, address);
+    Object.assign(alts, there.alts);
+    for (const alt of all("[data-number]", composer))
+      if (alt !== document.activeElement) alt.value = alts[alt.dataset.number] ?? "";
+    // What was chosen there belongs to the text here, too, until it is published.
+    newValue ? others() : files.replaceChildren();
+  }, { signal });
+  addEventListener("pageshow", () => text.defaultValue || take(stored()), { signal });
 
-// Files of what was published last stay as long as it can be taken back.
-const PUBLISHED = "published";
-async function move(from, to) {
-  const there = ((await kept((files) => files.getAll())) ?? []).filter((one) => one.draft === from);
-  for (const one of there) await kept((files) => (to ? files.put({ ...one, draft: to }) : files.delete(one.number)));
-}
-async function begin() {
-  if (sessionStorage.getItem("undone") === draft) await move(PUBLISHED, draft);
-  sessionStorage.removeItem("undone");
-  setTimeout(() => move(PUBLISHED), $("[data-undo]") ? 11_000 : 0);
-  await others();
-}
-begin();
+  // "@Bo" offers those who are called so. The text keeps the name; what is published has their address.
+  const names = $("[data-names]", composer);
+  const people = new Map(saved.people);
+  let begun;
+  text.addEventListener("input", async () => {
+    const before = text.value.slice(0, text.selectionStart);
+    const [, name] = before.match(/(?:^|[\s(])@([\p{L}\p{N}_-]{2,30})$/u) ?? [];
+    if (name === begun) return;
+    begun = name;
+    const answer = name && !name.startsWith("0x") && (await fetch("/names?q=" + encodeURIComponent(name)));
+    if (name === begun) names.innerHTML = answer?.ok ? await answer.text() : "";
+  });
+  names.addEventListener("click", ({ target }) => {
+    const one = target.closest("button");
+    if (!one) return;
+    const name = "@" + one.dataset.name;
+    people.set(name, "@" + one.value);
+    text.setRangeText(name + " ", text.selectionStart - begun.length - 1, text.selectionStart, "end");
+    text.focus();
+    text.dispatchEvent(new Event("input", { bubbles: true }));
+  });
+  // The first suggestion is the selected one, and the arrow keys rotate them.
+  composer.addEventListener("keydown", (event) => {
+    const first = event.target === text && names.firstElementChild;
+    if (event.isComposing) return;
+    if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) $(".send .button", composer).click();
+    else if (first && event.key === "Enter" && !event.shiftKey) first.click();
+    else if (first && event.key === "ArrowDown") names.append(first);
+    else if (first && event.key === "ArrowUp") names.prepend(names.lastElementChild);
+    else if (first && event.key === "Escape") names.replaceChildren();
+    else return;
+    event.preventDefault();
+  });
+  // A suggestion replaces the text before the caret, so it must go when the caret leaves.
+  for (const kind of ["keyup", "click"])
+    text.addEventListener(kind, () => text.value.slice(0, text.selectionStart).endsWith("@" + begun) || names.replaceChildren());
+  const toggle = $("[data-preview]", composer);
+  const render = () => import("./markdown.js").then(({ update }) => update(composer, written()), () => {});
+  toggle.hidden = false;
+  toggle.addEventListener("click", () => render((toggle.ariaPressed = toggle.ariaPressed !== "true")));
+  for (const kind of ["input", "focus"]) text.addEventListener(kind, render);
+  function written() {
+    const longest = [...people].sort(([one], [other]) => other.length - one.length);
+    const goesOn = (rest) => /^[\p{L}\p{N}]/u.test(rest);
+    return longest.reduce(
+      (text, [name, address]) =>
+        text.replaceAll(name, (same, at) => (goesOn(text.slice(at + name.length)) ? same : address)),
+      text.value,
+    );
+  }
 
-// What the first linked page is: the own node asks it, once, when one has gone on writing.
-const card = $("[data-card]", composer);
-// Brackets belong to it in pairs only: it may stand in brackets itself.
-const LINK = /https?:\/\/(?:[^\s<>()]|\([^\s<>()]*\))+(?<![.,;:!?'"])/;
-let linked, pause;
-async function preview() {
-  // Fetching a page would tell its host what a friends-only post links to.
-  const [url] = (!isPrivate() && text.value.match(LINK)) || [];
-  if (url === linked) return;
-  linked = url;
-  const answer = url && url !== unwanted && (await fetch("/card", { method: "POST", headers: { "X-Part": "1" }, body: new URLSearchParams({ url }) }));
-  const came = answer?.ok ? await answer.text() : "";
-  if (url !== linked) return;
-  card.innerHTML = came;
-  $("button", card)?.addEventListener("click", () => {
-    card.replaceChildren();
-    unwanted = url;
+  function keep() {
+    for (const alt of all("[data-number]", composer)) alts[alt.dataset.number] = alt.value;
+    localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted, to: audience?.value }));
+  }
+  composer.addEventListener("input", () => {
+    grow();
     keep();
   });
-}
-text.addEventListener("input", () => {
-  clearTimeout(pause);
-  pause = setTimeout(preview, 700);
-});
-audience?.addEventListener("change", () => {
-  localStorage.setItem("audience", audience.value);
-  preview();
-});
-// That of a draft, when one turns to it: not with every page that shows it.
-text.addEventListener("focus", preview, { once: true });
-if (location.pathname === "/write") text.focus();
 
-const chooser = $("[data-choose]", composer);
-const add = $("[data-add]", composer);
-add.hidden = false;
-add.addEventListener("click", () => chooser.click());
-chooser.addEventListener("change", async () => {
-  await choose([...chooser.files]);
-  chooser.value = "";
-});
-text.addEventListener("paste", (event) => {
-  if (!event.clipboardData.files.length) return;
-  event.preventDefault();
-  choose([...event.clipboardData.files]);
-});
-// Files may be dropped anywhere; a picture of this page that was moved a little is none.
-let lifted = false;
-for (const kind of ["dragstart", "dragend"]) addEventListener(kind, () => (lifted = kind === "dragstart"));
-for (const kind of ["dragenter", "dragover", "dragleave", "drop"])
-  addEventListener(kind, (event) => {
-    if (lifted || !event.dataTransfer.types.includes("Files")) return;
-    event.preventDefault();
-    composer.classList.toggle("dropping", kind.startsWith("drage") || kind === "dragover");
-    if (kind === "drop") choose([...event.dataTransfer.files]);
-  });
-
-// Sent here and not by the browser, so that a text that is refused stays where it is.
-let asked = false;
-composer.addEventListener("submit", async (event) => {
-  event.preventDefault();
-  const bare = all("[name=alt]", composer).find((alt) => !alt.value.trim());
-  if (bare && !asked) {
-    asked = true;
-    say(composer.dataset.ask);
-    return bare.focus();
-  }
-  const button = $(".send .button", composer);
-  button.disabled = true;
-  const before = failed;
-  await others();
-  await Promise.all(sending);
-  // Nothing is published without what belongs to it.
-  const lost = all("[name=upload]", files).find((one) => !one.value);
-  if (lost) say($("legend", lost.parentElement).textContent);
-  if (lost || failed > before) return (button.disabled = false);
-  try {
-    const headers = { "X-Part": "1" };
-    const body = new FormData(composer);
-    body.set("text", written());
-    // What is typed now would be in no draft.
-    composer.inert = true;
-    const answer = await fetch(composer.action, { method: "POST", headers, body });
-    if (!answer.ok) throw new Error(await answer.text());
-    say("");
-    const moved = move(PUBLISHED).then(() => move(draft, PUBLISHED));
-    const page = location.pathname + location.search;
-    sessionStorage.setItem("published", JSON.stringify({ draft, page, saved: localStorage.getItem(draft) ?? "{}" }));
-    localStorage.removeItem(draft);
-    const path = answer.headers.get("Location");
-    const here = await published(path);
-    await moved;
-    if (!here) {
-      composer.inert = false;
-      return location.assign(path);
+  // Each has a place with its picture, how far it is, its description, and a way to leave it out.
+  const sending = new Set();
+  let failed = 0;
+  function show(one) {
+    const part = $("[data-file]", composer).content.cloneNode(true);
+    const slot = part.firstElementChild;
+    const [bar, alt, picture] = [$("progress", slot), $("[name=alt]", slot), $(one.file.type.startsWith("video/") ? "video" : "img", slot)];
+    $("legend", slot).textContent = one.file.name;
+    if (/^(image|video)\//.test(one.file.type)) {
+      picture.src = URL.createObjectURL(one.file);
+      picture.hidden = false;
     }
-    composer.reset();
-    address(body.get("audience"));
-    files.replaceChildren();
-    card.replaceChildren();
-    linked = unwanted = undefined;
-    asked = false;
-    grow();
-    setTimeout(() => move(PUBLISHED), 11_000);
-  } catch (error) {
-    say(why(error));
+    alt.value = alts[one.number] ?? "";
+    if (one.number) alt.dataset.number = one.number;
+    const leave = async () => {
+      slot.remove();
+      URL.revokeObjectURL(picture.src);
+      await kept((files) => files.delete(one.number));
+      delete alts[one.number];
+      keep();
+    };
+    $("button", slot).addEventListener("click", () => {
+      leave();
+      if (one.at) fetch(one.at, { method: "DELETE" });
+    });
+    files.append(part);
+    // While the node is away, a file waits for it.
+    const begin = () =>
+      send(one, bar).catch(async (error) => {
+        if (error instanceof TypeError) await new Promise((done) => setTimeout(done, 3000));
+        if (!(error instanceof TypeError) || !slot.isConnected) throw error;
+        return begin();
+      });
+    const begun = begin().then(
+      (id) => {
+        $("[name=upload]", slot).value = id;
+        bar.remove();
+      },
+      (error) => {
+        // It was left out, or published from another window.
+        if (!slot.isConnected) return;
+        failed++;
+        const reason = `${one.file.name}: ${why(error)}`;
+        say(reason);
+        // What nobody will take goes. Any other file is tried again when the page is loaded anew, or left out.
+        if (!one.at) return leave();
+        bar.remove();
+        $("legend", slot).textContent = reason;
+      },
+    );
+    sending.add(begun);
+    begun.finally(() => sending.delete(begun));
+    return alt;
   }
-  button.disabled = composer.inert = false;
-  // Whoever goes by keys goes on from here.
-  if (document.activeElement === document.body) button.focus();
-});
+  async function choose(chosen) {
+    let first;
+    for (const file of chosen) {
+      const one = { draft, file };
+      if (/hei[cf]|avif/i.test(file.type + file.name)) one.file = await (await import("./photo.js")).decodable(file);
+      one.number = await kept((files) => files.add(one));
+      if (one.number === undefined) delete one.number;
+      const alt = show(one);
+      first ??= alt;
+    }
+    keep();
+    first?.focus();
+  }
+  // Those that were chosen in another window come, and those that were left out there go.
+  async function others() {
+    const there = ((await kept((files) => files.getAll())) ?? []).filter((one) => one.draft === draft);
+    const numbers = there.map((one) => one.number);
+    for (const alt of all("[data-number]", composer))
+      if (!numbers.includes(Number(alt.dataset.number))) alt.closest("fieldset").remove();
+    const shown = all("[data-number]", composer).map((alt) => Number(alt.dataset.number));
+    there.filter((one) => !shown.includes(one.number)).forEach(show);
+  }
+
+  // Files of what was published last stay as long as it can be taken back.
+  const PUBLISHED = "published";
+  async function move(from, to) {
+    const there = ((await kept((files) => files.getAll())) ?? []).filter((one) => one.draft === from);
+    for (const one of there) await kept((files) => (to ? files.put({ ...one, draft: to }) : files.delete(one.number)));
+  }
+  async function begin() {
+    if (sessionStorage.getItem("undone") === draft) await move(PUBLISHED, draft);
+    sessionStorage.removeItem("undone");
+    setTimeout(() => move(PUBLISHED), $("[data-undo]") ? 11_000 : 0);
+    await others();
+  }
+  begin();
+
+  // What the first linked page is: the own node asks it, once, when one has gone on writing.
+  const card = $("[data-card]", composer);
+  // Brackets belong to it in pairs only: it may stand in brackets itself.
+  const LINK = /https?:\/\/(?:[^\s<>()]|\([^\s<>()]*\))+(?<![.,;:!?'"])/;
+  let linked, pause;
+  async function preview() {
+    // Fetching a page would tell its host what a friends-only post links to.
+    const [url] = (!isPrivate() && text.value.match(LINK)) || [];
+    if (url === linked) return;
+    linked = url;
+    const answer = url && url !== unwanted && (await fetch("/card", { method: "POST", headers: { "X-Part": "1" }, body: new URLSearchParams({ url }) }));
+    const came = answer?.ok ? await answer.text() : "";
+    if (url !== linked) return;
+    card.innerHTML = came;
+    $("button", card)?.addEventListener("click", () => {
+      card.replaceChildren();
+      unwanted = url;
+      keep();
+    });
+  }
+  text.addEventListener("input", () => {
+    clearTimeout(pause);
+    pause = setTimeout(preview, 700);
+  });
+  audience?.addEventListener("change", () => {
+    localStorage.setItem("audience", audience.value);
+    preview();
+  });
+  // That of a draft, when one turns to it: not with every page that shows it.
+  text.addEventListener("focus", preview, { once: true });
+  if (location.pathname === "/write") text.focus();
+
+  const chooser = $("[data-choose]", composer);
+  const add = $("[data-add]", composer);
+  add.hidden = false;
+  add.addEventListener("click", () => chooser.click());
+  chooser.addEventListener("change", async () => {
+    await choose([...chooser.files]);
+    chooser.value = "";
+  });
+  text.addEventListener("paste", (event) => {
+    if (!event.clipboardData.files.length) return;
+    event.preventDefault();
+    choose([...event.clipboardData.files]);
+  });
+  // Files may be dropped anywhere; a picture of this page that was moved a little is none.
+  let lifted = false;
+  for (const kind of ["dragstart", "dragend"]) addEventListener(kind, () => (lifted = kind === "dragstart"));
+  for (const kind of ["dragenter", "dragover", "dragleave", "drop"])
+    addEventListener(kind, (event) => {
+      if (lifted || composer !== ($(".post .composer") ?? $("#composer")) || !event.dataTransfer.types.includes("Files")) return;
+      event.preventDefault();
+      composer.classList.toggle("dropping", kind.startsWith("drage") || kind === "dragover");
+      if (kind === "drop") choose([...event.dataTransfer.files]);
+    }, { signal });
+
+  // Sent here and not by the browser, so that a text that is refused stays where it is.
+  let asked = false;
+  composer.addEventListener("submit", async (event) => {
+    event.preventDefault();
+    const bare = all("[name=alt]", composer).find((alt) => !alt.value.trim());
+    if (bare && !asked) {
+      asked = true;
+      say(composer.dataset.ask);
+      return bare.focus();
+    }
+    const button = $(".send .button", composer);
+    button.disabled = true;
+    const before = failed;
+    await others();
+    await Promise.all(sending);
+    // Nothing is published without what belongs to it.
+    const lost = all("[name=upload]", files).find((one) => !one.value);
+    if (lost) say($("legend", lost.parentElement).textContent);
+    if (lost || failed > before) return (button.disabled = false);
+    try {
+      const headers = { "X-Part": "1" };
+      const body = new FormData(composer);
+      body.set("text", written());
+      // What is typed now would be in no draft.
+      composer.inert = true;
+      const answer = await fetch(composer.action, { method: "POST", headers, body });
+      if (!answer.ok) throw new Error(await answer.text());
+      say("");
+      const moved = move(PUBLISHED).then(() => move(draft, PUBLISHED));
+      const page = parent ? "/write?reply=" + about.value : location.pathname + location.search;
+      sessionStorage.setItem("published", JSON.stringify({ draft, page, saved: localStorage.getItem(draft) ?? "{}" }));
+      localStorage.removeItem(draft);
+      const path = answer.headers.get("Location");
+      const here = await published(path, parent);
+      await moved;
+      if (!here) {
+        composer.inert = false;
+        return location.assign(path);
+      }
+      composer.reset();
+      names.replaceChildren();
+      render();
+      address(body.get("audience"));
+      files.replaceChildren();
+      card.replaceChildren();
+      linked = unwanted = undefined;
+      asked = false;
+      grow();
+      setTimeout(() => move(PUBLISHED), 11_000);
+    } catch (error) {
+      say(why(error));
+    }
+    button.disabled = composer.inert = false;
+    // Whoever goes by keys goes on from here.
+    if (document.activeElement === document.body) button.focus();
+  });
+}
+all("#composer").forEach((composer) => attach(composer));

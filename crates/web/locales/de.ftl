@@ -42,7 +42,6 @@ write-choose = Bild, Audio oder Video
 write-alt = Alt-Text
 write-alt-ask = Füge einen Alt-Text hinzu oder wähle erneut „Posten“, um ihn wegzulassen.
 write-leave = Entfernen
-write-more = Weitere Optionen
 write-warning = Inhaltswarnung
 write-add = Medien hinzufügen
 write-progress = Wird hochgeladen
@@ -172,11 +171,9 @@ trouble-absent = Seite nicht gefunden. Der Beitrag wurde möglicherweise gelösc
 trouble-failed = Ein interner Fehler ist aufgetreten. Details findest du im OurSpace-Protokoll.
 
 door-misdirected = Falscher Hostname
-door-misdirected-text = Die App ist nur unter localhost oder 127.0.0.1 erreichbar. Öffne den Link, den OurSpace beim Start ausgegeben hat.
 door-foreign = Anfrage blockiert
 door-foreign-text = Eine andere Website hat versucht, Änderungen an deinem Konto vorzunehmen. Es wurde nichts geändert.
 door-locked = Anmeldung erforderlich
-door-locked-text = Öffne zum Anmelden den Link, den OurSpace beim Start ausgegeben hat. Dieser Browser bleibt dann angemeldet.
 
 start-title = Willkommen bei OurSpace
 start-text = Deine Beiträge werden auf deinem Computer gespeichert und von deinen Followern gespiegelt. Kein Server, keine Firma: Nur du hast den Schlüssel zu deinem Konto.
@@ -202,7 +199,7 @@ return-busy = Wird wiederhergestellt …
 return-device = Dieses Gerät koppeln
 return-device-text = Autorisiere dieses Gerät von einem, das du bereits verwendest. Du brauchst keine Wiederherstellungsphrase, und jedes Gerät hat einen eigenen Schlüssel.
 return-device-code = Kopplungscode anzeigen
-join-code = Öffne auf deinem anderen Gerät Einstellungen > Geräte und gib diesen Kopplungscode ein.
+join-code = Öffne auf deinem anderen Gerät Einstellungen > Konto > Geräte und gib diesen Kopplungscode ein.
 join-words = Prüfe, ob es dieselben Prüfwörter anzeigt:
 join-answer = Bestätigungscode von deinem anderen Gerät
 finish-title = Kontoerstellung abschließen
@@ -385,7 +382,7 @@ file-large = Diese Datei ist zu groß. Verkleinere sie und versuche es erneut.
 password-wrong = Falsches Passwort. Versuche es erneut.
 device-code-wrong = Dieser Kopplungscode ist ungültig oder unvollständig. Kopiere oder scanne ihn erneut.
 device-many = Du hast das Gerätelimit erreicht. Widerrufe zuerst die Autorisierung eines Geräts.
-device-over = Dieses Gerät kann nicht posten, weil seine Autorisierung abgelaufen ist. Verlängere sie unter Einstellungen > Geräte.
+device-over = Dieses Gerät kann nicht posten, weil seine Autorisierung abgelaufen ist. Verlängere sie unter Einstellungen > Konto > Geräte.
 device-taken-back = Dieses Gerät kann nicht posten, weil seine Autorisierung von einem anderen Gerät aus widerrufen wurde.
 clock-wrong = Die Uhr dieses Computers geht falsch. Korrigiere Datum und Uhrzeit und versuche es erneut.
 web-private = Dieser Web-Feed liegt in einem privaten Netzwerk. Mit `ourspace follow --private` kannst du ihm trotzdem folgen.
@@ -912,3 +909,99 @@ pack-publish = Startpaket veröffentlichen
 pack-size = Konten in diesem Startpaket: { $n }
 pack-follow = Allen folgen ({ $n })
 pack-followed = Es gibt niemanden mehr zu folgen.
+
+door-misdirected-text = Die App ist unter diesem Namen nicht erreichbar. Führe auf deinem Computer „ourspace open“ aus. Verwende auf dem Smartphone die Adresse unter Einstellungen > Smartphone.
+sign-in = Anmelden
+sign-in-already = Ich bin bereits angemeldet
+sign-in-local = Du kannst dich ohne Passwort anmelden: Öffne OurSpace über dein Anwendungsmenü oder führe „ourspace open“ aus.
+sign-in-remote = Du kannst dich ohne Passwort anmelden: Öffne auf deinem Computer Einstellungen > Smartphone und scanne den Kopplungscode.
+sign-in-weak = Dieses Passwort ist falsch oder für die Anmeldung von einem anderen Gerät zu leicht zu erraten. Die Anmeldung ist auch mit einem Kopplungscode möglich.
+backup-local = Das Backup lässt sich nur auf dem Computer herunterladen, auf dem OurSpace läuft.
+pair-title = Diesen Browser koppeln
+pair-text = Dieser Browser erhält vollen Zugriff auf dein Konto, bis du ihn unter Einstellungen > Smartphone abmeldest. Kopple nur deine eigenen Geräte.
+pair-confirm = Koppeln
+pair-invalid = Dieser Kopplungscode ist abgelaufen oder wurde bereits verwendet. Erstelle auf deinem Computer einen neuen.
+
+preferences = Allgemein
+appearance = Erscheinungsbild
+moderation = Moderation
+account = Konto
+system = System
+phone = Smartphone
+phone-title = OurSpace auf dem Smartphone nutzen
+phone-text = Der Browser deines Smartphones verbindet sich mit diesem Computer. Dazu muss der Computer eingeschaltet sein und OurSpace laufen.
+phone-loopback = Dieser Computer
+phone-lan = Lokales Netzwerk
+phone-lan-text = Im selben WLAN. Andere in diesem Netzwerk können das Passwortformular sehen. Verwende daher ein starkes Passwort.
+phone-tor = Überall, über Tor
+phone-tor-text = Erfordert den Tor Browser auf deinem Smartphone. Die Adresse ist privat und wird nie veröffentlicht.
+phone-pair = Kopplungscode anzeigen
+phone-scan = Kopplungscode
+phone-code-text = Scanne ihn mit der Kamera deines Smartphones. Er gilt 10 Minuten, funktioniert nur einmal und gewährt vollen Zugriff auf dein Konto.
+phone-certificate = Dein Smartphone wird warnen, dass die Verbindung nicht privat ist, weil dieser Computer sein Zertifikat selbst erstellt hat. Fahre fort, wenn das Zertifikat diesen SHA-256-Fingerabdruck hat:
+phone-no-network = Dieser Computer ist in keinem lokalen Netzwerk. Verbinde ihn mit demselben WLAN wie dein Smartphone.
+logins = Angemeldete Browser
+logins-text = Hier erscheinen Browser, die mit einem Kopplungscode oder deinem Passwort angemeldet wurden. Browser, die den Anmeldelink auf diesem Computer verwendet haben, erscheinen nicht.
+login-this = Dieser Browser
+login-moved = Die Adresse dieses Computers hat sich geändert. Kopple diesen Browser erneut.
+login-revoke = Abmelden
+token-admin = Darf Anmeldungen, Passwort und Autostart verwalten (voller Zugriff)
+
+startup = Autostart
+startup-text = Beiträge werden nur gesendet und empfangen, solange OurSpace läuft.
+startup-on = Bei Anmeldung starten
+startup-later = Jetzt nicht
+startup-no-manager = Es wurde keine Dienstverwaltung gefunden. Damit OurSpace bei der Anmeldung startet, füge „ourspace open --no-browser“ zu den Autostart-Programmen deines Desktops hinzu.
+quit = OurSpace beenden
+quit-text = Nach dem Beenden kannst du OurSpace nur am Computer wieder starten.
+quit-done = OurSpace wurde beendet
+quit-done-text = Um OurSpace wieder zu starten, öffne es über dein Anwendungsmenü oder führe „ourspace open“ aus.
+
+password-advice = Mindestens 8 Zeichen. Gut eignen sich mehrere Wörter ohne Zusammenhang.
+password-too-weak = Zu leicht zu erraten. Verwende mindestens 8 Zeichen und kein gängiges Passwort.
+password-weak = Schwaches Passwort. Füge noch ein paar Wörter hinzu.
+password-fair = Mittelstarkes Passwort.
+password-strong = Starkes Passwort.
+password-current = Aktuelles Passwort
+password-new = Neues Passwort
+password-change = Passwort ändern
+password-change-text = Vorhandene Backups behalten das alte Passwort. Andere Browser, die damit angemeldet wurden, werden abgemeldet.
+password-changed = Passwort geändert.
+password-limited = { $n ->
+    [one] Zu viele falsche Passwörter. Versuche es in 1 Minute erneut.
+   *[other] Zu viele falsche Passwörter. Versuche es in { $n } Minuten erneut.
+}
+list-written-both = Ich habe beide Phrasen aufgeschrieben
+check-title = Prüfe deine Phrasen
+check-text = Gib diese Wörter aus deinen Notizen ein.
+check-word = Wort { $n }
+check-wrong = Die markierten Wörter stimmen nicht. Vergleiche deine Notizen mit den Phrasen.
+check-back = Phrasen erneut anzeigen
+
+file-pick = Datei auswählen oder ablegen
+write-preview = Vorschau
+write-markdown = Beiträge verwenden Markdown: **fett**, *kursiv*, `Code`. Gib \* für ein normales Sternchen ein.
+block-account = Konto blockieren
+follow-back = Zurückfolgen
+reason-like-many = { $n ->
+    [one] und 1 weitere Person haben deinen Beitrag mit „Gefällt mir“ markiert
+   *[other] und { $n } weitere Personen haben deinen Beitrag mit „Gefällt mir“ markiert
+}
+reason-repost-many = { $n ->
+    [one] und 1 weitere Person haben deinen Beitrag geteilt
+   *[other] und { $n } weitere Personen haben deinen Beitrag geteilt
+}
+reason-follow-many = { $n ->
+    [one] und 1 weitere Person folgen dir jetzt
+   *[other] und { $n } weitere Personen folgen dir jetzt
+}
+alerts-empty-text = Hier erscheinen Antworten, „Gefällt mir“-Angaben und neue Follower. Lade Freunde ein, um loszulegen.
+bookmarks-how = Öffne das Menü eines Beitrags und wähle „Lesezeichen setzen“, um eines hinzuzufügen.
+search-scope = Die Suche umfasst deine Beiträge und die Konten, denen du folgst.
+profile-banner = Titelbild
+following-count = { $n } gefolgt
+followers-count = { $n ->
+    [one] 1 bekannter Follower
+   *[other] { $n } bekannte Follower
+}
+reader-reply = Antwort auf einen anderen Beitrag

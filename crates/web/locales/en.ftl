@@ -42,7 +42,6 @@ write-choose = Image, audio or video
 write-alt = Alt text
 write-alt-ask = Add alt text, or select Post again to skip it.
 write-leave = Remove
-write-more = More options
 write-warning = Content warning
 write-add = Add media
 write-progress = Uploading
@@ -172,11 +171,9 @@ trouble-absent = Page not found. The post may have been deleted.
 trouble-failed = An internal error occurred. See the OurSpace log for details.
 
 door-misdirected = Wrong host name
-door-misdirected-text = The app is only available at localhost or 127.0.0.1. Open the link that OurSpace printed at startup.
 door-foreign = Request blocked
 door-foreign-text = Another website tried to make changes to your account. Nothing was changed.
 door-locked = Sign in required
-door-locked-text = To sign in, open the link that OurSpace printed at startup. This browser will stay signed in.
 
 start-title = Welcome to OurSpace
 start-text = Your posts are stored on your computer and mirrored by your followers. There is no server and no company: only you hold the key to your account.
@@ -202,7 +199,7 @@ return-busy = Restoring…
 return-device = Link this device
 return-device-text = Authorize this device from one you already use. You don't need your recovery phrase, and each device has its own key.
 return-device-code = Show link code
-join-code = On your other device, go to Settings > Devices and enter this link code.
+join-code = On your other device, go to Settings > Account > Devices and enter this link code.
 join-words = Check that it shows the same verification words:
 join-answer = Confirmation code from your other device
 finish-title = Finish creating your account
@@ -385,7 +382,7 @@ file-large = This file is too large. Reduce its size and try again.
 password-wrong = Incorrect password. Try again.
 device-code-wrong = This link code is invalid or incomplete. Copy or scan it again.
 device-many = You've reached the device limit. Revoke a device first.
-device-over = This device cannot post because its authorization has expired. Renew it in Settings > Devices.
+device-over = This device cannot post because its authorization has expired. Renew it in Settings > Account > Devices.
 device-taken-back = This device cannot post because its authorization was revoked from another device.
 clock-wrong = This computer's clock is wrong. Correct the date and time, then try again.
 web-private = This web feed is on a private network. To follow it anyway, use `ourspace follow --private`.
@@ -913,3 +910,99 @@ pack-publish = Publish starter pack
 pack-size = Accounts in this starter pack: { $n }
 pack-follow = Follow all ({ $n })
 pack-followed = There is no one left to follow.
+
+door-misdirected-text = The app is not available under this name. On your computer, run “ourspace open”. On a phone, use the address shown in Settings > Phone.
+sign-in = Sign in
+sign-in-already = I'm already signed in
+sign-in-local = You can sign in without a password: open OurSpace from your applications menu, or run “ourspace open”.
+sign-in-remote = You can sign in without a password: on your computer, go to Settings > Phone and scan the pairing code.
+sign-in-weak = This password is incorrect, or too easy to guess for signing in from another device. You can use a pairing code instead.
+backup-local = Download the backup on the computer that runs OurSpace.
+pair-title = Pair this browser
+pair-text = This browser will have full access to your account until you sign it out in Settings > Phone. Pair only a device of your own.
+pair-confirm = Pair
+pair-invalid = This pairing code has expired or was already used. Create a new one on your computer.
+
+preferences = Preferences
+appearance = Appearance
+moderation = Moderation
+account = Account
+system = System
+phone = Phone
+phone-title = Use OurSpace on your phone
+phone-text = Your phone's browser connects to this computer, which must be on and running OurSpace.
+phone-loopback = This computer
+phone-lan = Local network
+phone-lan-text = On the same Wi-Fi. Others on that network can see the password form, so use a strong password.
+phone-tor = Anywhere, through Tor
+phone-tor-text = Needs Tor Browser on your phone. The address is private and never published.
+phone-pair = Show pairing code
+phone-scan = Pairing code
+phone-code-text = Scan it with your phone's camera. It works once, for 10 minutes, and gives full access to your account.
+phone-certificate = Your phone will warn that the connection is not private, because this computer made its own certificate. Continue if the certificate has this SHA-256 fingerprint:
+phone-no-network = This computer is not on a local network. Connect it to the same Wi-Fi as your phone.
+logins = Signed-in browsers
+logins-text = Browsers that signed in with a pairing code or your password appear here. Those that used the sign-in link on this computer do not.
+login-this = This browser
+login-moved = This computer's address has changed. Pair this browser again.
+login-revoke = Sign out
+token-admin = Can manage sign-ins, the password and startup (full access)
+
+startup = Startup
+startup-text = Posts are sent and received only while OurSpace is running.
+startup-on = Start at login
+startup-later = Not now
+startup-no-manager = No service manager was found. To start at login, add “ourspace open --no-browser” to your desktop's startup programs.
+quit = Quit OurSpace
+quit-text = After quitting, you can start OurSpace again only on the computer.
+quit-done = OurSpace has stopped
+quit-done-text = To start it again, open OurSpace from your applications menu, or run “ourspace open”.
+
+password-advice = At least 8 characters. Several unrelated words work well.
+password-too-weak = Too easy to guess. Use at least 8 characters, and no common password.
+password-weak = Weak password. Add a few more words.
+password-fair = Fair password.
+password-strong = Strong password.
+password-current = Current password
+password-new = New password
+password-change = Change password
+password-change-text = Existing backups keep the old password. Other browsers that signed in with it are signed out.
+password-changed = Password changed.
+password-limited = { $n ->
+    [one] Too many incorrect passwords. Try again in 1 minute.
+   *[other] Too many incorrect passwords. Try again in { $n } minutes.
+}
+list-written-both = I've written down both phrases
+check-title = Check your phrases
+check-text = Enter these words from what you wrote down.
+check-word = Word { $n }
+check-wrong = The marked words don't match. Compare your notes with the phrases.
+check-back = Show phrases again
+
+file-pick = Choose or drop a file
+write-preview = Preview
+write-markdown = Posts use Markdown: **bold**, *italic*, `code`. Type \* for a plain asterisk.
+block-account = Block account
+follow-back = Follow back
+reason-like-many = { $n ->
+    [one] and 1 other liked your post
+   *[other] and { $n } others liked your post
+}
+reason-repost-many = { $n ->
+    [one] and 1 other reposted your post
+   *[other] and { $n } others reposted your post
+}
+reason-follow-many = { $n ->
+    [one] and 1 other followed you
+   *[other] and { $n } others followed you
+}
+alerts-empty-text = Replies, likes and new followers appear here. Invite a friend to get started.
+bookmarks-how = To add one, open a post's menu and select Bookmark.
+search-scope = Search covers your posts and the accounts you follow.
+profile-banner = Banner image
+following-count = { $n } following
+followers-count = { $n ->
+    [one] 1 known follower
+   *[other] { $n } known followers
+}
+reader-reply = Replying to another post

@@ -42,7 +42,6 @@ write-choose = Imagen, audio o vídeo
 write-alt = Texto alternativo
 write-alt-ask = Añade un texto alternativo o pulsa Publicar de nuevo para omitirlo.
 write-leave = Quitar
-write-more = Más opciones
 write-warning = Advertencia de contenido
 write-add = Añadir multimedia
 write-progress = Subiendo
@@ -172,11 +171,9 @@ trouble-absent = Página no encontrada. Puede que la publicación se haya elimin
 trouble-failed = Se ha producido un error interno. Consulta los detalles en el registro de OurSpace.
 
 door-misdirected = Nombre de host incorrecto
-door-misdirected-text = La aplicación solo está disponible en localhost o 127.0.0.1. Abre el enlace que OurSpace mostró al iniciarse.
 door-foreign = Solicitud bloqueada
 door-foreign-text = Otro sitio web ha intentado hacer cambios en tu cuenta. No se ha cambiado nada.
 door-locked = Debes iniciar sesión
-door-locked-text = Para iniciar sesión, abre el enlace que OurSpace mostró al iniciarse. La sesión seguirá abierta en este navegador.
 
 start-title = Te damos la bienvenida a OurSpace
 start-text = Tus publicaciones se guardan en tu ordenador y tus seguidores las replican. Sin servidor ni empresa: solo tú tienes la clave de tu cuenta.
@@ -202,7 +199,7 @@ return-busy = Restaurando…
 return-device = Vincular este dispositivo
 return-device-text = Autoriza este dispositivo desde otro que ya uses. No necesitas la frase de recuperación, y cada dispositivo tiene su propia clave.
 return-device-code = Mostrar código de vinculación
-join-code = En tu otro dispositivo, ve a Ajustes > Dispositivos e introduce este código de vinculación.
+join-code = En tu otro dispositivo, ve a Ajustes > Cuenta > Dispositivos e introduce este código de vinculación.
 join-words = Comprueba que muestra las mismas palabras de verificación:
 join-answer = Código de confirmación de tu otro dispositivo
 finish-title = Termina de crear tu cuenta
@@ -385,7 +382,7 @@ file-large = Este archivo es demasiado grande. Reduce su tamaño e inténtalo de
 password-wrong = Contraseña incorrecta. Inténtalo de nuevo.
 device-code-wrong = Este código de vinculación no es válido o está incompleto. Cópialo o escanéalo de nuevo.
 device-many = Has alcanzado el límite de dispositivos. Revoca uno primero.
-device-over = Este dispositivo no puede publicar porque su autorización ha caducado. Renuévala en Ajustes > Dispositivos.
+device-over = Este dispositivo no puede publicar porque su autorización ha caducado. Renuévala en Ajustes > Cuenta > Dispositivos.
 device-taken-back = Este dispositivo no puede publicar porque su autorización se ha revocado desde otro dispositivo.
 clock-wrong = El reloj de este ordenador no está en hora. Corrige la fecha y la hora e inténtalo de nuevo.
 web-private = Este feed web está en una red privada. Para seguirlo de todos modos, usa `ourspace follow --private`.
@@ -912,3 +909,99 @@ pack-publish = Publicar paquete de inicio
 pack-size = Cuentas en este paquete de inicio: { $n }
 pack-follow = Seguir a todos ({ $n })
 pack-followed = No queda nadie por seguir.
+
+door-misdirected-text = La aplicación no está disponible con este nombre. En tu ordenador, ejecuta «ourspace open». En un móvil, usa la dirección que aparece en Ajustes > Móvil.
+sign-in = Iniciar sesión
+sign-in-already = Ya he iniciado sesión
+sign-in-local = Puedes iniciar sesión sin contraseña: abre OurSpace desde el menú de aplicaciones o ejecuta «ourspace open».
+sign-in-remote = Puedes iniciar sesión sin contraseña: en tu ordenador, ve a Ajustes > Móvil y escanea el código de vinculación.
+sign-in-weak = Esta contraseña es incorrecta o demasiado fácil de adivinar para iniciar sesión desde otro dispositivo. Puedes usar un código de vinculación.
+backup-local = Descarga la copia de seguridad en el equipo que ejecuta OurSpace.
+pair-title = Vincular este navegador
+pair-text = Este navegador tendrá acceso total a tu cuenta hasta que cierres su sesión en Ajustes > Móvil. Vincula solo tus propios dispositivos.
+pair-confirm = Vincular
+pair-invalid = Este código de vinculación ha caducado o ya se ha usado. Crea uno nuevo en tu ordenador.
+
+preferences = Preferencias
+appearance = Apariencia
+moderation = Moderación
+account = Cuenta
+system = Sistema
+phone = Móvil
+phone-title = Usa OurSpace en tu móvil
+phone-text = El navegador de tu móvil se conecta a este ordenador, que debe estar encendido y con OurSpace en marcha.
+phone-loopback = Este ordenador
+phone-lan = Red local
+phone-lan-text = En la misma red wifi. Otras personas de esa red pueden ver el formulario de contraseña, así que usa una contraseña segura.
+phone-tor = Desde cualquier lugar, con Tor
+phone-tor-text = Necesitas el Navegador Tor en tu móvil. La dirección es privada y nunca se publica.
+phone-pair = Mostrar código de vinculación
+phone-scan = Código de vinculación
+phone-code-text = Escanéalo con la cámara de tu móvil. Es de un solo uso, caduca a los 10 minutos y da acceso total a tu cuenta.
+phone-certificate = Tu móvil avisará de que la conexión no es privada, porque este ordenador ha creado su propio certificado. Continúa si el certificado tiene esta huella digital SHA-256:
+phone-no-network = Este ordenador no está en una red local. Conéctalo a la misma red wifi que tu móvil.
+logins = Navegadores con sesión iniciada
+logins-text = Aquí aparecen los navegadores que han iniciado sesión con un código de vinculación o tu contraseña. No aparecen los que han usado el enlace de inicio de sesión en este ordenador.
+login-this = Este navegador
+login-moved = La dirección de este ordenador ha cambiado. Vuelve a vincular este navegador.
+login-revoke = Cerrar sesión
+token-admin = Puede gestionar las sesiones, la contraseña y el inicio automático (acceso total)
+
+startup = Inicio automático
+startup-text = Las publicaciones solo se envían y se reciben mientras OurSpace está en marcha.
+startup-on = Abrir al iniciar sesión
+startup-later = Ahora no
+startup-no-manager = No se ha encontrado ningún gestor de servicios. Para abrir OurSpace al iniciar sesión, añade «ourspace open --no-browser» a los programas de inicio de tu escritorio.
+quit = Salir de OurSpace
+quit-text = Si sales, solo podrás volver a iniciar OurSpace desde el ordenador.
+quit-done = OurSpace se ha detenido
+quit-done-text = Para volver a iniciarlo, abre OurSpace desde el menú de aplicaciones o ejecuta «ourspace open».
+
+password-advice = Al menos 8 caracteres. Una buena opción es usar varias palabras sin relación entre sí.
+password-too-weak = Demasiado fácil de adivinar. Usa al menos 8 caracteres y evita las contraseñas comunes.
+password-weak = Contraseña débil. Añade algunas palabras más.
+password-fair = Contraseña aceptable.
+password-strong = Contraseña segura.
+password-current = Contraseña actual
+password-new = Nueva contraseña
+password-change = Cambiar contraseña
+password-change-text = Las copias de seguridad existentes conservan la contraseña anterior. Se cerrará la sesión en los demás navegadores que accedieron con ella.
+password-changed = Contraseña cambiada.
+password-limited = { $n ->
+    [one] Demasiadas contraseñas incorrectas. Inténtalo de nuevo en 1 minuto.
+   *[other] Demasiadas contraseñas incorrectas. Inténtalo de nuevo en { $n } minutos.
+}
+list-written-both = Ya he anotado las dos frases
+check-title = Comprueba tus frases
+check-text = Introduce estas palabras de las frases que has anotado.
+check-word = Palabra { $n }
+check-wrong = Las palabras marcadas no coinciden. Compara tus notas con las frases.
+check-back = Volver a ver las frases
+
+file-pick = Elige o suelta un archivo
+write-preview = Vista previa
+write-markdown = Las publicaciones usan Markdown: **negrita**, *cursiva*, `código`. Escribe \* para poner un asterisco normal.
+block-account = Bloquear cuenta
+follow-back = Seguir también
+reason-like-many = { $n ->
+    [one] y 1 persona más han dado «me gusta» a tu publicación
+   *[other] y { $n } personas más han dado «me gusta» a tu publicación
+}
+reason-repost-many = { $n ->
+    [one] y 1 persona más han republicado tu publicación
+   *[other] y { $n } personas más han republicado tu publicación
+}
+reason-follow-many = { $n ->
+    [one] y 1 persona más han empezado a seguirte
+   *[other] y { $n } personas más han empezado a seguirte
+}
+alerts-empty-text = Aquí aparecen las respuestas, los «me gusta» y los nuevos seguidores. Invita a un amigo para empezar.
+bookmarks-how = Para añadir uno, abre el menú de una publicación y selecciona «Añadir a marcadores».
+search-scope = La búsqueda incluye tus publicaciones y las cuentas que sigues.
+profile-banner = Imagen de cabecera
+following-count = { $n } siguiendo
+followers-count = { $n ->
+    [one] 1 seguidor conocido
+   *[other] { $n } seguidores conocidos
+}
+reader-reply = En respuesta a otra publicación

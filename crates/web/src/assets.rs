@@ -19,11 +19,18 @@ const JS: &str = "text/javascript; charset=utf-8";
 const SVG: &str = "image/svg+xml";
 
 /// Each by its name, with its type.
-static FILES: [(&str, &str, &[u8]); 18] = [
+static FILES: [(&str, &str, &[u8]); 21] = [
     ("app.css", CSS, include_bytes!("../assets/app.css")),
     ("app.js", JS, include_bytes!("../assets/app.js")),
     ("live.js", JS, include_bytes!("../assets/live.js")),
     ("write.js", JS, include_bytes!("../assets/write.js")),
+    (
+        "conversation.js",
+        JS,
+        include_bytes!("../assets/conversation.js"),
+    ),
+    ("markdown.js", JS, include_bytes!("../assets/markdown.js")),
+    ("password.js", JS, include_bytes!("../assets/password.js")),
     ("photo.js", JS, include_bytes!("../assets/photo.js")),
     ("edit.js", JS, include_bytes!("../assets/edit.js")),
     ("scan.js", JS, include_bytes!("../assets/scan.js")),

@@ -55,6 +55,11 @@ impl AppRouter {
         })
     }
 
+    /// The same app, for a listener with other host names.
+    pub fn router_at(&self, hosts: Hosts) -> Router {
+        self.router().layer(axum::Extension(hosts))
+    }
+
     /// Shows the first pages, on which a person makes the account of the home at `home`. Something
     /// comes when it is made: then [`serve_app`](Self::serve_app) is to be called.
     pub fn begin(&self, home: PathBuf, clock: fn() -> Millis) -> mpsc::Receiver<()> {
@@ -66,12 +71,23 @@ impl AppRouter {
 
     /// Shows the app.
     pub fn serve_app(&self, site: Arc<Site>, node: Node) {
-        let auth = self.auth.clone();
+        let (mut auth, node) = (self.auth.clone(), Arc::new(node));
+        auth.node = Some(Arc::clone(&node));
+        let is_first_run = self.shown.read().is_ok_and(|setup| setup.is_some());
+        let service = node
+            .daemon()
+            .autostart()
+            .filter(|_| is_first_run)
+            .map(|service| service.status(true));
+        let offers_autostart = service
+            .is_some_and(|one| one.manager.is_some() && !one.installed)
+            .into();
         let import_export = ImportExport::default();
         let app = Arc::new(AppState {
             node,
             site,
             auth,
+            offers_autostart,
             import_export,
             contact_search: Mutex::default(),
         });

@@ -104,7 +104,8 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         ],
         &["ourspace-chain"],
     ),
-    (&["tokio-rustls", "webpki-roots"], &["ourspace-http"]),
+    (&["webpki-roots"], &["ourspace-http"]),
+    (&["tokio-rustls"], &["ourspace-http", "ourspace"]),
     (&["mainline"], &["ourspace-torrent", "ourspace-testkit"]),
     (
         &[

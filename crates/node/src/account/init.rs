@@ -187,6 +187,16 @@ pub fn finish(
     establish(home, &prepared.identity, Origin::Here, now)
 }
 
+/// Creates an account for the demo. Its account key is not stored, which saves the time of
+/// encrypting it, so the account cannot be renewed or spend money.
+///
+/// # Errors
+/// [`InitError`].
+pub fn disposable(home: &Home, wallet: &SecretKey, now: Millis) -> Result<Made, InitError> {
+    let prepared = prepare(home, wallet, None, now)?;
+    establish(home, &prepared.identity, Origin::Elsewhere, now)
+}
+
 /// Goes on where an earlier try was interrupted after the account key was kept.
 ///
 /// # Errors

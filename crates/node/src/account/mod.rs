@@ -24,8 +24,8 @@ use ourspace_wallet::{SecretKey, encryption_key};
 pub use error::InitError;
 pub(crate) use init::device_key;
 pub use init::{
-    Leftover, Made, Prepared, begin, draft_elsewhere, finish, finish_elsewhere, leftover, prepare,
-    resume, set_aside, wait_elsewhere, wait_no_more,
+    Leftover, Made, Prepared, begin, disposable, draft_elsewhere, finish, finish_elsewhere,
+    leftover, prepare, resume, set_aside, wait_elsewhere, wait_no_more,
 };
 pub(crate) use origin::put_origin;
 pub use origin::{Origin, origin, way_to_renew};

@@ -7,6 +7,8 @@ use ourspace_protocol::{
 };
 
 use crate::{
+    access::Listeners,
+    autostart::Autostart,
     connectivity::Connectivity,
     contacts::{ContactError, Identifier, SearchState, Sighting},
     discovery::Discovery,
@@ -84,6 +86,9 @@ pub trait Daemon: Send + Sync + 'static {
         Box::pin(async { Err("the data directory is read-only".to_owned()) })
     }
 
+    /// Asks a demo account to reply to a post.
+    fn request_demo_reply(&self, _account: Account, _post: ItemId) {}
+
     /// Stops the demo accounts' nodes.
     fn stop_demo(&self) {}
 
@@ -91,6 +96,20 @@ pub trait Daemon: Send + Sync + 'static {
     fn set_public_server(&self, _on: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
         Box::pin(async { Ok(None) })
     }
+
+    /// Starts and stops the listeners for phones as the switches say, and describes them. `None`
+    /// if the node does not run. This method blocks briefly.
+    fn phone_listeners(&self) -> Option<Listeners> {
+        None
+    }
+
+    /// The service that would start this node at login, with the options that it runs with.
+    fn autostart(&self) -> Option<&Autostart> {
+        None
+    }
+
+    /// Shuts the node down.
+    fn stop(&self) {}
 
     /// Starts or stops Tor.
     fn set_tor(&self, _on: bool) {}

@@ -3,14 +3,25 @@
 use ourspace_protocol::{
     account::Account,
     feed::{
-        model::{ItemId, Kind, Target},
+        model::{ItemId, ItemKey, Kind, Target},
         pages::List,
         state::{FeedState as _, Span},
     },
+    time::Millis,
 };
+use ourspace_store::PrivateNotice;
+use tokio::time::sleep;
 
 use super::{daemon::Wake, node::Node, settings::DEMO_ACCOUNTS};
-use crate::follows::{self, AccountOptions, FollowError};
+use crate::{
+    follows::{self, AccountOptions, FollowError},
+    read::ReadError,
+};
+
+/// How often the demo looks for the first post and its reply.
+const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(500);
+/// How often it looks for the reply before it gives up.
+const REPLY_POLLS: usize = 60;
 
 impl Node {
     /// Follows the accounts that [`Daemon::start_demo`](super::Daemon::start_demo) returned,
@@ -29,10 +40,93 @@ impl Node {
         };
         for account in accounts {
             follows::follow(self.home(), self.now(), account, quiet)?;
+            self.daemon().wake(Wake::Changed);
             self.daemon().find(account, Vec::new());
         }
-        self.daemon().wake(Wake::Changed);
         Ok(())
+    }
+
+    /// Has a demo account reply to the user's next public post, and notifies of the reply. Returns
+    /// then, or when the demo is removed.
+    ///
+    /// # Errors
+    /// [`ReadError`].
+    pub async fn answer_first_post(&self) -> Result<(), ReadError> {
+        let (accounts, since) = (DEMO_ACCOUNTS.get(self.home())?, self.now());
+        let Some(&account) = accounts.first() else {
+            return Ok(());
+        };
+        let post = loop {
+            sleep(POLL_INTERVAL).await;
+            if DEMO_ACCOUNTS.get(self.home())? != accounts {
+                return Ok(());
+            }
+            if let Some(post) = self.public_post_since(since)? {
+                break post;
+            }
+        };
+        self.daemon().request_demo_reply(self.account(), post);
+        for _ in 0..REPLY_POLLS {
+            sleep(POLL_INTERVAL).await;
+            if self.notify_of_demo_reply(post, account)? {
+                break;
+            }
+            // Nothing is pushed to a quiet follower.
+            self.daemon().find(account, Vec::new());
+        }
+        Ok(())
+    }
+
+    fn public_post_since(&self, since: Millis) -> Result<Option<ItemId>, ReadError> {
+        let span = Span {
+            after: Some(ItemKey {
+                date: since,
+                id: ItemId([0; 10]),
+            }),
+            until: None,
+        };
+        let items = self
+            .home()
+            .store()
+            .read()?
+            .feed(self.account())?
+            .items(List::Posts, span)?;
+        Ok(items
+            .iter()
+            .find(|item| item.kind != Kind::Repost)
+            .map(|item| item.id))
+    }
+
+    /// The notification is private, because the user's followers mirror the mailbox.
+    fn notify_of_demo_reply(&self, post: ItemId, account: Account) -> Result<bool, ReadError> {
+        let (own, now) = (self.account(), self.now());
+        let items = self.home().store().read()?.feed(account)?.items(
+            List::Posts,
+            Span {
+                after: None,
+                until: None,
+            },
+        )?;
+        let target = Target::Item(own, post);
+        let Some(reply) = items.iter().find(|item| {
+            item.about
+                .as_ref()
+                .is_some_and(|about| about.target == target)
+        }) else {
+            return Ok(false);
+        };
+        let notice = PrivateNotice {
+            key: (account, reply.id),
+            reason: "reply".to_owned(),
+            about: Some(post),
+            date: now,
+            came: now,
+        };
+        self.home()
+            .store()
+            .write(|writer| writer.private().put_notice(own, &notice))?;
+        self.refresh_clients();
+        Ok(true)
     }
 
     /// Unfollows the demo accounts, and deletes the user's replies and reactions to them.

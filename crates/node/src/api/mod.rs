@@ -6,11 +6,13 @@
 //!
 //! Methods block on the store, and those for payments and names also on the network, so async callers use `spawn_blocking`.
 
+mod access;
 mod background;
 mod composer;
 mod contacts;
 mod daemon;
 mod demo;
+mod display_names;
 mod export;
 mod follows;
 mod friends;
@@ -40,6 +42,7 @@ mod views;
 
 pub use composer::Composer;
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
+pub use display_names::{Among, DisplayNameError};
 pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
 pub use import::Imported;

@@ -9,6 +9,7 @@ use super::{
     snapshot::Snapshot,
 };
 use crate::{
+    access::rate_limit::RateLimit,
     connectivity::Invite,
     home::{Home, HomeError},
     moderation::block_lists,
@@ -23,6 +24,7 @@ pub struct Node {
     daemon: Arc<dyn Daemon>,
     account: Account,
     block_lists: block_lists::Cache,
+    pub(super) password_attempts: RateLimit,
 }
 
 impl fmt::Debug for Node {
@@ -49,6 +51,7 @@ impl Node {
             daemon,
             account,
             block_lists: block_lists::Cache::default(),
+            password_attempts: RateLimit::default(),
         }
     }
 

@@ -12,7 +12,10 @@ use ourspace_protocol::{
 use ourspace_store::{Cursor, PrivateNotice};
 use serde::Serialize;
 
-use super::{PostView, Snapshot, settings::HIDDEN_NOTIFICATIONS};
+use super::{
+    PostView, Snapshot,
+    settings::{DEMO_ACCOUNTS, HIDDEN_NOTIFICATIONS},
+};
 use crate::{
     contacts::{NOTICE_ID, NOTICE_REASON},
     notices::{self, NotificationView},
@@ -136,7 +139,9 @@ impl Snapshot<'_> {
             if shown.len() >= limit {
                 break;
             }
-            let exists = has_no_item(notice.key.1) || self.private_item(notice.key)?.is_some();
+            let exists = has_no_item(notice.key.1)
+                || self.private_item(notice.key)?.is_some()
+                || self.is_demo_item(notice.key)?;
             if exists
                 && !self.reader.denies_account(notice.key.0)?
                 && notifies(&notice.reason, notice.key)?
@@ -145,6 +150,10 @@ impl Snapshot<'_> {
             }
         }
         Ok(shown)
+    }
+
+    fn is_demo_item(&self, (account, id): PostId) -> Result<bool, ReadError> {
+        Ok(self.setting(&DEMO_ACCOUNTS)?.contains(&account) && self.item(account, id)?.is_some())
     }
 
     fn private_notification(&self, notice: &PrivateNotice) -> Result<Notification, ReadError> {

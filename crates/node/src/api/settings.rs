@@ -29,7 +29,7 @@ pub const RESTORED: Setting<bool> = Setting("web.returned", PhantomData);
 /// Whether the user has read that Tox contacts learn each other's IP address.
 pub const TOX_EXPLAINED: Setting<bool> = Setting("messages.explained", PhantomData);
 /// The demo accounts that are followed.
-pub const DEMO_ACCOUNTS: Setting<Vec<Account>> = Setting("web.neighbours", PhantomData);
+pub const DEMO_ACCOUNTS: Setting<Vec<Account>> = Setting(crate::mailbox::DEMO_SETTING, PhantomData);
 
 /// The secret from which the web app derives its sign-in link and cookie.
 const APP_KEY: &str = "web.key";

@@ -27,6 +27,8 @@ pub struct Scopes {
     pub messages: bool,
     /// The address book and contact discovery.
     pub address_book: bool,
+    /// Browser logins, the password and the node's service. Pairing a browser gives full access.
+    pub admin: bool,
 }
 
 /// A stored API token.
@@ -45,6 +47,9 @@ pub struct Token {
     /// Whether it also covers the address book and contact discovery.
     #[serde(default)]
     pub address_book: bool,
+    /// Whether it also covers browser logins, the password and the node's service.
+    #[serde(default)]
+    pub admin: bool,
     /// When it was created; this also identifies it.
     pub made: Millis,
     hash: [u8; 32],
@@ -85,6 +90,7 @@ impl Node {
             friends: scopes.friends,
             messages: scopes.messages,
             address_book: scopes.address_book,
+            admin: scopes.admin,
             made: self.now(),
             hash: sha256(secret.as_bytes()),
         };

@@ -161,6 +161,21 @@ fn already(feed: &impl FeedState, item: &Item) -> Result<Option<ItemId>, StateEr
     }
 }
 
+/// The item that a text would be published as, without an ID.
+///
+/// # Errors
+/// [`PublishError`] if the text would be refused.
+pub fn preview(text: String, now: Millis) -> Result<Item, PublishError> {
+    new_item(
+        now,
+        Draft {
+            text,
+            ..Draft::default()
+        },
+        None,
+    )
+}
+
 /// Everything of the item but its id.
 pub(crate) fn new_item(
     now: Millis,

@@ -115,6 +115,8 @@ pub(crate) fn note(
     let mut targets = notice.targets();
     targets.extend(before.iter().map(|(who, _)| who));
     targets.remove(&sender);
+    let demo: Vec<Account> = writer.setting(super::DEMO_SETTING)?.unwrap_or_default();
+    targets.retain(|target| !demo.contains(target));
     for target in targets {
         let mut place = Place::open(writer, target)?;
         for matter in notice.matters(target) {
@@ -162,7 +164,12 @@ pub(crate) fn take(
         }
     };
     let (sender, target) = (notice.sender(), handed.target);
-    if sender == target || writer.denies_account(sender)? || is_revoked(writer, memory, &notice)? {
+    let demo: Vec<Account> = writer.setting(super::DEMO_SETTING)?.unwrap_or_default();
+    if sender == target
+        || demo.contains(&sender)
+        || writer.denies_account(sender)?
+        || is_revoked(writer, memory, &notice)?
+    {
         return Ok(Taken::answered(Answer::Passed));
     }
     let standing = if sender == own {

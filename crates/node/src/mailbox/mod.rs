@@ -17,6 +17,9 @@ use ourspace_protocol::account::Account;
 
 use crate::{HomeError, home::Home};
 
+/// The setting with the demo accounts. Notices to and from them stay out of mailboxes, which peers mirror.
+pub(crate) const DEMO_SETTING: &str = "web.neighbours";
+
 /// The accounts whose mailboxes this node holds: those whose feeds it serves.
 pub(crate) fn kept(home: &Home) -> Result<BTreeSet<Account>, HomeError> {
     let (reader, own) = (home.store().read()?, home.account()?);

@@ -9,14 +9,8 @@ use std::{
 };
 
 use clap::Args;
-use ourspace_node::{
-    Home, HomeError, account,
-    api::{Node, Who},
-};
-use ourspace_protocol::{
-    account::Account,
-    time::{Millis, rfc3339},
-};
+use ourspace_node::{Home, HomeError, account, api::Node};
+use ourspace_protocol::time::{Millis, rfc3339};
 
 use crate::{
     cli::output::Output,
@@ -118,19 +112,6 @@ impl Context {
         )?)
     }
 
-    /// The account that an argument names.
-    pub(crate) fn account_of(&self, who: &Who) -> Result<Account, Failure> {
-        match who {
-            Who::Account(account) => Ok(*account),
-            Who::Name(_) => Ok(self.read_only_node()?.account_of(who)?),
-        }
-    }
-
-    /// The same for an optional argument.
-    pub(crate) fn optional_account(&self, who: Option<&Who>) -> Result<Option<Account>, Failure> {
-        who.map(|who| self.account_of(who)).transpose()
-    }
-
     /// Tells a running daemon what the API has changed. Drop the [`Node`] first.
     pub(crate) fn notify_daemon(&self) -> Result<(), Failure> {
         self.daemon.flush()
@@ -181,7 +162,7 @@ fn plausible(now: Millis) -> Result<Millis, Failure> {
 }
 
 /// The platform's folder for an application's data.
-fn default_home() -> Result<PathBuf, Failure> {
+pub(crate) fn default_home() -> Result<PathBuf, Failure> {
     let folder = |name: &str| {
         env::var_os(name)
             .map(PathBuf::from)

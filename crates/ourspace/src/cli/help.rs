@@ -5,12 +5,18 @@ use std::ffi::OsString;
 use clap::{Command, builder::StyledStr};
 
 /// Each heading with its commands.
-const GROUPS: [(&str, &[&str]); 10] = [
+const GROUPS: [(&str, &[&str]); 11] = [
     (
         "Getting started",
-        &["run", "init", "demo", "whoami", "invite"],
+        &["open", "init", "demo", "whoami", "invite"],
     ),
-    ("Posting", &["post", "edit", "delete", "profile"]),
+    ("Running", &["run", "stop", "service", "phone"]),
+    (
+        "Posting",
+        &[
+            "post", "reply", "like", "repost", "edit", "delete", "profile",
+        ],
+    ),
     (
         "Reading",
         &["timeline", "notifications", "thread", "show", "search"],
@@ -40,10 +46,10 @@ const GROUPS: [(&str, &[&str]); 10] = [
     (
         "Account and data",
         &[
-            "device", "backup", "restore", "recover", "import", "export", "verify",
+            "password", "device", "backup", "restore", "recover", "import", "export", "verify",
         ],
     ),
-    ("Other", &["completions", "help"]),
+    ("Other", &["completions", "man", "help"]),
 ];
 
 /// The program's help, unless the arguments ask for that of a command.

@@ -1,15 +1,18 @@
 //! The command line: parses arguments, calls the node's API, and prints the result.
 
+pub(crate) mod browser;
 pub(crate) mod commands;
 pub(crate) mod context;
 pub(crate) mod format;
 pub(crate) mod git_remote;
 pub(crate) mod help;
+pub(crate) mod launch;
 pub(crate) mod media_args;
 pub(crate) mod output;
 pub(crate) mod output_file;
 pub(crate) mod parse;
 pub(crate) mod password;
+pub(crate) mod person;
 pub(crate) mod post_text;
 pub(crate) mod prompt;
 pub(crate) mod qr;

@@ -1,12 +1,13 @@
 //! Parsers for option values. Invalid input exits with code 2.
 
+use crate::cli::person::Person;
 use std::{
     fmt::Display,
     net::{Ipv4Addr, Ipv6Addr},
 };
 
 use jiff::{Timestamp, civil, tz::TimeZone};
-use ourspace_node::api::{TargetError, Who};
+use ourspace_node::api::TargetError;
 use ourspace_protocol::{
     account::Account,
     feed::{check::forms, clean},
@@ -101,7 +102,7 @@ pub(crate) fn account(text: &str) -> Result<Account, String> {
 }
 
 /// An account, by address or by name.
-pub(crate) fn who(text: &str) -> Result<Who, String> {
+pub(crate) fn who(text: &str) -> Result<Person, String> {
     text.parse().map_err(|error: TargetError| error.to_string())
 }
 

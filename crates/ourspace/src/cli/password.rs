@@ -8,6 +8,7 @@ use std::{
 };
 
 use clap::Args;
+use ourspace_wallet::strength::Strength;
 use zeroize::Zeroizing;
 
 use crate::{
@@ -61,16 +62,7 @@ impl PasswordArgs {
         if !context.can_ask() {
             return Err(missing());
         }
-        loop {
-            let first = ask(question)?;
-            if first.is_empty() {
-                context.output.say("The password cannot be empty.");
-            } else if *ask("Confirm password: ")? == *first {
-                return Ok(first);
-            } else {
-                context.output.say("Passwords don't match. Try again.");
-            }
-        }
+        ask_twice(context, question)
     }
 
     fn given(&self) -> Result<Option<Zeroizing<String>>, Failure> {
@@ -83,6 +75,27 @@ impl PasswordArgs {
             Err(std::env::VarError::NotUnicode(_)) => {
                 Err(Failure::usage(format!("{VARIABLE} is not valid UTF-8")))
             }
+        }
+    }
+}
+
+/// Prompts for a new password until it is typed the same twice, and warns of a weak one.
+pub(crate) fn ask_twice(context: &Context, question: &str) -> Result<Zeroizing<String>, Failure> {
+    loop {
+        let first = ask(question)?;
+        if first.is_empty() {
+            context.output.say("The password cannot be empty.");
+            continue;
+        }
+        if Strength::of(&first) <= Strength::Weak {
+            context
+                .output
+                .say("This password is easy to guess. Press Enter to choose another.");
+        }
+        match ask("Confirm password: ")? {
+            second if second == first => return Ok(first),
+            second if second.is_empty() => {}
+            _ => context.output.say("Passwords don't match. Try again."),
         }
     }
 }

@@ -4,11 +4,11 @@
 //! leaves no files behind.
 
 use std::{
-    io::{self, BufRead as _, BufReader},
+    io::{self, BufRead as _, BufReader, Write as _},
     process::{Child, Command, Stdio},
 };
 
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, feed::model::Target};
 use serde::Deserialize;
 
 /// Handle to the demo child process. Dropping it closes the child's standard input, which stops it.
@@ -19,6 +19,14 @@ pub(crate) struct DemoAccounts {
 }
 
 impl DemoAccounts {
+    /// Asks one of them to reply to a post.
+    pub(crate) fn request_reply(&mut self, post: &Target) {
+        let input = self.process.as_mut().and_then(|child| child.stdin.as_mut());
+        if let Some(Err(error)) = input.map(|input| writeln!(input, "{post}")) {
+            tracing::debug!(%error, "the demo has stopped");
+        }
+    }
+
     /// Who they are, if they are still there.
     pub(crate) fn who(&mut self) -> Option<Vec<Account>> {
         let runs = matches!(self.process.as_mut()?.try_wait(), Ok(None));

@@ -7,7 +7,9 @@ use std::{
 };
 
 use ourspace_node::{
+    access::Listeners,
     api::{Daemon, NetworkView, PeerView, Wake},
+    autostart::Autostart,
     connectivity::Connectivity,
     contacts::{ContactError, Identifier, SearchState, Sighting},
     discovery::Discovery,
@@ -19,7 +21,12 @@ use ourspace_node::{
     webfeeds::{Linked, card},
 };
 use ourspace_protocol::{
-    account::Account, dag::Cid, feed::model::ItemId, link::Address, onion::Onion, seams::BoxFuture,
+    account::Account,
+    dag::Cid,
+    feed::model::{ItemId, Target},
+    link::Address,
+    onion::Onion,
+    seams::BoxFuture,
     time::Millis,
 };
 use ourspace_store::NetworkStore;
@@ -45,6 +52,7 @@ pub(crate) struct InProcess {
     pub(crate) share: PublicServer,
     pub(crate) player: Player,
     pub(crate) services: Services,
+    pub(crate) autostart: Option<Autostart>,
     /// Example neighbours, while they are there.
     pub(crate) demo_accounts: Mutex<Option<DemoAccounts>>,
     /// They move in once, from however many pages they are asked to.
@@ -212,6 +220,12 @@ impl Daemon for InProcess {
         })
     }
 
+    fn request_demo_reply(&self, account: Account, post: ItemId) {
+        if let Some(demo) = self.demo_accounts().as_mut() {
+            demo.request_reply(&Target::Item(account, post));
+        }
+    }
+
     fn stop_demo(&self) {
         *self.demo_accounts() = None;
     }
@@ -222,6 +236,18 @@ impl Daemon for InProcess {
             return Box::pin(async { Err(why.to_owned()) });
         }
         Box::pin(self.share.set(on))
+    }
+
+    fn phone_listeners(&self) -> Option<Listeners> {
+        self.wait(self.control.phone.refresh())
+    }
+
+    fn autostart(&self) -> Option<&Autostart> {
+        self.autostart.as_ref()
+    }
+
+    fn stop(&self) {
+        self.control.stop.cancel();
     }
 
     fn set_tor(&self, on: bool) {

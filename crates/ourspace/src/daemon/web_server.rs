@@ -10,6 +10,7 @@ use crate::daemon::messages::{self, ToxOptions};
 use ourspace_node::{
     Home,
     api::{Daemon, Node},
+    autostart::Autostart,
     messages::Messenger,
     mirror::Served,
     network::Player,
@@ -24,6 +25,7 @@ use crate::{
         control,
         control::Control,
         in_process::{InProcess, Offline},
+        phone::PhoneServer,
         port::Port,
         public_server::PublicServer,
         services::services,
@@ -41,6 +43,8 @@ pub(crate) struct WebServer {
     address: SocketAddr,
     stop: CancellationToken,
     tasks: Vec<JoinHandle<()>>,
+    /// The service that the app offers to install.
+    pub(crate) autostart: Option<Autostart>,
 }
 
 impl WebServer {
@@ -65,6 +69,7 @@ impl WebServer {
             address,
             stop,
             tasks: vec![tokio::spawn(serving)],
+            autostart: None,
         })
     }
 
@@ -131,7 +136,17 @@ impl WebServer {
         site: &Arc<Site>,
         messenger: &Arc<Messenger>,
     ) -> Result<InProcess, Failure> {
+        let egress = &node.uplink.tor.egress;
+        let phone = Arc::new(PhoneServer::new(
+            Arc::clone(site.home()),
+            self.router.clone(),
+            egress.clone(),
+            self.stop.clone(),
+        ));
+        self.tasks.push(tokio::spawn(Arc::clone(&phone).run()));
         let control = Control {
+            phone,
+            stop: self.stop.clone(),
             home: Arc::clone(site.home()),
             node: node.node.clone(),
             inputs: node.inputs.clone(),
@@ -149,9 +164,9 @@ impl WebServer {
             inputs: node.inputs.clone(),
         };
         self.tasks.push(tokio::spawn(tor.run(self.stop.clone())));
-        let egress = &node.uplink.tor.egress;
         let share = PublicServer::new(Arc::clone(site), egress.local, self.stop.clone());
         Ok(InProcess {
+            autostart: self.autostart.take(),
             share,
             player: Player::new(&node.parts),
             services: services(egress, Handle::current(), self.stop.clone())?,

@@ -4,6 +4,7 @@
 import { createRequire } from 'node:module'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { complaints, inspect, phraseAnswers } from './tests/peers/common.mjs'
 
 const job = JSON.parse(process.argv.at(-1))
 const require = createRequire(join(job.modules, 'x.js'))
@@ -11,7 +12,6 @@ const { chromium } = require('playwright-core')
 const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
 const FLAGS = ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
   '--disable-component-update', '--disable-sync']
-const complaints = []
 let pages = 0
 
 const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: FLAGS })
@@ -62,11 +62,20 @@ const inAllLooks = async (all) => {
 await page.goto(job.app)
 await inAllLooks({ welcome: '/new', connect: '/wallet', return: '/return', join: '/join' })
 await page.fill('[name=name]', 'Ada Lindqvist')
+await page.fill('[name=password]', 'password')
+await page.getByText('Too easy to guess').waitFor()
 await page.fill('[name=password]', 'correct horse')
+await page.fill('[name=again]', 'correct horse')
 await page.keyboard.press('Enter')
 await page.waitForSelector('.words li')
-await shot(page, 'words')
-await page.check('[type=checkbox]')
+await inspect(page, 'words')
+const answers = await phraseAnswers(page, () => page.click('form .button'))
+for (const [field, word] of answers) await page.fill(field, ` ${word.toUpperCase()}`)
+await page.fill(answers[3][0], 'misspelt')
+await page.click('form .button')
+await page.locator('[aria-invalid=true]').fill(answers[3][1])
+complaints.push(...complaints.splice(0).filter((one) => !one.endsWith('/made')))
+await inspect(page, 'check')
 await page.click('form .button')
 await page.waitForSelector('#composer')
 
@@ -132,7 +141,9 @@ if (!(await page.evaluate(() => document.activeElement.classList.contains('post'
 const own = await page.getAttribute('.rail .me', 'href')
 await inAllLooks({ timeline: '/', thread, people: '/people', invite: '/invite', profile: own, follows: `${own}?tab=follows`,
   alerts: '/alerts', bookmarks: '/bookmarks', 'catch-up': '/catch-up', search: '/search?q=rain', network: '/network',
-  settings: '/settings', devices: '/devices', moving: '/moving', api: '/api/v1', write: '/write' })
+  settings: '/settings', devices: '/devices', moving: '/moving', api: '/api/v1', write: '/write',
+  phone: '/settings/phone', friends: '/friends', messages: '/messages', pay: '/pay',
+  ...Object.fromEntries(['preferences', 'moderation', 'account', 'system'].map((tab) => [tab, `/settings?tab=${tab}`])) })
 
 // Without a script: reading, posting with a picture, liking.
 const plain = await browser.newContext({ storageState: await context.storageState(), javaScriptEnabled: false })

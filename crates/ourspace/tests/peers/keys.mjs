@@ -3,6 +3,7 @@
 import { createRequire } from 'node:module'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { phraseAnswers } from './tests/peers/common.mjs'
 
 const job = JSON.parse(process.argv.at(-1))
 const require = createRequire(join(job.modules, 'x.js'))
@@ -37,9 +38,10 @@ const type = async (what, text) => {
 const begun = Date.now()
 await type('[name=name]', 'Ada')
 await type('[name=password]', 'correct horse')
+await type('[name=again]', 'correct horse')
 await page.keyboard.press('Enter')
 await page.waitForSelector('.words li')
-await press('[type=checkbox]', 'Space')
+for (const [field, word] of await phraseAnswers(page, () => press('form .button'))) await type(field, word)
 await press('form .button')
 await page.waitForSelector('#composer')
 await press('form[action="/look"] button')
@@ -48,17 +50,16 @@ const seconds = (Date.now() - begun) / 1000
 
 await type('#text', 'Written by keys')
 await press('#composer .send .button:not(.add)')
-await page.locator('.post', { hasText: 'Written by keys' }).waitFor()
+await page.locator('.post', { hasText: 'Written by keys' }).first().waitFor()
 // The first post of the timeline: liked, and answered.
 await page.goto(new URL('/', job.app).href)
 await page.keyboard.press('j')
 await press('.post form[action="/do/like"] button')
 await page.locator('.post [aria-pressed=true]').first().waitFor()
 await press('.post footer > a')
-await page.waitForURL(/reply/)
-await page.waitForSelector('#text:focus')
-await type('#text', 'An answer by keys')
-await press('#composer .send .button:not(.add)')
+await page.waitForSelector('.post textarea:focus')
+await page.keyboard.type('An answer by keys')
+await press('.post .send .button')
 await page.locator('.post', { hasText: 'An answer by keys' }).first().waitFor()
 await press('[href="/people"]')
 await page.waitForURL(/people$/)

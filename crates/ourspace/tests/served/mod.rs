@@ -162,7 +162,7 @@ pub(crate) fn sound() -> Vec<u8> {
 /// A browser that was let into an app.
 pub(crate) struct Guest {
     pub(crate) host: String,
-    cookie: String,
+    pub(crate) cookie: String,
 }
 
 impl Guest {

@@ -170,7 +170,14 @@ pub(crate) fn peers() -> PathBuf {
 
 /// Runs a script in Node.js with a job, and gives what it says.
 pub(crate) fn browse(script: &str, job: &Value) -> Value {
-    let done = Command::new(peers().join("node22/bin/node"))
+    browse_on(None, script, job)
+}
+
+/// The same on a lab host.
+pub(crate) fn browse_on(host: Option<&Host>, script: &str, job: &Value) -> Value {
+    let node = peers().join("node22/bin/node");
+    let done = host
+        .map_or_else(|| Command::new(&node), |host| host.command(&node))
         .args(["--input-type=module", "--eval"])
         .args([script, "--", &job.to_string()])
         .output()

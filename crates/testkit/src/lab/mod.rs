@@ -105,6 +105,23 @@ impl Lab {
         })
     }
 
+    /// Adds two hosts on one LAN, 192.168.7.2 and 192.168.7.3. Each has a public address too.
+    ///
+    /// # Errors
+    /// If the machine refuses.
+    pub fn lan(&mut self) -> Result<[Host; 2]> {
+        let hosts = [self.host(Nat::Open)?, self.host(Nat::Open)?];
+        let link = "link add lan type veth peer name lan netns".split(' ');
+        hosts[0]
+            .own
+            .ip(&link.chain([hosts[1].own.name()]).collect::<Vec<_>>())?;
+        for (host, address) in hosts.iter().zip(["192.168.7.2/24", "192.168.7.3/24"]) {
+            host.own.ip(&["addr", "add", address, "dev", "lan"])?;
+            host.own.ip(&["link", "set", "lan", "up"])?;
+        }
+        Ok(hosts)
+    }
+
     /// Gives a namespace the device and address by which it is reached.
     fn connect(&self, space: &Space, address: Ipv4Addr) -> Result<()> {
         space.within(|| self.link.plug("wan", address))??;

@@ -1,6 +1,7 @@
 // Shows a feed, checked byte by byte, to anybody's browser.
 import { Altered, Missing, Site, named } from "./site.js";
 import { offerPayment } from "./pay.js";
+import { showProfile } from "./profile.js";
 import WORDS from "./words.js";
 
 const $ = (what) => document.querySelector(what);
@@ -87,13 +88,15 @@ function show(item) {
   const post = document.createElement("article");
   const when = document.createElement("time");
   when.dateTime = item.date_published;
-  when.textContent = new Date(item.date_published).toLocaleString(lang);
+  when.textContent = new Date(item.date_published).toLocaleString(lang, { dateStyle: "medium", timeStyle: "short" });
   const body = document.createElement("div");
   body.dir = "auto";
   if (item.language) body.lang = item.language;
   if (item.title) body.appendChild(document.createElement("h2")).textContent = item.title;
   copy(new DOMParser().parseFromString(item.content_html ?? "", "text/html").body, body);
-  post.append(when, body);
+  const context = item._ourspace?.kind === "reply" && body.querySelector("p");
+  if (context && context.textContent.startsWith("Reply to a post of")) Object.assign(context, { className: "context", textContent: say("reply") });
+  post.append(Object.assign(document.createElement("bdi"), { textContent: document.title }), when, body);
   return post;
 }
 
@@ -118,8 +121,9 @@ try {
     $("h1").before(face);
     load(face);
   }
+  showProfile(site, WORDS[lang]).catch(() => {});
   $("#state").className = "genuine";
-  $("#state").textContent = say("genuine", new Date(timestamp).toLocaleString(lang));
+  $("#state").textContent = say("genuine", new Date(timestamp).toLocaleString(lang, { dateStyle: "medium", timeStyle: "short" }));
   $("#posts").append(...shown.items.map(show));
   offerPayment(account, document.title, WORDS[lang]);
 } catch (error) {

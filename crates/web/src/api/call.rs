@@ -11,7 +11,7 @@ use axum::{
             rejection::WebSocketUpgradeRejection,
         },
     },
-    http::{HeaderMap, StatusCode, header::AUTHORIZATION},
+    http::{HeaderMap, StatusCode},
     response::Response,
 };
 use futures::{
@@ -28,12 +28,12 @@ use tokio::{
 };
 
 use super::{Access, answer::Problem, messages::needs_messages, tokens};
-use crate::state::AppState;
+use crate::{auth::Session, state::AppState};
 
 pub(super) const SOCKET: &str = "/call/socket";
 /// An upgraded connection leaves the server's limit, so sockets have their own.
 static SOCKETS: Semaphore = Semaphore::const_new(64);
-/// How often the token is checked for revocation.
+/// How often the token or login is checked for revocation.
 const TOKEN_INTERVAL: Duration = Duration::from_secs(5);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -45,6 +45,7 @@ const GONE: Close = (close_code::AWAY, "");
 pub(super) async fn socket(
     State(app): State<Arc<AppState>>,
     Extension(access): Extension<Access>,
+    Extension(session): Extension<Session>,
     headers: HeaderMap,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Response {
@@ -53,29 +54,22 @@ pub(super) async fn socket(
         let upgrade = upgrade.map_err(Problem::unreadable)?;
         let full = |_| Problem::new(StatusCode::TOO_MANY_REQUESTS, "too many open call sockets");
         let permit = SOCKETS.try_acquire().map_err(full)?;
-        let token = headers
-            .get(AUTHORIZATION)
-            .and_then(|value| value.to_str().ok())
-            .map(str::to_owned);
         let upgrade = upgrade
             .max_message_size(MAX_FRAME)
             .max_frame_size(MAX_FRAME);
         Ok(upgrade.on_upgrade(|socket| async move {
-            run(socket, &app, token).await;
+            run(socket, &app, || tokens::is_valid(&app, &headers, &session)).await;
             drop(permit);
         }))
     };
     accept().unwrap_or_else(Problem::response)
 }
 
-async fn run(socket: WebSocket, app: &Arc<AppState>, token: Option<String>) {
+async fn run(socket: WebSocket, app: &Arc<AppState>, is_valid: impl Fn() -> bool) {
     let ((mut output, input), (client, frames)) = (socket.split(), CallClient::new());
     let (report, errors) = mpsc::channel(4);
     let revoked = async {
-        while token
-            .as_ref()
-            .is_none_or(|token| tokens::is_known(app, token))
-        {
+        while is_valid() {
             sleep(TOKEN_INTERVAL).await;
         }
     };
@@ -85,7 +79,7 @@ async fn run(socket: WebSocket, app: &Arc<AppState>, token: Option<String>) {
             close = read(input, (app, messenger), &client, report) => close,
             _ = write(&mut output, messenger, (&client, frames), errors) => GONE,
             () = messenger.stopped() => GONE,
-            () = revoked => (close_code::POLICY, "the API token was revoked"),
+            () = revoked => (close_code::POLICY, "the API token or login was revoked"),
         },
         None => (close_code::NORMAL, "this node is read-only"),
     };

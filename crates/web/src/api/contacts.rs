@@ -132,7 +132,7 @@ fn node(asked: &Asked) -> Result<&Node, Problem> {
     asked
         .access
         .address_book
-        .then_some(&asked.app.node)
+        .then_some(&*asked.app.node)
         .ok_or_else(|| Problem::forbidden(why))
 }
 

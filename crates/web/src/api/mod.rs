@@ -4,6 +4,7 @@
 //! the access that each call requires are all derived from that table. Responses are the same
 //! documents that the CLI prints with `--json`, as defined in `spec/schemas`.
 
+mod admin;
 mod answer;
 mod call;
 mod contacts;
@@ -39,7 +40,11 @@ use axum::{
 };
 use ourspace_node::{api::Scopes as Access, messages::Messenger};
 
-use crate::{auth::safe, files, live, state::AppState};
+use crate::{
+    auth::{Session, safe},
+    files, live,
+    state::AppState,
+};
 use answer::{Answer, Problem};
 pub(crate) use tokens::make as make_token;
 
@@ -58,6 +63,7 @@ struct Asked {
     headers: HeaderMap,
     body: Bytes,
     access: Access,
+    session: Session,
 }
 
 /// Something that one can ask for.
@@ -127,6 +133,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(export::ROUTES)
         .chain(contacts::ROUTES)
         .chain(suggestions::ROUTES)
+        .chain(admin::ROUTES)
 }
 
 /// The API of a home.
@@ -143,6 +150,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         let filter = MethodFilter::try_from(method(route)).unwrap_or(MethodFilter::GET);
         let handler = move |State(app): State<Arc<AppState>>,
                             Extension(access): Extension<Access>,
+                            Extension(session): Extension<Session>,
                             path: RawPathParams,
                             Query(query): Query<BTreeMap<String, String>>,
                             headers: HeaderMap,
@@ -157,6 +165,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
                 headers,
                 body,
                 access,
+                session,
             };
             answer::answer(asked, route)
         };
@@ -192,15 +201,14 @@ async fn file(
 async fn events(
     State(app): State<Arc<AppState>>,
     Extension(access): Extension<Access>,
+    Extension(session): Extension<Session>,
     headers: HeaderMap,
 ) -> Response {
-    let shown = headers.get(AUTHORIZATION).cloned();
     let happened = app.node.daemon().events().cloned();
     let messenger = app.node.daemon().messenger().filter(|_| access.messages);
     let messages = messenger.map(Messenger::subscribe);
     live::events(happened.as_ref(), None, messages, move || {
-        let shown = shown.as_ref().and_then(|value| value.to_str().ok());
-        shown.is_none_or(|shown| tokens::is_known(&app, shown))
+        tokens::is_valid(&app, &headers, &session)
     })
 }
 
@@ -217,12 +225,15 @@ async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) ->
                 friends: true,
                 messages: true,
                 address_book: true,
+                admin: true,
             })
             .map_err(Problem::from),
     };
     safe(match let_in {
         Ok(access) => {
             parts.extensions.insert(access);
+            let session = app.auth.session(&parts);
+            parts.extensions.insert(session);
             answer::explained(next.run(Request::from_parts(parts, body)).await).await
         }
         Err(problem) => problem.response(),

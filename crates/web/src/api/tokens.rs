@@ -1,13 +1,18 @@
 //! Bearer authentication of the HTTP API.
 
-use axum::http::{Method, StatusCode, header::UPGRADE, request::Parts};
+use axum::http::{
+    HeaderMap, Method, StatusCode,
+    header::{AUTHORIZATION, UPGRADE},
+    request::Parts,
+};
 use ourspace_node::{
     HomeError,
+    access::Channel,
     api::{Scope, Token},
 };
 
 use super::answer::Problem;
-use crate::state::AppState;
+use crate::{auth::Session, state::AppState};
 
 /// Creates a token and returns its secret, which cannot be shown again.
 pub(crate) fn make(
@@ -26,9 +31,15 @@ fn find(app: &AppState, header: &str) -> Result<Option<Token>, HomeError> {
         .token(header.strip_prefix("Bearer ").unwrap_or_default())
 }
 
-/// Whether what a program shows was not taken back.
-pub(super) fn is_known(app: &AppState, shown: &str) -> bool {
-    matches!(find(app, shown), Ok(Some(_)))
+/// Whether the token of an open stream, or without one its browser's login, is still valid.
+pub(super) fn is_valid(app: &AppState, headers: &HeaderMap, session: &Session) -> bool {
+    match headers
+        .get(AUTHORIZATION)
+        .and_then(|value| value.to_str().ok())
+    {
+        Some(header) => matches!(find(app, header), Ok(Some(_))),
+        None => session.is_valid(),
+    }
 }
 
 /// Whether a program may do what it asks for. `shown` is the whole header.
@@ -38,6 +49,11 @@ pub(super) fn allows(
     shown: &str,
 ) -> Result<super::Access, Problem> {
     app.auth.called_rightly(request)?;
+    if app.auth.session(request).browser.channel != Channel::Loopback {
+        return Err(Problem::forbidden(
+            "API tokens work only on the computer that runs the node",
+        ));
+    }
     let token = find(app, shown)?;
     let reads = matches!(request.method, Method::GET | Method::HEAD)
         && !request.headers.contains_key(UPGRADE);
@@ -46,6 +62,7 @@ pub(super) fn allows(
             friends: token.friends,
             messages: token.messages,
             address_book: token.address_book,
+            admin: token.admin,
         }),
         Some(_) => Err(Problem::forbidden("this API token is read-only")),
         None => Err(Problem::new(

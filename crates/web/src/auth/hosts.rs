@@ -6,16 +6,26 @@
 use std::net::SocketAddr;
 
 use axum::http::{header::HOST, request::Parts};
+use ourspace_node::access::Channel;
+use ourspace_protocol::onion::Onion;
 
 /// The port of `http` addresses that name none.
 const HTTP: u16 = 80;
 
 /// The names, each with its port.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct Hosts {
+    pub(super) channel: Channel,
     port: u16,
     /// None where every name is right.
     names: Option<Vec<String>>,
+}
+
+/// Leaves out the names, because the private onion address is a secret.
+impl std::fmt::Debug for Hosts {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Hosts({:?}, port {})", self.channel, self.port)
+    }
 }
 
 impl Hosts {
@@ -30,13 +40,51 @@ impl Hosts {
             hosts.extend(names.map(str::to_owned));
         }
         let names = Some(hosts);
-        Self { port, names }
+        Self {
+            channel: Channel::Loopback,
+            port,
+            names,
+        }
+    }
+
+    /// One address on the local network, over HTTPS.
+    #[must_use]
+    pub fn lan(address: SocketAddr) -> Self {
+        Self {
+            channel: Channel::Lan,
+            port: address.port(),
+            names: Some(vec![address.to_string()]),
+        }
+    }
+
+    /// The private onion service.
+    #[must_use]
+    pub fn onion(address: Onion) -> Self {
+        Self {
+            channel: Channel::Tor,
+            port: HTTP,
+            names: Some(vec![address.to_string()]),
+        }
+    }
+
+    /// The origin of the first name.
+    pub(super) fn origin(&self) -> String {
+        let name = self.names.iter().flatten().next();
+        format!("{}{}", self.scheme(), name.map_or("", String::as_str))
+    }
+
+    fn scheme(&self) -> &'static str {
+        match self.channel {
+            Channel::Lan => "https://",
+            Channel::Loopback | Channel::Tor => "http://",
+        }
     }
 
     /// Every name: for what everybody may read anyway.
     #[must_use]
     pub const fn any() -> Self {
         Self {
+            channel: Channel::Loopback,
             port: HTTP,
             names: None,
         }
@@ -55,7 +103,7 @@ impl Hosts {
     /// Whether a page of this server has such an origin (RFC 6454).
     pub(super) fn is_origin(&self, origin: &str) -> bool {
         origin
-            .strip_prefix("http://")
+            .strip_prefix(self.scheme())
             .is_some_and(|name| self.knows(name))
     }
 

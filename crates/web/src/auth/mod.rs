@@ -3,18 +3,25 @@
 //! The loopback address is also reachable by other programs and users on this machine, and by any
 //! page open in the browser. So every request must use one of this server's own host names, and a
 //! state-changing request must come from one of its own pages. Everything except sign-in itself
-//! also requires the session cookie, which a browser gets from the link that the program prints.
+//! also requires a cookie: a login of the browser's own, from a pairing code or the password, or on
+//! loopback only, the one from the link that the program prints.
 
 mod headers;
 mod hosts;
 mod key;
 
+use std::sync::Arc;
+
 use axum::http::{
     HeaderName, Method,
-    header::{COOKIE, ORIGIN},
+    header::{COOKIE, ORIGIN, USER_AGENT},
     request::Parts,
 };
 
+use ourspace_node::{
+    access::{self, Browser, Channel, LOGIN_LIFETIME},
+    api::Node,
+};
 use ourspace_protocol::time::Millis;
 
 pub(crate) use headers::safe;
@@ -22,6 +29,9 @@ pub use hosts::Hosts;
 pub use key::Key;
 
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
+
+/// The most cookies with our name that are checked.
+const MAX_COOKIES: usize = 4;
 
 /// Why a request is not let in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,14 +49,55 @@ pub(crate) enum Refusal {
 pub(crate) struct Auth {
     hosts: Hosts,
     key: Key,
-    /// Of the cookie. Browsers give cookies to all ports of a host, so it names the port.
-    cookie: String,
+    /// The node that holds the logins; `None` before there is an account.
+    pub(crate) node: Option<Arc<Node>>,
+}
+
+/// The credentials of a request, which a long-lived stream checks again and again.
+#[derive(Clone)]
+pub(crate) struct Session {
+    auth: Auth,
+    pub(crate) browser: Browser,
+    cookies: Vec<String>,
+}
+
+impl Session {
+    pub(crate) fn is_valid(&self) -> bool {
+        let is_local = self.browser.channel == Channel::Loopback;
+        is_local
+            && self
+                .cookies
+                .iter()
+                .any(|value| self.auth.key.is_cookie(value))
+            || self.login().is_some()
+    }
+
+    /// The ID of the browser's own login.
+    pub(crate) fn login(&self) -> Option<String> {
+        let node = self.auth.node.as_ref()?;
+        self.cookies.iter().find_map(|secret| {
+            access::login_of(node.home().path(), secret, &self.browser, node.now())
+        })
+    }
+
+    /// The `Set-Cookie` value that stores a secret in this browser.
+    pub(crate) fn cookie(&self, secret: &str) -> String {
+        self.auth.cookie(secret)
+    }
 }
 
 impl Auth {
     pub(crate) fn new(hosts: Hosts, key: Key) -> Self {
-        let cookie = format!("ourspace-{}", hosts.port());
-        Self { hosts, key, cookie }
+        Self {
+            hosts,
+            key,
+            node: None,
+        }
+    }
+
+    /// The host names of the listener that a request arrived at.
+    fn hosts<'a>(&'a self, request: &'a Parts) -> &'a Hosts {
+        request.extensions.get().unwrap_or(&self.hosts)
     }
 
     /// Whether a request may change something, or see what it asks for. What is `open` is for
@@ -59,7 +110,7 @@ impl Auth {
         if !only_looks && !self.is_own(request) {
             return Err(Refusal::Foreign);
         }
-        match open || self.shows_key(request) {
+        match open || self.session(request).is_valid() {
             true => Ok(()),
             false => Err(Refusal::Locked),
         }
@@ -84,7 +135,7 @@ impl Auth {
             value.map(|value| value.to_str().unwrap_or("?"))
         };
         let site = text(&SEC_FETCH_SITE).map(|site| site == "same-origin");
-        let origin = text(&ORIGIN).map(|origin| self.hosts.is_origin(origin));
+        let origin = text(&ORIGIN).map(|origin| self.hosts(request).is_origin(origin));
         match (site, origin) {
             (Some(site), Some(origin)) => site && origin,
             (Some(one), None) | (None, Some(one)) => one,
@@ -92,18 +143,51 @@ impl Auth {
         }
     }
 
-    fn shows_key(&self, request: &Parts) -> bool {
+    pub(crate) fn session(&self, request: &Parts) -> Session {
+        let auth = Self {
+            hosts: self.hosts(request).clone(),
+            ..self.clone()
+        };
         let cookies = request.headers.get_all(COOKIE).iter();
         let cookies = cookies.filter_map(|value| value.to_str().ok());
-        let mut pairs = cookies
+        let pairs = cookies
             .flat_map(|value| value.split(';'))
             .filter_map(|pair| pair.trim().split_once('='));
-        pairs.any(|(name, value)| name == self.cookie && self.key.is_cookie(value))
+        let wanted = auth.cookie_name();
+        let own = pairs.filter(|(name, _)| *name == wanted).take(MAX_COOKIES);
+        let user_agent = request
+            .headers
+            .get(USER_AGENT)
+            .and_then(|value| value.to_str().ok());
+        Session {
+            cookies: own.map(|(_, value)| value.to_owned()).collect(),
+            browser: Browser {
+                channel: auth.hosts.channel,
+                origin: auth.hosts.origin(),
+                user_agent: user_agent.unwrap_or_default().to_owned(),
+            },
+            auth,
+        }
+    }
+
+    /// Browsers send cookies to all ports of a host, so the name includes the port.
+    fn cookie_name(&self) -> String {
+        format!("ourspace-{}", self.hosts.port())
+    }
+
+    fn cookie(&self, secret: &str) -> String {
+        let (name, seconds) = (self.cookie_name(), LOGIN_LIFETIME / 1000);
+        let secure = if self.hosts.channel == Channel::Lan {
+            "; Secure"
+        } else {
+            ""
+        };
+        format!("{name}={secret}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Strict{secure}")
     }
 
     /// Whether a request calls this server by one of its own names.
     pub(crate) fn called_rightly(&self, request: &Parts) -> Result<(), Refusal> {
-        match self.hosts.allow(request) {
+        match self.hosts(request).allow(request) {
             true => Ok(()),
             false => Err(Refusal::Misdirected),
         }
@@ -116,13 +200,9 @@ impl Auth {
 
     /// Lets a browser in that has followed the link: gives the cookie to set. It lasts a year.
     pub(crate) fn enter(&self, code: &str) -> Option<String> {
-        self.key.is_code(code).then(|| {
-            format!(
-                "{}={}; Path=/; Max-Age=31536000; HttpOnly; SameSite=Strict",
-                self.cookie,
-                self.key.cookie()
-            )
-        })
+        self.key
+            .is_code(code)
+            .then(|| self.cookie(&self.key.cookie()))
     }
 }
 

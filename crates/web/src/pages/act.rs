@@ -21,7 +21,7 @@ use super::{
     error::PageError,
     request::{GIGABYTE, PageRequest, Shell, go, html, item},
 };
-use crate::i18n::Locale;
+use crate::{i18n::Locale, view::Person};
 
 /// What stands in place of a post that was hidden.
 #[derive(Template)]
@@ -123,6 +123,26 @@ pub(super) async fn act(
                     (false, false) => Ok(go(&sent.back)),
                 }
             }
+        })
+        .await
+}
+
+#[derive(Template)]
+#[template(path = "block.html")]
+struct ConfirmBlock {
+    shell: Shell,
+    person: Person,
+}
+
+pub(super) async fn confirm_block(request: PageRequest, Path(account): Path<Account>) -> Response {
+    request
+        .answer(move |request| {
+            let snapshot = request.snapshot()?;
+            let view = request.view(&snapshot)?;
+            html(&ConfirmBlock {
+                shell: request.shell(&view, "", request.words.t("block"))?,
+                person: view.person(account)?,
+            })
         })
         .await
 }

@@ -9,7 +9,10 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use futures::stream;
-use ourspace_node::backup::{self, Options};
+use ourspace_node::{
+    access::Channel,
+    backup::{self, Options},
+};
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
@@ -32,6 +35,12 @@ pub(super) async fn backup(request: PageRequest, Form(wanted): Form<Wanted>) -> 
             let has_key = home.keystore_path().exists();
             if !has_key && wanted.again.as_ref() != Some(&wanted.password) {
                 return Err(PageError::known("password-differs"));
+            }
+            // The keys in a backup outlast the revocation of a stolen phone's login.
+            match request.channel {
+                Channel::Loopback => {}
+                _ if has_key => drop(request.unlock(&wanted.password)?),
+                _ => return Err(PageError::known("backup-local")),
             }
             let folder = tempfile::tempdir_in(home.path())?;
             let path = folder.path().join("backup");

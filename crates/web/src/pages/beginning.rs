@@ -273,6 +273,31 @@ impl Beginning {
     }
 }
 
+/// A page that says one thing.
+#[derive(Template)]
+#[template(path = "notice.html")]
+pub(super) struct Notice {
+    pub(super) words: Locale,
+    pub(super) assets: String,
+    pub(super) title: String,
+    pub(super) text: String,
+    /// A way to try again.
+    pub(super) again: Option<String>,
+}
+
+impl Notice {
+    /// A notice with the texts of these keys.
+    pub(super) fn new(words: Locale, title: &str, text: &str) -> Self {
+        Self {
+            words,
+            assets: crate::assets::folder(),
+            title: words.t(title),
+            text: words.t(text),
+            again: None,
+        }
+    }
+}
+
 /// What was wrong, in words for people.
 pub(super) fn told(error: PageError, words: Locale) -> String {
     error.said(words).1

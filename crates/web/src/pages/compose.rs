@@ -7,12 +7,12 @@ use axum::{
     Form as Fields,
     body::Body,
     extract::{Multipart, Query},
-    response::{IntoResponse as _, Response},
+    response::{Html, IntoResponse as _, Response},
 };
 use ourspace_node::{
     Home,
     attach::Attacher,
-    compose::{Draft, Key, Relation},
+    compose::{self, Draft, Key, Relation},
     webfeeds::{CARD, Card, Linked},
 };
 use ourspace_protocol::{
@@ -48,6 +48,27 @@ struct Page {
     error: Option<String>,
 }
 
+/// The composer alone, for a reply in place.
+#[derive(Template)]
+#[template(path = "composer.html")]
+struct Inline {
+    shell: Shell,
+    relation: Option<(&'static str, String)>,
+}
+
+/// Renders the Markdown in the request body as it would be published.
+pub(super) async fn preview(request: PageRequest, text: String) -> Response {
+    request
+        .answer(move |request| {
+            let item = compose::preview(text, request.node().now())?;
+            let body = request
+                .view(&request.snapshot()?)?
+                .body(request.own(), &item)?;
+            Ok(Html(body.html).into_response())
+        })
+        .await
+}
+
 /// The page on which one writes.
 pub(super) async fn page(request: PageRequest, Query(about): Query<About>) -> Response {
     request
@@ -57,7 +78,12 @@ pub(super) async fn page(request: PageRequest, Query(about): Query<About>) -> Re
                 (None, Some(name)) => Some(("quote", name)),
                 (None, None) => None,
             };
-            html(&sheet(request, relation)?)
+            match sheet(request, relation)? {
+                Page {
+                    shell, relation, ..
+                } if request.swaps => html(&Inline { shell, relation }),
+                page => html(&page),
+            }
         })
         .await
 }

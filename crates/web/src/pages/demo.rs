@@ -1,6 +1,7 @@
 //! Starts and removes the demo accounts.
 
 use axum::{Form, response::Response};
+use ourspace_node::api::settings::DEMO_ACCOUNTS;
 use serde::Deserialize;
 use tokio::sync::Mutex;
 
@@ -34,7 +35,12 @@ async fn start(request: PageRequest) -> Response {
     request
         .answer(move |request| match started {
             Ok(accounts) => {
+                let is_new = DEMO_ACCOUNTS.get(request.home())? != accounts;
                 request.node().follow_demo(accounts)?;
+                if is_new {
+                    let app = std::sync::Arc::clone(&request.app);
+                    tokio::spawn(async move { app.node.answer_first_post().await });
+                }
                 Ok(go("/"))
             }
             Err(why) => {

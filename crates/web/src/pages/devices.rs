@@ -15,7 +15,6 @@ use ourspace_protocol::{
 use ourspace_wallet::{
     fingerprint::fingerprint,
     join::{REQUEST_PREFIX, Request},
-    keystore,
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -229,10 +228,7 @@ pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> R
                 .map(str::to_owned)
                 .collect();
             let key = match signatures.is_empty() {
-                true => Some(keystore::open(
-                    &request.home().keystore_path(),
-                    &given.password,
-                )?),
+                true => Some(request.unlock(&given.password)?),
                 false => None,
             };
             let consent = match &key {

@@ -7,6 +7,7 @@ use axum::http::StatusCode;
 use ourspace_media::MediaError;
 use ourspace_node::{
     HomeError,
+    access::AccessError,
     api::{FollowsError, ModerationError, ReactionError, TargetError},
     attach::AttachError,
     backup::BackupError,
@@ -61,6 +62,23 @@ impl PageError {
             status: StatusCode::UNPROCESSABLE_ENTITY,
             text: String::new(),
             key: Some(key),
+        }
+    }
+
+    /// An error about signing in, phone access or the password.
+    pub(super) fn of_access(error: AccessError, words: Locale) -> Self {
+        match error {
+            AccessError::RateLimited(seconds) => Self {
+                status: StatusCode::TOO_MANY_REQUESTS,
+                ..Self::refused(words.n("password-limited", seconds.div_ceil(60)))
+            },
+            AccessError::WeakSignIn => Self::known("sign-in-weak"),
+            AccessError::InvalidCode => Self::known("pair-invalid"),
+            AccessError::NoNetwork => Self::known("phone-no-network"),
+            AccessError::WeakPassword => Self::known("password-too-weak"),
+            AccessError::Keystore(error) => error.into(),
+            AccessError::Store(_) | AccessError::File(_) => Self::failed(error),
+            error => Self::refused(error),
         }
     }
 

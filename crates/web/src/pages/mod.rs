@@ -11,6 +11,7 @@ mod catch_up;
 mod chains;
 mod compose;
 mod contacts;
+mod conversations;
 mod demo;
 mod devices;
 mod edit;
@@ -27,11 +28,14 @@ mod messages;
 mod name;
 pub(crate) mod network;
 mod notifications;
+mod password;
 mod pay;
 mod payment;
 mod payment_errors;
 mod payments;
 mod people;
+mod phone;
+mod phrase_check;
 mod preview;
 mod profile;
 mod read_position;
@@ -40,8 +44,10 @@ mod restore;
 mod scan;
 mod search;
 mod settings;
+mod sign_in;
 pub(crate) mod start;
 mod starter_packs;
+mod startup;
 mod thread;
 mod timeline;
 mod upload;
@@ -50,23 +56,17 @@ mod wallet;
 use std::sync::Arc;
 
 use axum::{
-    Router,
+    Extension, Router,
     extract::{DefaultBodyLimit, Path, Query, Request, State},
-    http::{HeaderValue, Method, StatusCode, Uri, header::SET_COOKIE},
-    middleware::{self, Next},
+    http::{Method, StatusCode, Uri},
+    middleware,
     response::{IntoResponse as _, Response},
     routing::{get, post},
 };
 
 use request::PageRequest;
 
-use crate::{
-    assets,
-    auth::{Auth, Refusal, safe},
-    i18n::Locale,
-    live,
-    state::AppState,
-};
+use crate::{assets, auth::Session, live, state::AppState};
 
 /// Bytes of a form without files: the longest text, as browsers write it.
 const BODY: usize = 8 << 20;
@@ -105,17 +105,14 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .merge(payments_and_names())
         .merge(friends_and_groups())
         .merge(messages::router().merge(message_files::router()))
-        .route(
-            "/settings",
-            get(settings::settings).post(settings::save).layer(files()),
-        )
-        .route("/settings/storage", post(settings::storage))
-        .route("/settings/muted", post(settings::mute))
+        .merge(settings_and_access())
         .route(
             "/write",
             get(compose::page).post(compose::publish).layer(files()),
         )
         .route("/do/{what}", post(act::act))
+        .route("/write/preview", post(compose::preview))
+        .route("/block/{account}", get(act::confirm_block))
         .route("/card", post(compose::card))
         .route("/live", get(hear))
         .route("/media/{account}/{*path}", get(media))
@@ -130,8 +127,27 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .fallback(absent)
         .method_not_allowed_fallback(elsewhere)
         .layer(DefaultBodyLimit::max(BODY))
-        .layer(middleware::from_fn_with_state(Arc::clone(&app), auth))
+        .layer(middleware::from_fn_with_state(
+            app.auth.clone(),
+            sign_in::guard,
+        ))
         .with_state(app)
+}
+
+fn settings_and_access() -> Router<Arc<AppState>> {
+    Router::new()
+        .route(
+            "/settings",
+            get(settings::settings).post(settings::save).layer(files()),
+        )
+        .route("/settings/storage", post(settings::storage))
+        .route("/settings/muted", post(settings::mute))
+        .route("/settings/password", post(password::change))
+        .route("/password-strength", post(password::rate))
+        .route("/settings/phone", get(phone::page).post(phone::switch))
+        .route("/settings/phone/revoke", post(phone::revoke))
+        .route("/settings/startup", post(startup::set))
+        .route("/settings/quit", post(startup::quit))
 }
 
 fn import_and_export() -> Router<Arc<AppState>> {
@@ -192,7 +208,9 @@ fn friends_and_groups() -> Router<Arc<AppState>> {
 
 /// The pages on which the account was made: whoever goes back to them has it.
 fn begun() -> Router<Arc<AppState>> {
-    let pages = ["/new", "/words", "/wallet", "/return", "/join", "/finish"];
+    let pages = [
+        "/new", "/words", "/check", "/sign-in", "/wallet", "/return", "/join", "/finish",
+    ];
     let leads = |router: Router<_>, page| router.route(page, get(|| async { request::go("/") }));
     pages.into_iter().fold(Router::new(), leads)
 }
@@ -207,76 +225,6 @@ fn open<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new()
         .route("/assets/{version}/{*name}", get(assets::asset))
         .route("/manifest.webmanifest", get(assets::manifest))
-}
-
-fn is_open(path: &str) -> bool {
-    path.starts_with("/assets/") || path == "/manifest.webmanifest"
-}
-
-/// Looks at every request before any page does.
-async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) -> Response {
-    guard(&app.auth, request, next).await
-}
-
-pub(super) async fn guard(auth: &Auth, request: Request, next: Next) -> Response {
-    let (parts, body) = request.into_parts();
-    let path = parts.uri.path().to_owned();
-    let code = path.strip_prefix("/enter/");
-    let checked = auth.check(&parts, code.is_some() || is_open(&path));
-    let words = Locale::wanted(&parts.headers);
-    let response = match (checked, code) {
-        (Err(refusal), _) => refuse(refusal, words, &path),
-        (Ok(()), Some(code)) => enter(auth, code, words),
-        (Ok(()), None) => next.run(Request::from_parts(parts, body)).await,
-    };
-    safe(response)
-}
-
-fn enter(auth: &Auth, code: &str, words: Locale) -> Response {
-    let Some(cookie) = auth.enter(code) else {
-        return refuse(Refusal::Locked, words, "/");
-    };
-    let mut response = request::go("/");
-    if let Ok(cookie) = HeaderValue::try_from(cookie) {
-        response.headers_mut().insert(SET_COOKIE, cookie);
-    }
-    response
-}
-
-/// Says why nobody is let in, in a page that shows nothing of the home.
-fn refuse(refusal: Refusal, words: Locale, path: &str) -> Response {
-    let (status, title, text) = match refusal {
-        Refusal::Misdirected => (
-            StatusCode::MISDIRECTED_REQUEST,
-            words.t("door-misdirected"),
-            words.t("door-misdirected-text"),
-        ),
-        Refusal::Foreign => (
-            StatusCode::FORBIDDEN,
-            words.t("door-foreign"),
-            words.t("door-foreign-text"),
-        ),
-        Refusal::Locked => (
-            StatusCode::UNAUTHORIZED,
-            words.t("door-locked"),
-            words.t("door-locked-text"),
-        ),
-    };
-    let page = start::Notice {
-        words,
-        assets: assets::folder(),
-        title,
-        text,
-        // Another site's link does not bring the key along; the same link on this page does.
-        again: (refusal == Refusal::Locked).then(|| path.to_owned()),
-    };
-    match request::html(&page) {
-        Ok(mut response) => {
-            *response.status_mut() = status;
-            response
-        }
-        Err(_) => status.into_response(),
-    }
 }
 
 async fn media(
@@ -296,14 +244,18 @@ struct Heard {
     messages: Option<String>,
 }
 
-async fn hear(State(app): State<Arc<AppState>>, Query(heard): Query<Heard>) -> Response {
+async fn hear(
+    State(app): State<Arc<AppState>>,
+    Extension(session): Extension<Session>,
+    Query(heard): Query<Heard>,
+) -> Response {
     let messenger = heard.messages.and(app.node.daemon().messenger());
     let messages = messenger.map(ourspace_node::messages::Messenger::subscribe);
     live::events(
         app.node.daemon().events(),
         heard.after.as_deref(),
         messages,
-        || true,
+        move || session.is_valid(),
     )
 }
 

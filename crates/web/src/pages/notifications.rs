@@ -25,24 +25,73 @@ struct Page {
 }
 
 impl Page {
-    /// So few of strangers are not folded: somebody new has nobody else yet.
+    /// This many from outside the network are not folded, because a new user has no network yet.
     const FEW: usize = 3;
-
-    fn shows_strangers(&self) -> bool {
-        self.alerts.is_empty() || self.strangers.len() <= Self::FEW
-    }
 }
 
+/// One notification, or all that say the same about one post.
+#[derive(Clone)]
 struct Alert {
-    person: Person,
+    /// Newest first, each with whether Follow back is offered.
+    people: Vec<(Person, bool)>,
+    /// The reason's key, which also picks the icon.
+    kind: &'static str,
     reason: String,
     ago: String,
     unread: bool,
-    /// The own post that it is about.
+    /// The page that it is about.
     about: Option<String>,
+    /// The first words of the user's post.
+    excerpt: String,
     /// What they wrote.
     post: Option<Post>,
     tip: Option<PaymentRow>,
+}
+
+impl Alert {
+    /// The key of the text for a group, if notifications of this kind form groups.
+    fn plural(&self) -> Option<&'static str> {
+        match self.kind {
+            "like" if self.tip.is_none() => Some("reason-like-many"),
+            "repost" => Some("reason-repost-many"),
+            "follow" => Some("reason-follow-many"),
+            _ => None,
+        }
+    }
+
+    fn icon(&self) -> &'static str {
+        match self.kind {
+            _ if self.tip.is_some() => "tip",
+            "like" => "liked",
+            "repost" | "quote" => "repost",
+            "reply" | "thread" | "mention" => "reply",
+            _ => "people",
+        }
+    }
+
+    /// Joins a group in the list, or starts one. Read and unread notifications stay apart.
+    fn add_to(mut self, list: &mut Vec<Self>) {
+        let is_same = |group: &&mut Self| {
+            (group.plural(), &group.about, group.unread)
+                == (self.plural(), &self.about, self.unread)
+        };
+        match list
+            .iter_mut()
+            .find(is_same)
+            .filter(|_| self.plural().is_some())
+        {
+            Some(group) => {
+                self.people.retain(|(new, _)| {
+                    group
+                        .people
+                        .iter()
+                        .all(|(old, _)| old.account != new.account)
+                });
+                group.people.append(&mut self.people);
+            }
+            None => list.push(self),
+        }
+    }
 }
 
 pub(super) async fn alerts(request: PageRequest) -> Response {
@@ -50,14 +99,18 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
         .answer(|request| {
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
-            let (mut alerts, mut strangers) = (Vec::new(), Vec::new());
+            let (mut all, mut alerts, mut strangers) = (Vec::new(), Vec::new(), Vec::new());
             for one in &snapshot.notifications(None, SHOWN)? {
                 let shown = alert(&view, one)?;
+                shown.clone().add_to(&mut all);
                 // Money that has arrived is not folded away.
                 match one.view.near || shown.tip.as_ref().is_some_and(PaymentRow::is_confirmed) {
-                    true => alerts.push(shown),
-                    false => strangers.push(shown),
+                    true => shown.add_to(&mut alerts),
+                    false => shown.add_to(&mut strangers),
                 }
+            }
+            if alerts.is_empty() || strangers.len() <= Page::FEW {
+                (alerts, strangers) = (all, Vec::new());
             }
             let mut shell = request.shell(&view, "alerts", request.words.t("alerts"))?;
             // Also those that are not shown: else they would be counted for ever.
@@ -106,8 +159,18 @@ fn alert(
             .starts_with("friend_")
             .then(|| "/friends".to_owned()),
     };
+    let excerpt = match one.about {
+        Some(Target::Item(account, id)) if post.is_none() => view
+            .snapshot
+            .item(account, id)?
+            .map(|item| view.line(account, &item).excerpt),
+        _ => None,
+    };
+    let offers_follow = one.reason == "follow" && view.snapshot.follow(one.account)?.is_none();
     Ok(Alert {
-        person: view.person(one.account)?,
+        people: vec![(view.person(one.account)?, offers_follow)],
+        kind: one.reason,
+        excerpt: excerpt.unwrap_or_default(),
         reason: match tip.as_ref().map(|tip| tip.status) {
             Some(Status::Confirmed) => view.words.t("reason-tip"),
             Some(_) => view.words.t("tip-claimed"),

@@ -17,7 +17,6 @@ use ourspace_protocol::{
     payment::{Tip, TxHash},
     time::Millis,
 };
-use ourspace_wallet::keystore;
 use serde::Deserialize;
 use serde_json::json;
 use zeroize::Zeroizing;
@@ -165,7 +164,7 @@ pub(super) async fn sign(
     request
         .answer(move |request| {
             let node = request.node();
-            let key = keystore::open(&request.home().keystore_path(), &sent.password)?;
+            let key = request.unlock(&sent.password)?;
             let approval = Approval {
                 key: &key,
                 quoted_at: sent.quoted_at,

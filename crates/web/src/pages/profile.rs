@@ -86,14 +86,23 @@ struct About {
     away: Away,
     /// What to say where none of their posts is here.
     nothing: String,
-    /// How many posts they have; none where nothing of theirs is here, but what they have told.
-    posts: Option<u64>,
+    header: Header,
     block_lists: BlockLists,
     /// How they are followed.
     follow: Option<Follow>,
     /// All lists, and whether they are on them.
     lists: Vec<(String, bool)>,
     friend: Option<FriendState>,
+}
+
+/// The banner and the counts.
+struct Header {
+    banner: Option<String>,
+    /// `None` if the feed is not stored.
+    posts: Option<u64>,
+    following: usize,
+    /// The followers that this node knows of, up to [`FOLLOWERS`].
+    followers: usize,
 }
 
 /// Where else the account and its feed can be found.
@@ -260,7 +269,7 @@ pub(super) async fn profile(
                     Some(_) => Source::Older,
                 },
                 people: match tab {
-                    Tab::Follows => follows(&view, account)?,
+                    Tab::Follows => view.people(followed(&view, account)?)?,
                     Tab::Followers => followers(&view, account)?,
                     _ => Vec::new(),
                 },
@@ -300,9 +309,14 @@ fn about(
             (false, false) => Away::Not,
         },
         nothing: nothing(view, account, tab)?,
-        posts: match snapshot.has_feed(account)? || person.web.is_some() {
-            true => Some(snapshot.post_count(account)?),
-            false => None,
+        header: Header {
+            posts: match snapshot.has_feed(account)? || person.web.is_some() {
+                true => Some(snapshot.post_count(account)?),
+                false => None,
+            },
+            banner: view.banner(account, profile)?,
+            following: followed(view, account)?.len(),
+            followers: snapshot.followers(account, FOLLOWERS)?.len(),
         },
         lists: snapshot
             .lists()?
@@ -381,14 +395,14 @@ fn posts(
     })
 }
 
-fn follows(view: &View<'_>, account: Account) -> Result<Vec<Person>, PageError> {
+fn followed(view: &View<'_>, account: Account) -> Result<Vec<Account>, PageError> {
     let rows = view.snapshot.public_follows(account)?;
     let rows = rows.iter().filter(|(_, row)| row.value.following);
     let accounts = rows.filter_map(|(who, _)| match who {
         Followee::Account(account) => Some(*account),
         Followee::Feed(_) => None,
     });
-    Ok(view.people(accounts)?)
+    Ok(accounts.collect())
 }
 
 /// Those whose feeds are here.

@@ -1,7 +1,10 @@
 //! The context of a page request, and helpers for building its response.
 
 use std::{
-    collections::hash_map::RandomState, convert::Infallible, hash::BuildHasher as _, sync::Arc,
+    collections::hash_map::RandomState,
+    convert::Infallible,
+    hash::BuildHasher as _,
+    sync::{Arc, atomic::Ordering},
 };
 
 use askama::Template;
@@ -16,6 +19,7 @@ use axum::{
 };
 use ourspace_node::{
     Home,
+    access::Channel,
     api::{
         Node, Snapshot,
         settings::{LANGUAGE, THEME},
@@ -25,6 +29,7 @@ use ourspace_node::{
     mirror::DiskProblem,
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
+use ourspace_wallet::SecretKey;
 
 use super::error::PageError;
 use crate::{
@@ -61,6 +66,7 @@ pub(crate) struct PageRequest {
     alone: bool,
     /// The page of the app on which somebody was.
     from: Option<String>,
+    pub(super) channel: Channel,
 }
 
 impl FromRequestParts<Arc<AppState>> for PageRequest {
@@ -90,6 +96,7 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
             posted,
             alone: !peers.any(|peer| peer.overlap > 0),
             from: from(parts),
+            channel: app.auth.session(parts).browser.channel,
         })
     }
 }
@@ -122,6 +129,8 @@ pub(super) struct Banners {
     pub(super) posted: Option<Posted>,
     /// A lack of disk space.
     pub(super) disk: Option<String>,
+    /// Whether the timeline offers to start the node at login.
+    pub(super) autostart: bool,
 }
 
 /// The state of the composer.
@@ -209,6 +218,13 @@ impl PageRequest {
         &self.app.node
     }
 
+    /// The account key, within the rate limit on passwords.
+    pub(super) fn unlock(&self, password: &str) -> Result<SecretKey, PageError> {
+        self.node()
+            .unlock(password, self.channel)
+            .map_err(|error| PageError::of_access(error, self.words))
+    }
+
     pub(super) fn home(&self) -> &Arc<Home> {
         self.app.node.home()
     }
@@ -285,6 +301,7 @@ impl PageRequest {
             look: view.snapshot.setting(&THEME)?,
             heard: self.heard.clone(),
             banners: Banners {
+                autostart: self.app.offers_autostart.load(Ordering::Relaxed),
                 posted: self.posted(view)?,
                 disk: DiskProblem::noticed(self.home())?.map(|problem| match problem {
                     DiskProblem::Short(bytes) => {
@@ -304,6 +321,11 @@ impl PageRequest {
 }
 
 impl Shell {
+    /// Whether the page belongs to this entry of the navigation.
+    pub(super) fn is_at(&self, part: &str) -> bool {
+        self.part == part
+    }
+
     /// Stands for one form: sent twice by a double click, it publishes once.
     pub(super) fn once() -> String {
         format!("{:x}", RandomState::new().hash_one(()))
@@ -354,7 +376,7 @@ pub(super) fn html(page: &impl Template) -> Result<Response, PageError> {
 
 /// Sends the browser to a page of the app; what leads elsewhere leads to the first page.
 pub(super) fn go(path: &str) -> Response {
-    let inside = path.starts_with('/') && !path.starts_with("//") && !path.contains('\\');
+    let inside = path.starts_with('/') && !path.starts_with("//") && !path.contains(['\\', '\t']);
     let path = if inside { path } else { "/" };
     let mut response = StatusCode::SEE_OTHER.into_response();
     let app = HeaderValue::try_from(path).unwrap_or(HeaderValue::from_static("/"));

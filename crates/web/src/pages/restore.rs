@@ -139,6 +139,7 @@ async fn take_words(
     let step = |beginning: &Beginning, mut form: Form| {
         let list = Mnemonic::parse(form.text("list"));
         let list = list.map_err(|error| PageError::known("return-words-wrong").because(&error))?;
+        super::password::check_new(&form)?;
         let key = list.account_key().map_err(PageError::refused)?;
         let person = Newcomer::of(&mut form)?;
         let made = beginning.make(&key, None, (&person, form.text("password")));

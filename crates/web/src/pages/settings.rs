@@ -1,18 +1,23 @@
-//! Settings: who one is, how the app speaks, how much is kept.
+//! The settings pages and their forms.
 
 use std::collections::BTreeMap;
 
 use askama::Template;
-use axum::{Form as Fields, extract::Multipart, response::Response};
+use axum::{
+    Form as Fields,
+    extract::{Multipart, Query},
+    response::Response,
+};
 use ourspace_node::{
+    account,
     api::{
         Muted, Scope, Scopes, Token,
         settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
     },
     attach::Attacher,
+    autostart::ServiceView,
     compose::ProfileEdit,
-    mirror,
-    status::{self, Status},
+    mirror, status,
 };
 use ourspace_protocol::{
     feed::model::Profile,
@@ -24,7 +29,8 @@ use super::{
     act::until,
     error::PageError,
     handles,
-    request::{GIGABYTE, PageRequest, Shell, go, html, item},
+    request::{GIGABYTE, PageRequest, Shell, html, item},
+    timeline::Tab,
     upload::Form,
 };
 use crate::{
@@ -42,19 +48,59 @@ const BLOCKED: usize = 200;
 #[template(path = "settings.html")]
 struct Page {
     shell: Shell,
-    profile: Profile,
-    status: Status,
-    /// Gigabytes.
-    quota: u64,
-    paused: bool,
-    /// Whether the account's key lies here, so that its password is that of a backup.
-    has_key: bool,
-    unseen: Unseen,
-    /// The tag of the language that was chosen; empty where the browser says.
-    language: String,
-    /// Each reason to be told of something, and whether one is.
-    alerts: Vec<(&'static str, bool)>,
-    tokens: Vec<Token>,
+    tabs: Vec<Tab>,
+    warnings: Vec<String>,
+    section: Section,
+}
+
+/// The data of one tab.
+enum Section {
+    Profile(Box<Profile>),
+    Preferences {
+        /// The chosen language; empty for the browser's.
+        language: String,
+        /// Each reason for a notification, and whether it is on.
+        alerts: Vec<(&'static str, bool)>,
+    },
+    Moderation(Unseen),
+    Account {
+        has_key: bool,
+        expires: Option<String>,
+    },
+    System {
+        /// In gigabytes.
+        quota: u64,
+        paused: bool,
+        tokens: Vec<Token>,
+        service: Option<ServiceView>,
+    },
+}
+
+/// The tabs' names, which are also the keys of their titles.
+const TABS: [&str; 6] = [
+    "profile",
+    "preferences",
+    "moderation",
+    "phone",
+    "account",
+    "system",
+];
+
+pub(super) fn tabs(words: Locale, open: &str) -> Vec<Tab> {
+    let tab = |name| Tab {
+        name: words.t(name),
+        open: name == open,
+        href: match name {
+            "phone" => "/settings/phone".to_owned(),
+            _ => format!("/settings?tab={name}"),
+        },
+    };
+    TABS.map(tab).into()
+}
+
+#[derive(Deserialize)]
+pub(super) struct Open {
+    tab: Option<String>,
 }
 
 /// What a person does not want to see.
@@ -87,36 +133,65 @@ impl Page {
     }
 }
 
-pub(super) async fn settings(request: PageRequest) -> Response {
+pub(super) async fn settings(request: PageRequest, Query(open): Query<Open>) -> Response {
     request
-        .answer(|request| {
-            let status = status::status(request.home(), request.node().now());
-            let kept = mirror::mirrors(request.home())?;
-            let snapshot = request.snapshot()?;
+        .answer(move |request| {
+            let (snapshot, tab) = (
+                request.snapshot()?,
+                open.tab.as_deref().unwrap_or("profile"),
+            );
             let view = request.view(&snapshot)?;
-            let profile = snapshot.profile(request.own())?;
-            let quiet = snapshot.setting(&HIDDEN_NOTIFICATIONS)?;
+            let warnings = account::warnings(request.home(), request.node().now());
             html(&Page {
                 shell: request.shell(&view, "settings", request.words.t("settings"))?,
-                profile,
-                status: status.map_err(PageError::failed)?,
-                quota: kept.quota.div_ceil(GIGABYTE),
-                paused: kept.paused,
-                has_key: request.home().keystore_path().exists(),
-                unseen: Unseen {
-                    muted: hidden(&view)?,
-                    blocked: view.people(snapshot.blocked(BLOCKED)?)?,
-                    advisers: view.people(snapshot.subscriptions()?)?,
-                    exempted: view.people(snapshot.exemptions()?)?,
-                },
-                alerts: NOTIFICATION_REASONS
-                    .map(|reason| (reason, !quiet.iter().any(|quiet| quiet == reason)))
-                    .to_vec(),
-                tokens: request.node().tokens()?,
-                language: snapshot.setting(&LANGUAGE)?,
+                tabs: tabs(request.words, tab),
+                warnings: warnings.map_err(PageError::failed)?,
+                section: section(request, &view, tab)?,
             })
         })
         .await
+}
+
+fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section, PageError> {
+    let (snapshot, node) = (view.snapshot, request.node());
+    Ok(match tab {
+        "profile" => Section::Profile(Box::new(snapshot.profile(request.own())?)),
+        "preferences" => {
+            let off = snapshot.setting(&HIDDEN_NOTIFICATIONS)?;
+            let alerts =
+                NOTIFICATION_REASONS.map(|reason| (reason, !off.iter().any(|off| off == reason)));
+            Section::Preferences {
+                language: snapshot.setting(&LANGUAGE)?,
+                alerts: alerts.to_vec(),
+            }
+        }
+        "moderation" => Section::Moderation(Unseen {
+            muted: hidden(view)?,
+            blocked: view.people(snapshot.blocked(BLOCKED)?)?,
+            advisers: view.people(snapshot.subscriptions()?)?,
+            exempted: view.people(snapshot.exemptions()?)?,
+        }),
+        "account" => {
+            let status = status::status(request.home(), node.now()).map_err(PageError::failed)?;
+            Section::Account {
+                has_key: node.has_password(),
+                expires: status.grant.expires,
+            }
+        }
+        "system" => {
+            let storage = mirror::mirrors(request.home())?;
+            Section::System {
+                quota: storage.quota.div_ceil(GIGABYTE),
+                paused: storage.paused,
+                tokens: node.tokens()?,
+                service: node
+                    .daemon()
+                    .autostart()
+                    .map(|service| service.status(true)),
+            }
+        }
+        _ => return Err(PageError::absent()),
+    })
 }
 
 fn hidden(view: &View<'_>) -> Result<Vec<Hidden>, PageError> {
@@ -181,7 +256,7 @@ pub(super) async fn mute(request: PageRequest, Fields(sent): Fields<Mute>) -> Re
                 None if what.is_empty() => {}
                 None => request.node().mute(&muted, until)?,
             }
-            Ok(go("/settings"))
+            Ok(request.back("/settings"))
         })
         .await
 }
@@ -206,20 +281,30 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
             let edit = ProfileEdit {
                 display_name: touched("name", "name-before"),
                 bio: touched("bio", "bio-before"),
+                banner: form
+                    .banner
+                    .as_ref()
+                    .map(|file| attacher.add_banner(file).map(Some))
+                    .transpose()?,
                 avatar,
                 ..ProfileEdit::default()
             };
-            request.node().edit_profile(edit, Some(attacher.finish()))?;
-            // None: as the browser says.
-            let language = form.text("language");
-            if language.is_empty() || Locale::of(language).is_some() {
+            let is_profile = form.field("name").or(form.field("bio")).is_some()
+                || edit.avatar.is_some()
+                || edit.banner.is_some();
+            if is_profile {
+                request.node().edit_profile(edit, Some(attacher.finish()))?;
+            }
+            if let Some(language) = form
+                .field("language")
+                .filter(|tag| tag.is_empty() || Locale::of(tag).is_some())
+            {
                 LANGUAGE.set(request.home(), &language.to_owned())?;
             }
-            let look = form.text("look");
-            if ["", "light", "dark"].contains(&look) {
+            if let Some(look @ ("" | "light" | "dark")) = form.field("look") {
                 THEME.set(request.home(), &look.to_owned())?;
             }
-            Ok(go("/settings"))
+            Ok(request.back("/settings"))
         })
         .await
 }
@@ -234,7 +319,7 @@ pub(super) async fn alerts(
             let mut hidden = NOTIFICATION_REASONS.map(str::to_owned).to_vec();
             hidden.retain(|reason| !ticked.contains_key(reason));
             HIDDEN_NOTIFICATIONS.set(request.home(), &hidden)?;
-            Ok(go("/settings"))
+            Ok(request.back("/settings"))
         })
         .await
 }
@@ -262,7 +347,7 @@ pub(super) async fn storage(request: PageRequest, Fields(sent): Fields<Storage>)
             if before.paused != sent.paused.is_some() {
                 request.node().pause_media(sent.paused.is_some())?;
             }
-            Ok(go("/settings"))
+            Ok(request.back("/settings"))
         })
         .await
 }
@@ -279,6 +364,7 @@ pub(super) struct TokenForm {
     /// Sent if it also covers direct messages.
     messages: Option<String>,
     address_book: Option<String>,
+    admin: Option<String>,
     /// When the one was made that is taken back.
     revoke: Option<Millis>,
 }
@@ -295,7 +381,7 @@ pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>)
         .answer(move |request| {
             if let Some(made) = sent.revoke {
                 request.node().revoke_token(made)?;
-                return Ok(go("/settings"));
+                return Ok(request.back("/settings"));
             }
             let scope = match sent.writes {
                 Some(_) => Scope::Write,
@@ -310,6 +396,7 @@ pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>)
                         friends: sent.friends.is_some(),
                         messages: sent.messages.is_some(),
                         address_book: sent.address_book.is_some(),
+                        admin: sent.admin.is_some(),
                     },
                 ),
             )?;

@@ -1,14 +1,14 @@
 //! The first pages: a person makes their account. Nothing is written before they have seen the words
 //! of it; a browser that is closed in between leaves nothing behind.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use askama::Template;
 use axum::{
     Form, Router,
-    extract::{Multipart, Request, State},
+    extract::{Multipart, State},
     http::HeaderMap,
-    middleware::{self, Next},
+    middleware,
     response::Response,
     routing::{get, post},
 };
@@ -19,24 +19,13 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
-    beginning::{Beginning, Draft, Newcomer, page, refused, told, wants_tor_only},
-    files, guard, open,
+    beginning::{Beginning, Draft, Newcomer, Notice, page, refused, told, wants_tor_only},
+    files, open, password,
+    phrase_check::Check,
     request::go,
-    restore, wallet,
+    restore, sign_in, wallet,
 };
 use crate::{assets, auth::Auth, i18n::Locale};
-
-/// A page that says one thing.
-#[derive(Template)]
-#[template(path = "notice.html")]
-pub(super) struct Notice {
-    pub(super) words: Locale,
-    pub(super) assets: String,
-    pub(super) title: String,
-    pub(super) text: String,
-    /// A way to try again.
-    pub(super) again: Option<String>,
-}
 
 #[derive(Template)]
 #[template(path = "welcome.html")]
@@ -76,28 +65,29 @@ impl Welcome {
     }
 }
 
-/// What the page with the words sends.
-#[derive(Debug, Deserialize)]
+/// The account whose phrases were shown, and the answers to the check.
+#[derive(Deserialize)]
 struct Seen {
     account: Account,
+    #[serde(flatten)]
+    answers: BTreeMap<String, String>,
 }
 
 /// The first pages.
 pub(crate) fn router(beginning: Arc<Beginning>, auth: Auth) -> Router {
-    let guarded = move |State(auth): State<Auth>, request: Request, next: Next| async move {
-        guard(&auth, request, next).await
-    };
     Router::new()
         .route("/", get(first))
         .route("/new", get(welcome))
         .route("/words", get(show_words).post(make_words).layer(files()))
+        .route("/check", get(check))
+        .route("/password-strength", post(password::rate))
         .route("/made", post(make))
         .route("/wallet", get(wallet::connect).post(wallet::choose))
         .route("/signed", post(wallet::sign))
         .merge(restore::router())
         .merge(open())
         .fallback(|| async { go("/") })
-        .layer(middleware::from_fn_with_state(auth, guarded))
+        .layer(middleware::from_fn_with_state(auth, sign_in::guard))
         .with_state(beginning)
 }
 
@@ -155,6 +145,9 @@ async fn make_words(
     if password.is_empty() {
         return wrong(&person.name, words.t("start-no-password"));
     }
+    if let Err(error) = password::check_new(&form) {
+        return wrong(&person.name, told(error, words));
+    }
     let lists = || -> Result<_, MnemonicError> {
         let own = Mnemonic::generate(Length::default())?;
         let account = own.account_key()?.address();
@@ -189,26 +182,52 @@ async fn show_words(State(beginning): State<Arc<Beginning>>, headers: HeaderMap)
     }
 }
 
+/// Asks for some words of both phrases.
+async fn check(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+    Form(seen): Form<Seen>,
+) -> Response {
+    let words = Locale::wanted(&headers);
+    match beginning
+        .draft()
+        .as_ref()
+        .filter(|draft| draft.account == seen.account)
+    {
+        Some(draft) => page(&Check::new(draft, words, &BTreeMap::new())),
+        None => outdated(words),
+    }
+}
+
+fn outdated(words: Locale) -> Response {
+    refused(&Notice {
+        again: Some("/words".to_owned()),
+        ..Notice::new(words, "list-old", "list-old-text")
+    })
+}
+
 /// Makes the account whose words were shown.
 async fn make(
     State(beginning): State<Arc<Beginning>>,
     headers: HeaderMap,
     Form(seen): Form<Seen>,
 ) -> Response {
+    let words = Locale::wanted(&headers);
+    let check = beginning
+        .draft()
+        .as_ref()
+        .filter(|draft| draft.account == seen.account)
+        .map(|draft| Check::new(draft, words, &seen.answers));
+    if let Some(check) = check.filter(Check::has_mistake) {
+        return refused(&check);
+    }
     let Some(draft) = beginning.take(seen.account) else {
         // Somebody has clicked twice.
         if *beginning.ending() == Some(seen.account) {
             beginning.opened().await;
             return go("/");
         }
-        let words = Locale::wanted(&headers);
-        return refused(&Notice {
-            words,
-            assets: assets::folder(),
-            title: words.t("list-old"),
-            text: words.t("list-old-text"),
-            again: Some("/words".to_owned()),
-        });
+        return outdated(words);
     };
     let (making, tor_only) = (Arc::clone(&beginning), draft.person.tor_only);
     let step = move || {

@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     i18n::Locale,
-    view::{Post, View},
+    view::{Joint, Post, View},
 };
 
 /// Posts of a page, and of one that has grown while it was open.
@@ -205,13 +205,16 @@ fn posts(request: &PageRequest, view: &View<'_>, place: &Where) -> Result<Posts,
     }
     let older = found.next.map(|next| format!("{more}{BEFORE}{next}"));
     let mut posts = Vec::new();
-    for hit in &found.hits {
+    for (hit, joint) in super::conversations::grouped(&found.hits) {
         // What one has passed on is for others, and what others have passed on of one's own one knows.
         let about = hit.item.about.as_ref().map(|about| &about.target);
         let is_own = matches!(about, Some(Target::Item(whose, _)) if *whose == request.own());
         let own = hit.item.kind == Kind::Repost && (hit.account == request.own() || is_own);
         if !own {
-            posts.push(view.post(hit.account, &hit.item)?);
+            posts.push(Post {
+                joint,
+                ..view.post(hit.account, &hit.item)?
+            });
         }
     }
     Ok(Posts {
@@ -256,11 +259,13 @@ impl Posts {
     /// Notes which of them were there already: those that are no newer.
     fn note_read(&mut self, newest: Millis) {
         let newest = rfc3339(newest);
-        let first = self
-            .posts
-            .iter()
-            .position(|post| post.by.is_none() && post.body.written.date <= newest);
-        self.read = first.filter(|first| *first > 0);
+        let is_read = |post: &Post| post.by.is_none() && post.body.written.date <= newest;
+        let groups = self.posts.chunk_by(|_, next| next.joint != Joint::None);
+        let unread = groups
+            .take_while(|group| !group.iter().all(is_read))
+            .map(<[Post]>::len)
+            .sum();
+        self.read = Some(unread).filter(|first| *first > 0);
     }
 }
 

@@ -26,7 +26,9 @@ pub(super) struct Form {
     /// Files that were chosen, each with its description. They have no names and are gone when
     /// they are closed.
     pub(super) files: Vec<(File, String)>,
-    /// Those of them that were sent before the form.
+    /// The profile banner, which is not among them.
+    pub(super) banner: Option<File>,
+    /// The files that were sent before the form.
     uploads: Vec<Upload>,
 }
 
@@ -45,6 +47,7 @@ impl Form {
                     chosen = file.is_some();
                     form.files.extend(file.map(|file| (file, String::new())));
                 }
+                Some("banner") => form.banner = file(field, scratch).await?,
                 Some("upload") => {
                     let upload = Upload::find(scratch, &text(field).await?)?;
                     form.files.push((upload.open()?, String::new()));
@@ -81,6 +84,11 @@ impl Form {
     /// A field; empty where it was left out.
     pub(super) fn text(&self, name: &str) -> &str {
         self.texts.get(name).map_or("", String::as_str)
+    }
+
+    /// A field that the form has, even if it is empty.
+    pub(super) fn field(&self, name: &str) -> Option<&str> {
+        self.texts.get(name).map(String::as_str)
     }
 
     /// A field that was filled in.

@@ -11,7 +11,11 @@ use crate::i18n;
 pub(super) const READER: &str = ".well-known/ourspace/reader/";
 
 /// Each by its name.
-static FILES: [(&str, &[u8]); 8] = [
+static FILES: [(&str, &[u8]); 9] = [
+    (
+        "profile.js",
+        include_bytes!("../../assets/reader/profile.js"),
+    ),
     (
         "index.html",
         include_bytes!("../../assets/reader/index.html"),

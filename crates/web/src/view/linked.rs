@@ -8,7 +8,7 @@ use ourspace_protocol::{account::Account, feed::text::push_escaped};
 /// Elements whose text is left as it is.
 const CLOSED: [(&str, &str); 3] = [("<a ", "</a>"), ("<code", "</code>"), ("<pre", "</pre>")];
 /// Characters of an address, after its `@`.
-const ADDRESS: usize = 42;
+pub(super) const ADDRESS: usize = 42;
 
 /// How mentions are shown.
 struct Mentions<F> {

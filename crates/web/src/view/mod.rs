@@ -22,7 +22,7 @@ use ourspace_protocol::{account::Account, time::Millis};
 
 pub(crate) use payment::{PaymentRow, amount_error, status_text, warning_text};
 pub(crate) use person::Person;
-pub(crate) use post::{Body, Named, Post};
+pub(crate) use post::{Body, Joint, Named, Post};
 pub(crate) use preview::PreviewPost;
 
 use crate::i18n::Locale;

@@ -7,6 +7,8 @@ use super::{View, media::Media};
 
 /// The least width of a face in pixels, so that it is sharp on a good screen.
 const FACE: u32 = 96;
+/// The same for a banner.
+const BANNER: u32 = 900;
 
 /// Somebody.
 #[derive(Clone, Debug)]
@@ -50,6 +52,23 @@ impl View<'_> {
             .then(|| self.preview(account))
             .flatten();
         Ok(preview.map_or(stored, |preview| preview.profile.clone()))
+    }
+
+    /// The URL of a profile's banner, once it is downloaded.
+    pub(crate) fn banner(
+        &self,
+        account: Account,
+        profile: &Profile,
+    ) -> Result<Option<String>, ReadError> {
+        let banner = profile
+            .banner
+            .value
+            .as_ref()
+            .map(|banner| Media::new(self.snapshot, account, banner));
+        Ok(banner
+            .transpose()?
+            .filter(Media::here)
+            .map(|banner| banner.at_least(BANNER)))
     }
 
     /// Some people, in the order in which they are named.

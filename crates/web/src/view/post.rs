@@ -22,7 +22,7 @@ use ourspace_protocol::{
 
 use super::{
     Person, View,
-    linked::linked,
+    linked::{ADDRESS, linked},
     media::{Media, Shape, time},
 };
 use crate::{assets, i18n::Locale};
@@ -40,7 +40,7 @@ const EXCERPT: usize = 90;
 #[template(path = "post.html")]
 pub(crate) struct Post {
     pub(crate) words: Locale,
-    pub(crate) account: Account,
+    pub(crate) joint: Joint,
     pub(crate) id: ItemId,
     pub(crate) author: Person,
     pub(crate) body: Body,
@@ -52,6 +52,16 @@ pub(crate) struct Post {
     pub(crate) quoted: Option<Box<Quoted>>,
     pub(crate) echo: Echo,
     pub(crate) mine: Mine,
+}
+
+/// How a post relates to the one above it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Joint {
+    None,
+    /// They are in the same thread.
+    Thread,
+    /// It replies to that one.
+    Reply,
 }
 
 /// What a post has to do with whoever looks.
@@ -120,7 +130,7 @@ pub(crate) struct Quoted {
 impl Post {
     /// Its name, as links and forms give it. An address takes a hash to write: once is enough.
     fn named(&self) -> String {
-        format!("{}/{}", self.account, self.id)
+        format!("{}/{}", self.author.account, self.id)
     }
 
     /// What is different when the post looks different, but for how long ago it was: of what it says, a dot, and of
@@ -193,7 +203,7 @@ impl View<'_> {
         let heard = echo.replies + echo.passed_on + echo.likes > 0;
         Ok(Post {
             words: self.words,
-            account,
+            joint: Joint::None,
             id: item.id,
             author: self.person(account)?,
             body: self.body(account, item)?,
@@ -302,7 +312,7 @@ impl View<'_> {
                 Named {
                     name: self.person(*account)?.name,
                     href: format!("/at/{account}/{id}"),
-                    excerpt: known.map_or_else(String::new, |item| excerpt(&item)),
+                    excerpt: known.map_or_else(String::new, |item| self.excerpt(&item)),
                 }
             }
             Target::Url(url) => Named {
@@ -334,9 +344,30 @@ impl View<'_> {
 }
 
 impl View<'_> {
+    /// The first words of a post, with names for its mentions, or else of its alt text.
+    fn excerpt(&self, item: &Item) -> String {
+        let text = markdown::plain_text(item);
+        let mut pieces = text.split('@').take(EXCERPT);
+        let mut named = pieces.next().unwrap_or_default().to_owned();
+        for piece in pieces {
+            let mention = piece.split_at_checked(ADDRESS).and_then(|(address, rest)| {
+                Some(self.person(address.parse().ok()?).ok()?.name + rest)
+            });
+            named.extend(["@", mention.as_deref().unwrap_or(piece)]);
+        }
+        match item.attachments.first() {
+            Some(first) if named.trim().is_empty() => shortened(&first.alt),
+            _ => shortened(&named),
+        }
+    }
+
     /// A post in one line, with how long ago it was.
     pub(crate) fn line(&self, account: Account, item: &Item) -> Named {
-        let text = item.labels.warning.clone().unwrap_or_else(|| excerpt(item));
+        let text = item
+            .labels
+            .warning
+            .clone()
+            .unwrap_or_else(|| self.excerpt(item));
         Named {
             name: self.words.ago(item.date, self.now),
             href: format!("/at/{account}/{}", item.id),
@@ -354,9 +385,8 @@ fn chapters(item: &Item) -> Vec<(String, String)> {
     all.map(|one| (time(one.start as u64), one.title)).collect()
 }
 
-/// The first words of a post.
-fn excerpt(item: &Item) -> String {
-    let text = markdown::plain_text(item);
+/// The first words of a text.
+fn shortened(text: &str) -> String {
     let mut words = text.split_whitespace().collect::<Vec<_>>().join(" ");
     if let Some((end, _)) = words.char_indices().nth(EXCERPT) {
         words.truncate(end);

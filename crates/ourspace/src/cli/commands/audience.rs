@@ -1,9 +1,10 @@
 //! `ourspace audience`: lists and edits groups of friends.
 
+use crate::cli::person::Person;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::{api::Who, friends::GroupEdit};
+use ourspace_node::friends::GroupEdit;
 
 use super::{Outcome, friend::accounts};
 use crate::cli::{
@@ -39,7 +40,7 @@ enum Action {
         name: String,
         /// The friends
         #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
-        who: Vec<Who>,
+        who: Vec<Person>,
         /// Let them read the group's earlier posts too
         #[arg(long)]
         history: bool,
@@ -51,7 +52,7 @@ enum Action {
         name: String,
         /// The members
         #[arg(required = true, value_name = "ADDRESS|NAME", value_parser = parse::who)]
-        who: Vec<Who>,
+        who: Vec<Person>,
     },
     /// Delete a group; its members keep its posts
     #[command(after_help = "Examples:\n  ourspace audience delete family")]

@@ -8,10 +8,11 @@ mod samples;
 use std::{io, process::ExitCode};
 
 use clap::Args;
+use ourspace_protocol::feed::model::Target;
 use serde::Serialize;
 use tokio::{
     signal::unix::{Signal, SignalKind, signal},
-    sync::oneshot,
+    sync::mpsc,
 };
 
 use self::{
@@ -34,7 +35,7 @@ Examples:
   ourspace demo
   ourspace demo --json")]
 pub(crate) struct Arguments {
-    /// Exit when standard input closes (for use by a parent process)
+    /// Reply to the posts named on standard input, and exit when it closes (for a parent process)
     #[arg(long, hide = true)]
     attached: bool,
 }
@@ -66,35 +67,37 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let folder = tempfile::Builder::new()
         .prefix("ourspace-demo-")
         .tempdir()?;
-    let let_go = arguments.attached.then(let_go);
-    let done = runtime.block_on(until_stopped(context, folder.path(), let_go));
+    let requests = arguments.attached.then(read_requests);
+    let done = runtime.block_on(until_stopped(context, folder.path(), requests));
     // Whatever still reads there has ended.
     drop(runtime);
     folder.close()?;
     done
 }
 
-/// Ends when standard input does. In a thread of its own: whoever waits there cannot be ended.
-fn let_go() -> oneshot::Receiver<()> {
-    let (tell, told) = oneshot::channel();
+/// The posts named on standard input. A read cannot be cancelled, so it has a thread of its own.
+fn read_requests() -> mpsc::Receiver<Target> {
+    let (send, requests) = mpsc::channel(1);
     std::thread::spawn(move || {
-        // What is said there, and how it ends, is all the same.
-        drop(io::copy(&mut io::stdin(), &mut io::sink()));
-        drop(tell);
+        let mut posts = io::stdin()
+            .lines()
+            .map_while(Result::ok)
+            .filter_map(|line| line.parse().ok());
+        posts.try_for_each(|post| send.blocking_send(post))
     });
-    told
+    requests
 }
 
-/// Whatever ends a demo.
-struct Ends {
+/// Signals, and the parent's requests.
+struct Inputs {
     signals: [Signal; 3],
-    let_go: Option<oneshot::Receiver<()>>,
+    requests: Option<mpsc::Receiver<Target>>,
 }
 
 async fn until_stopped(
     context: &Context,
     folder: &std::path::Path,
-    let_go: Option<oneshot::Receiver<()>>,
+    requests: Option<mpsc::Receiver<Target>>,
 ) -> Outcome {
     // A window that is closed hangs up: what was made goes then, too.
     let signals = [
@@ -102,15 +105,13 @@ async fn until_stopped(
         signal(SignalKind::terminate())?,
         signal(SignalKind::hangup())?,
     ];
-    let mut ends = Ends { signals, let_go };
-    let steps = context.output.progress(samples::steps(), "setting up");
-    let (path, bar) = (folder.to_owned(), steps.clone());
-    let preparing = tokio::task::spawn_blocking(move || prepare(&path, &|| bar.inc(1)));
+    let mut inputs = Inputs { signals, requests };
+    let path = folder.to_owned();
+    let preparing = tokio::task::spawn_blocking(move || prepare(&path));
     let people = tokio::select! {
-        () = ends.stopped() => None,
+        _ = inputs.next() => None,
         people = preparing => Some(people.map_err(|error| Failure::refused(error.to_string()))??),
     };
-    steps.finish_and_clear();
     let Some(people) = people else {
         return Ok(ExitCode::SUCCESS);
     };
@@ -121,28 +122,30 @@ async fn until_stopped(
         demo_accounts.push(DemoAccount::start(person, peers).await?);
     }
     tell(context, folder, &demo_accounts)?;
-    ends.stopped().await;
+    while let (Some(post), Some(first)) = (inputs.next().await, demo_accounts.first()) {
+        first.welcome(post).await?;
+    }
     for demo_account in demo_accounts {
         demo_account.stop().await;
     }
     Ok(ExitCode::SUCCESS)
 }
 
-impl Ends {
-    async fn stopped(&mut self) {
+impl Inputs {
+    /// The next post to reply to; `None` if the demo is to stop.
+    async fn next(&mut self) -> Option<Target> {
         let [interrupt, terminate, hangup] = &mut self.signals;
-        let let_go = async {
-            match &mut self.let_go {
-                // Nothing is ever said there: it ends.
-                Some(let_go) => drop(let_go.await),
+        let requests = async {
+            match &mut self.requests {
+                Some(requests) => requests.recv().await,
                 None => std::future::pending().await,
             }
         };
         tokio::select! {
-            _ = interrupt.recv() => {}
-            _ = terminate.recv() => {}
-            _ = hangup.recv() => {}
-            () = let_go => {}
+            _ = interrupt.recv() => None,
+            _ = terminate.recv() => None,
+            _ = hangup.recv() => None,
+            post = requests => post,
         }
     }
 }

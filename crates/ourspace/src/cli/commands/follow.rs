@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
-    api::{FollowOptions, FollowTarget, Followed, FollowsError, TargetError},
+    api::{Among, FollowOptions, FollowTarget, Followed, FollowsError},
     connectivity::{Dht, DhtState},
     tor::TorView,
     warning::Warning,
@@ -142,8 +142,7 @@ struct Answer {
 
 /// Follows.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let target = arguments.whom.parse();
-    let target = target.map_err(|error: TargetError| Failure::usage(error.to_string()))?;
+    let target = context.target_of(&arguments.whom, Among::Everyone)?;
     let options = arguments.options(&target)?;
     let node = context.read_only_node()?;
     context.signing_time()?;

@@ -4,7 +4,6 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
-    api::Who,
     connectivity::FollowStatus,
     follows,
     webfeeds::{self, WebFeedView},
@@ -15,7 +14,7 @@ use serde::Serialize;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format, format::push, parse},
+    cli::{context::Context, format, format::push, parse, person::Person},
     daemon::{control, control::Request},
     failure::Failure,
 };
@@ -29,7 +28,7 @@ use crate::{
 pub(crate) struct Arguments {
     /// Search for this account again now
     #[arg(long, value_name = "ADDRESS|NAME", value_parser = parse::who)]
-    retry: Option<Who>,
+    retry: Option<Person>,
 }
 
 /// What it answers.

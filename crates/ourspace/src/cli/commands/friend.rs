@@ -4,14 +4,14 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    api::{FollowTarget, Who},
+    api::Among,
     friends::{FriendState, FriendView},
 };
 use ourspace_protocol::account::Account;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format::harmless, parse},
+    cli::{context::Context, format::harmless, parse, person::Person},
     failure::Failure,
 };
 
@@ -61,7 +61,7 @@ Examples:
     Remove {
         /// The accounts
         #[arg(required = true, value_name = "ADDRESS|NAME", value_parser = parse::who)]
-        who: Vec<Who>,
+        who: Vec<Person>,
     },
     /// Confirm friends and group members that a revoked device added
     #[command(
@@ -70,7 +70,7 @@ Examples:
     Confirm {
         /// The accounts [default: all]
         #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
-        who: Vec<Who>,
+        who: Vec<Person>,
     },
     /// Count the encrypted data and the requests that were dropped
     #[command(after_help = "Examples:\n  ourspace friend stats --json")]
@@ -120,13 +120,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 /// The accounts that some arguments name.
-pub(super) fn accounts(context: &Context, who: &[Who]) -> Result<Vec<Account>, Failure> {
+pub(super) fn accounts(context: &Context, who: &[Person]) -> Result<Vec<Account>, Failure> {
     who.iter().map(|who| context.account_of(who)).collect()
 }
 
 fn add(context: &Context, whom: &str, history: bool) -> Result<(), Failure> {
-    let target = whom.parse::<FollowTarget>();
-    let target = target.map_err(|error| Failure::usage(error.to_string()))?;
+    let target = context.target_of(whom, Among::Follows)?;
     let account = context.read_only_node()?.friend_target(&target)?;
     let node = context.signing_node()?;
     let before = node.snapshot()?.friend_state(account)?;

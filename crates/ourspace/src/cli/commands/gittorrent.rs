@@ -3,12 +3,12 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::{api::Who, item_ref};
+use ourspace_node::item_ref;
 use ourspace_web::Explain;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format, parse, prompt},
+    cli::{context::Context, format, parse, person::Person, prompt},
     daemon::{control, wiring::Running},
     failure::Failure,
 };
@@ -44,7 +44,7 @@ enum Action {
         post: Option<String>,
         /// The feed of an account that you follow
         #[arg(long, value_name = "ADDRESS|NAME", value_parser = parse::who, conflicts_with = "post")]
-        account: Option<Who>,
+        account: Option<Person>,
     },
 }
 
@@ -78,7 +78,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn magnet(context: &Context, post: Option<&str>, account: Option<&Who>) -> Outcome {
+fn magnet(context: &Context, post: Option<&str>, account: Option<&Person>) -> Outcome {
     let node = context.read_only_node()?;
     let magnets = match post {
         Some(post) => {

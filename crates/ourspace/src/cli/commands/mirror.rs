@@ -10,7 +10,7 @@ use std::{
 use clap::{ArgGroup, Args};
 use ourspace_node::{
     Home,
-    api::{FollowOptions, FollowTarget, Who},
+    api::{FollowOptions, FollowTarget},
     follows,
     mirror::{self, MirrorView, MirrorsView},
 };
@@ -18,7 +18,7 @@ use ourspace_protocol::account::Account;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format, format::push, parse},
+    cli::{context::Context, format, format::push, parse, person::Person},
     daemon::control::{Client, Request},
     failure::Failure,
 };
@@ -51,7 +51,7 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) struct Arguments {
     /// Show or change only this followed account
     #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
-    whom: Option<Who>,
+    whom: Option<Person>,
     /// Never evict their media to free up space
     #[arg(long, requires = "whom", help_heading = "Options for one account")]
     pin: bool,

@@ -29,15 +29,19 @@ mod gittorrent;
 mod import;
 mod init;
 mod invite;
+mod man;
 mod message;
 mod mirror;
 mod name;
 mod notifications;
+mod open;
 mod pack;
+mod password;
 mod pay;
 mod payments;
 mod peers;
 mod people;
+mod phone;
 mod post;
 mod posted;
 mod profile;
@@ -47,8 +51,10 @@ mod recover;
 mod resolve;
 mod run;
 mod search;
+mod service;
 mod show;
 mod status;
+mod stop;
 mod thread;
 mod timeline;
 mod tor;
@@ -100,6 +106,12 @@ pub(crate) enum Command {
     Invite(invite::Arguments),
     /// Publish a post, reply, quote, repost or like
     Post(Box<post::Arguments>),
+    /// Reply to a post
+    Reply(Box<post::respond::Reply>),
+    /// Like a post
+    Like(post::respond::Like),
+    /// Repost a post
+    Repost(post::respond::Repost),
     /// Edit a post
     Edit(edit::Arguments),
     /// Delete posts
@@ -118,6 +130,16 @@ pub(crate) enum Command {
     Search(search::Arguments),
     /// Start the node and the web app (default command)
     Run(run::Arguments),
+    /// Open the app in your browser, starting the node if needed
+    Open(open::Arguments),
+    /// Stop the running node
+    Stop(stop::Arguments),
+    /// Start the node at login
+    Service(service::Arguments),
+    /// Pair a phone, and list or revoke signed-in browsers
+    Phone(phone::Arguments),
+    /// Change your password
+    Password(password::Arguments),
     /// Follow an account or a web feed
     Follow(follow::Arguments),
     /// Unfollow an account or a web feed
@@ -184,6 +206,8 @@ pub(crate) enum Command {
     Recover(recover::Arguments),
     /// Generate shell completions
     Completions(completions::Arguments),
+    /// Generate man pages
+    Man(man::Arguments),
 }
 
 /// What is to be done. Without a command, that is `run`; its options may stand before it, too, and
@@ -247,6 +271,9 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Whoami(arguments) => whoami::run(&arguments, context),
         Command::Invite(arguments) => invite::run(&arguments, context),
         Command::Post(arguments) => post::run(*arguments, context),
+        Command::Reply(arguments) => post::run((*arguments).into(), context),
+        Command::Like(arguments) => post::run(arguments.into(), context),
+        Command::Repost(arguments) => post::run(arguments.into(), context),
         Command::Edit(arguments) => edit::run(arguments, context),
         Command::Delete(arguments) => delete::run(&arguments, context),
         Command::Profile(arguments) => profile::run(&arguments, context),
@@ -256,6 +283,12 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Show(arguments) => show::run(&arguments, context),
         Command::Search(arguments) => search::run(&arguments, context),
         Command::Run(arguments) => run::run(&arguments, context),
+        Command::Open(arguments) => open::run(&arguments, context),
+        Command::Service(arguments) => service::run(&arguments, context),
+        Command::Phone(arguments) => phone::run(&arguments, context),
+        Command::Password(arguments) => password::run(&arguments, context),
+        Command::Man(arguments) => man::run(&arguments, context),
+        Command::Stop(stop::Arguments {}) => stop::run(context),
         Command::Follow(arguments) => follow::run(&arguments, context),
         Command::Unfollow(arguments) => unfollow::run(&arguments, context),
         Command::Follows(arguments) => follows::run(&arguments, context),

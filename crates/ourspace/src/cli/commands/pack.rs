@@ -3,11 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::{
-    api::{Node, Who},
-    item_ref,
-    starter_pack::StarterPack,
-};
+use ourspace_node::{api::Node, item_ref, starter_pack::StarterPack};
 use ourspace_protocol::{account::Account, feed::model::Target};
 use serde_json::json;
 
@@ -17,6 +13,7 @@ use crate::{
         context::Context,
         format::{counted, harmless},
         parse,
+        person::Person,
     },
     failure::Failure,
 };
@@ -46,7 +43,7 @@ enum Action {
         name: String,
         /// Its members [default: those of your list with that name, without quiet follows]
         #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
-        members: Vec<Who>,
+        members: Vec<Person>,
         /// A few words about it
         #[arg(
             long,
@@ -122,7 +119,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn share(context: &Context, name: &str, description: &str, members: &[Who]) -> Result<(), Failure> {
+fn share(
+    context: &Context,
+    name: &str,
+    description: &str,
+    members: &[Person],
+) -> Result<(), Failure> {
     let members = members
         .iter()
         .map(|who| context.account_of(who))

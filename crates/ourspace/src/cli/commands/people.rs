@@ -3,14 +3,11 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::api::{FollowTarget, PostView, SuggestedAccount, SuggestionGroup, TargetError};
+use ourspace_node::api::{Among, PostView, SuggestedAccount, SuggestionGroup};
 use ourspace_web::Explain;
 
 use super::Outcome;
-use crate::{
-    cli::{context::Context, format, format::harmless, parse},
-    failure::Failure,
-};
+use crate::cli::{context::Context, format, format::harmless, parse};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -67,10 +64,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 pub(crate) fn preview(arguments: &PreviewArguments, context: &Context) -> Outcome {
-    let target: FollowTarget = arguments
-        .whom
-        .parse()
-        .map_err(|error: TargetError| Failure::usage(error.to_string()))?;
+    let target = context.target_of(&arguments.whom, Among::Everyone)?;
     let node = context.read_only_node()?;
     let account = node.locate(&target)?;
     context.notify_daemon()?;

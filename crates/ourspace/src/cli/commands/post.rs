@@ -1,11 +1,13 @@
 //! `ourspace post`: publishes a new item.
 
+pub(super) mod respond;
+
 use std::process::ExitCode;
 
 use clap::{ArgGroup, Args};
 use ourspace_node::{
     Home,
-    api::{Node, Who},
+    api::Node,
     compose::{Draft, Relation},
     friends::AudienceView,
     item_ref,
@@ -21,7 +23,9 @@ use crate::{
     cli::{
         context::Context,
         media_args::{MediaArgs, Ready},
-        parse, post_text,
+        parse,
+        person::Person,
+        post_text,
         post_text::Words,
     },
     failure::Failure,
@@ -43,7 +47,7 @@ $EDITOR. #words become tags and @0x... or @example.org become mentions. To refer
 ID (at least the first 4 characters), its ourspace:ADDRESS/ID link, or the URL of its page.";
 
 /// What it takes.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[command(after_help = EXAMPLES)]
 #[command(group = ArgGroup::new("relation").args(["reply_to", "quote", "repost", "like"]))]
 pub(crate) struct Arguments {
@@ -70,7 +74,7 @@ pub(crate) struct Arguments {
     date: Option<parse::PublicDate>,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 struct RelationArgs {
     /// Reply to a post or web page
     #[arg(long, value_name = "POST|URL", help_heading = "Interaction options")]
@@ -86,7 +90,7 @@ struct RelationArgs {
     like: Option<String>,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 struct LabelArgs {
     /// Add a tag, with or without # (repeatable)
     #[arg(long = "tag", value_parser = parse::tag)]
@@ -101,7 +105,7 @@ struct LabelArgs {
     /// Mention an account (repeatable)
     #[arg(long = "mention", value_name = "ADDRESS|NAME", value_parser = parse::who)]
     #[arg(help_heading = "Metadata options")]
-    mentions: Vec<Who>,
+    mentions: Vec<Person>,
 }
 
 impl Arguments {

@@ -8,7 +8,7 @@ use std::{
 
 use clap::Args;
 use ourspace_node::{
-    api::{FollowTarget, NamedProfile, Node},
+    api::{Among, NamedProfile, Node},
     attach::{self, AttachError, Attacher},
     compose::{self, ProfileEdit},
     read,
@@ -100,7 +100,7 @@ struct FollowArgs {
     /// Add an account or web feed to your public following list
     #[arg(long, value_name = "ADDRESS|NAME|URL")]
     #[arg(help_heading = "Following options")]
-    follow: Option<FollowTarget>,
+    follow: Option<String>,
     /// Nickname for the account or feed given to --follow
     #[arg(
         long,
@@ -112,11 +112,20 @@ struct FollowArgs {
     /// Remove an account or web feed from your public following list
     #[arg(long, value_name = "ADDRESS|NAME|URL")]
     #[arg(conflicts_with = "follow", help_heading = "Following options")]
-    unfollow: Option<FollowTarget>,
+    unfollow: Option<String>,
 }
 
 /// Changes it, and shows it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let target = |text: &Option<String>| {
+        text.as_ref()
+            .map(|text| context.target_of(text, Among::Follows))
+            .transpose()
+    };
+    let (follow, unfollow) = (
+        target(&arguments.follow.follow)?,
+        target(&arguments.follow.unfollow)?,
+    );
     if !arguments.names_something() {
         let profile = own_profile(&context.read_only_node()?)?;
         context.output.answer(&profile, describe(&profile))?;
@@ -135,7 +144,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         let places: Vec<String> = places.cloned().collect();
         compose::lies_at(home, now, &places)?;
     }
-    if let Some(who) = &arguments.follow.follow {
+    if let Some(who) = &follow {
         compose::follow(
             home,
             now,
@@ -143,7 +152,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             arguments.follow.title.as_deref(),
         )?;
     }
-    if let Some(who) = &arguments.follow.unfollow {
+    if let Some(who) = &unfollow {
         compose::unfollow(home, now, &node.followee(who)?)?;
     }
     let profile = own_profile(&node)?;

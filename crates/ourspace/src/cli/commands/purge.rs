@@ -8,7 +8,7 @@ use std::{
 
 use clap::Args;
 use ourspace_node::{
-    api::{Node, Snapshot},
+    api::{Among, Node, Snapshot},
     mirror::Purge,
 };
 use ourspace_protocol::dag::Cid;
@@ -16,7 +16,7 @@ use serde::Serialize;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, parse},
+    cli::{context::Context, parse, person::Person},
     failure::Failure,
 };
 
@@ -115,6 +115,7 @@ fn wait(node: &Node) -> Result<bool, Failure> {
 
 fn named(text: &str, context: &Context) -> Result<Purge, Failure> {
     match parse::who(text) {
+        Ok(Person::DisplayName(_)) => {}
         Ok(who) => return Ok(Purge::Account(context.account_of(&who)?)),
         // It was meant as one.
         Err(why) if text.starts_with("0x") => return Err(Failure::usage(why.to_string())),
@@ -122,9 +123,13 @@ fn named(text: &str, context: &Context) -> Result<Purge, Failure> {
     }
     match text.strip_prefix("ipfs://").unwrap_or(text).parse::<Cid>() {
         Ok(cid) => Ok(Purge::Cid(cid)),
-        Err(_) => Err(Failure::usage(format!(
-            "{:?} is not an address or a CID; to remove a web feed, use `ourspace unfollow`",
-            text.escape_debug().to_string()
-        ))),
+        Err(_) => {
+            let expected = format!(
+                "{text:?} is not an address or a CID; to remove a web feed, use `ourspace unfollow`"
+            );
+            context
+                .account_named(text, Among::Everyone, &expected)
+                .map(Purge::Account)
+        }
     }
 }

@@ -3,17 +3,14 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::{
-    addresses::{FeedAddress, addresses},
-    api::Who,
-};
+use ourspace_node::addresses::{FeedAddress, addresses};
 use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
 use serde::Serialize;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format, format::push, parse},
+    cli::{context::Context, format, format::push, parse, person::Person},
     daemon::{
         control::{Client, Request},
         resolve::{Resolution, Visitor},
@@ -33,7 +30,7 @@ Uses your running node, or starts a temporary one for the lookup.")]
 pub(crate) struct Arguments {
     /// Account to look up
     #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
-    account: Who,
+    account: Person,
     /// Website that may host their feed (repeatable)
     #[arg(long = "at", value_name = "URL", value_parser = parse::web_url)]
     locations: Vec<String>,

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
-    api::{AccountQuery, Cursor, Node, Who},
+    api::{AccountQuery, Cursor, Node},
     item_ref,
     item_ref::WhichError,
 };
@@ -12,7 +12,7 @@ use ourspace_protocol::feed::model::{ItemId, ItemKey};
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format, parse},
+    cli::{context::Context, format, parse, person::Person},
     failure::Failure,
 };
 
@@ -32,7 +32,7 @@ pub(crate) struct Arguments {
     before: Option<String>,
     /// Show only this account's posts [default: you and everyone you follow]
     #[arg(long, value_name = "ADDRESS|NAME", value_parser = parse::who)]
-    account: Option<Who>,
+    account: Option<Person>,
 }
 
 /// Shows it.

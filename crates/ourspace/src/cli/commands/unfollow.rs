@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::api::FollowTarget;
+use ourspace_node::api::Among;
 use serde::Serialize;
 
 use super::Outcome;
@@ -15,9 +15,9 @@ use ourspace_node::disk::{self, Need};
 #[command(after_help = "Examples:
   ourspace unfollow 0x52908400098527886E0F7030069857D2E4169EE7")]
 pub(crate) struct Arguments {
-    /// Account address, name, invite link or web feed URL
+    /// Account address, name, display name, invite link or web feed URL
     #[arg(value_name = "ADDRESS|NAME|URL")]
-    whom: FollowTarget,
+    whom: String,
 }
 
 /// What it answers.
@@ -29,10 +29,8 @@ struct Answer<'a> {
 /// Forgets.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     disk::make_room(&context.home, Need::Delete);
-    let whom = context
-        .signing_node()?
-        .unfollow(&arguments.whom)?
-        .to_string();
+    let target = context.target_of(&arguments.whom, Among::Follows)?;
+    let whom = context.signing_node()?.unfollow(&target)?.to_string();
     let text = format!("unfollowed {whom} and removed your copy of their feed");
     context.output.done(&Answer { whom: &whom }, &text)?;
     Ok(ExitCode::SUCCESS)

@@ -41,6 +41,10 @@ pub(crate) enum Request {
     Chat,
     /// Decline or end the current call. The answer says whether there was one.
     HangUp,
+    /// Apply the switches of phone access, and describe the listeners.
+    Phone,
+    /// Shut down.
+    Stop,
     /// Its Tor client, to dial through.
     Tor,
     /// Start or stop Tor.

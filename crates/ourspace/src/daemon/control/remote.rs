@@ -7,6 +7,7 @@ use std::{
 };
 
 use ourspace_node::{
+    access::Listeners,
     api::{Daemon, Wake},
     connectivity::Reach,
     contacts::{ContactError, Identifier, SearchState, Sighting},
@@ -144,6 +145,11 @@ impl Daemon for Remote {
 
     fn dial(&self, peers: Vec<Address>) {
         self.queue().peers.extend(peers);
+    }
+
+    fn phone_listeners(&self) -> Option<Listeners> {
+        let answer = Client::connect(&self.home).ok()??.one(&Request::Phone);
+        serde_json::from_value(answer.ok()?).ok()
     }
 
     fn set_tor(&self, on: bool) {

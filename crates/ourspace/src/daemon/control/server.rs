@@ -21,10 +21,11 @@ use tokio::{
     net::{UnixListener, UnixStream},
     sync::mpsc,
 };
+use tokio_util::sync::CancellationToken;
 
 use super::{Line, PeopleQuery, REQUEST, Request, socket_path};
 use crate::{
-    daemon::{internet::Uplink, people::People, resolve::Resolution},
+    daemon::{internet::Uplink, people::People, phone::PhoneServer, resolve::Resolution},
     failure::Failure,
     net::listen_local,
 };
@@ -48,6 +49,10 @@ pub(crate) struct Control {
     pub(crate) transfers: Arc<Transfers>,
     /// The message service.
     pub(crate) messenger: Arc<Messenger>,
+    /// The listeners for phones.
+    pub(crate) phone: Arc<PhoneServer>,
+    /// Shuts the node down.
+    pub(crate) stop: CancellationToken,
 }
 
 /// Answers commands until the program ends.
@@ -88,6 +93,12 @@ fn listen(path: &Path) -> Result<UnixListener, Failure> {
     Ok(listener)
 }
 
+async fn reply(tell: &mpsc::Sender<Line>, part: serde_json::Value) -> Result<(), String> {
+    tell.send(Line::Part(part))
+        .await
+        .map_err(|error| error.to_string())
+}
+
 impl Control {
     async fn serve(self, stream: UnixStream) -> std::io::Result<()> {
         let (read, mut write) = stream.into_split();
@@ -124,8 +135,10 @@ impl Control {
                 self.uplink.review();
                 self.input(Input::Changed).await
             }
-            Request::Chat | Request::HangUp => {
-                drop(tell.send(Line::Part(self.chat(&request).await)).await);
+            Request::Chat | Request::HangUp => reply(&tell, self.chat(&request).await).await,
+            Request::Phone => reply(&tell, json!(self.phone.refresh().await)).await,
+            Request::Stop => {
+                self.stop.cancel();
                 Ok(())
             }
             Request::Again | Request::Purged => {
@@ -139,11 +152,7 @@ impl Control {
                 self.uplink.search(account, false);
                 Ok(())
             }
-            Request::Tor => {
-                let snapshot = self.uplink.tor.egress.tor.snapshot().await;
-                drop(tell.send(Line::Part(json!(snapshot))).await);
-                Ok(())
-            }
+            Request::Tor => reply(&tell, json!(self.uplink.tor.egress.tor.snapshot().await)).await,
             Request::SetTor { on } => self.uplink.tor.set(on).map_err(|failure| failure.text()),
             Request::SetGittorrent { .. } | Request::Seeders { .. } | Request::Magnets { .. } => {
                 self.gittorrent(request, &tell)
@@ -152,10 +161,7 @@ impl Control {
             }
             Request::People { query } => self.people(query, &tell).await,
             Request::Network => self.network(&tell).await,
-            Request::Came => {
-                drop(tell.send(Line::Part(self.came())).await);
-                Ok(())
-            }
+            Request::Came => reply(&tell, self.came()).await,
             Request::Dial { address } => {
                 let dialled = self.node.dial(address).await;
                 dialled.map_err(|error| error.to_string())

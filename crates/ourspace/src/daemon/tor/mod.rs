@@ -36,7 +36,7 @@ pub(crate) async fn save_peers(home: Arc<Home>, memory: Arc<NetworkStore>, most:
 }
 
 /// The options of a Tor client without an onion service.
-fn options(home: &Path, local: bool) -> io::Result<Options> {
+pub(super) fn options(home: &Path, local: bool) -> io::Result<Options> {
     Ok(Options {
         program: env::current_exe()?,
         state: home.canonicalize()?.join("tor"),

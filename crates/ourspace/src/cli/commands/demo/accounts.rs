@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
-use ourspace_node::{Home, running::Running as Claim};
+use ourspace_node::{
+    Home, api::settings::DEMO_ACCOUNTS, compose, network::Input, running::Running as Claim,
+};
+use ourspace_protocol::feed::model::Target;
 use tokio_util::sync::CancellationToken;
 
-use super::samples::Person;
+use super::samples::{Person, welcome};
 use crate::{
     daemon::{
         bootstrap::MainlineOptions, gittorrent::GitTorrentOptions, internet::NetworkOptions,
@@ -22,6 +25,7 @@ pub(super) struct DemoAccount {
     /// Their feed.
     pub(super) url: String,
     pub(super) listen: Vec<String>,
+    home: Arc<Home>,
     node: wiring::Running,
     stop: CancellationToken,
     pages: WebServer,
@@ -42,12 +46,15 @@ impl DemoAccount {
         let node = wiring::start(&home, &options(peers))?;
         let stop = CancellationToken::new();
         let mut pages = WebServer::listen((ANY, home.path()), Some(&home), stop.clone()).await?;
-        let url = pages.open(home, Some(&node), ANY, None).await?;
+        let url = pages
+            .open(Arc::clone(&home), Some(&node), ANY, None)
+            .await?;
         let app = pages.link();
         claim.announce(&app)?;
         Ok(Self {
             listen: node.listening().await,
             person,
+            home,
             app,
             url,
             node,
@@ -55,6 +62,17 @@ impl DemoAccount {
             pages,
             _claim: claim,
         })
+    }
+
+    /// Replies to the user's first post.
+    pub(super) async fn welcome(&self, post: Target) -> Result<(), Failure> {
+        // No notice then goes to the user's followers.
+        if let Target::Item(user, _) = post {
+            DEMO_ACCOUNTS.set(&self.home, &vec![user])?;
+        }
+        compose::post(&self.home, crate::clock::now(), welcome(post), None)?;
+        drop(self.node.inputs.send(Input::Changed).await);
+        Ok(())
     }
 
     pub(super) async fn stop(self) {

@@ -1,16 +1,26 @@
-//! Sample data for the demo accounts, created with the same CLI commands that a user would run.
+//! The demo accounts' profiles and posts.
 
 use std::{
-    fs,
+    io::Cursor,
     path::{Path, PathBuf},
-    process::{Command, Stdio},
+    thread,
 };
 
-use ourspace_protocol::account::Account;
+use ourspace_node::{
+    Home, account,
+    attach::Attacher,
+    compose::{self, Draft, ProfileEdit, Relation},
+    follows::{self, AccountOptions},
+};
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{ItemId, Target},
+    time::Millis,
+};
+use ourspace_wallet::SecretKey;
 use serde::Deserialize;
-use serde_json::Value;
 
-use crate::failure::Failure;
+use crate::{clock::now, failure::Failure};
 
 const PEOPLE: &str = include_str!("../../../../demo/people.json");
 const ANSWERS: &str = include_str!("../../../../demo/answers.json");
@@ -33,6 +43,7 @@ struct Sample {
 #[derive(Debug, Deserialize)]
 struct SamplePost {
     text: String,
+    minutes_ago: Millis,
     media: Option<String>,
     alt: Option<String>,
 }
@@ -42,6 +53,7 @@ struct SampleAnswer {
     by: usize,
     to: (usize, usize),
     text: String,
+    minutes_ago: Millis,
 }
 
 /// Somebody whose home is ready.
@@ -52,117 +64,104 @@ pub(super) struct Person {
     pub(super) home: PathBuf,
 }
 
-fn samples() -> Result<(Vec<Sample>, Vec<SampleAnswer>), Failure> {
-    Ok((
-        serde_json::from_str(PEOPLE)?,
-        serde_json::from_str(ANSWERS)?,
-    ))
-}
-
-/// How many steps [`prepare`] takes.
-pub(super) fn steps() -> u64 {
-    let Ok((people, answers)) = samples() else {
-        return 0;
-    };
-    let each = people
+/// Creates the data directories in a folder.
+pub(super) fn prepare(folder: &Path) -> Result<Vec<Person>, Failure> {
+    let samples: Vec<Sample> = serde_json::from_str(PEOPLE)?;
+    let keys = samples
         .iter()
-        .map(|one| 2 + one.posts.len() + one.follows.len());
-    (each.sum::<usize>() + answers.len()) as u64
-}
-
-/// Makes the homes in a folder, and calls `step` after each step.
-pub(super) fn prepare(folder: &Path, step: &dyn Fn()) -> Result<Vec<Person>, Failure> {
-    let (samples, answers) = samples()?;
-    for (name, bytes) in PICTURES {
-        fs::write(folder.join(name), bytes)?;
-    }
-    let mut password = [0; 16];
-    getrandom::fill(&mut password).map_err(|error| Failure::refused(error.to_string()))?;
-    let maker = Maker {
-        folder,
-        program: std::env::current_exe()?,
-        // Nobody needs it: the homes are thrown away.
-        password: format!("{:032x}", u128::from_le_bytes(password)),
-        step,
-    };
-    let mut people = Vec::new();
-    let mut posts = Vec::new();
-    for (n, sample) in samples.iter().enumerate() {
-        let (person, ids) = maker.person(&format!("{}", n + 1), sample)?;
-        people.push(person);
-        posts.push(ids);
-    }
-    for (person, sample) in people.iter().zip(&samples) {
-        for other in sample.follows.iter().filter_map(|at| people.get(*at)) {
-            maker.run(&person.home, &["follow", &other.account.to_string()])?;
-        }
-    }
-    for answer in &answers {
-        let by = people.get(answer.by);
-        let whose = people.get(answer.to.0);
-        let post = posts.get(answer.to.0).and_then(|ids| ids.get(answer.to.1));
-        if let (Some(by), Some(whose), Some(post)) = (by, whose, post) {
-            let target = format!("ourspace:{}/{post}", whose.account);
-            maker.run(&by.home, &["post", "--reply-to", &target, &answer.text])?;
-        }
-    }
-    Ok(people)
-}
-
-struct Maker<'m> {
-    folder: &'m Path,
-    program: PathBuf,
-    password: String,
-    step: &'m dyn Fn(),
-}
-
-impl Maker<'_> {
-    fn person(&self, folder: &str, sample: &Sample) -> Result<(Person, Vec<String>), Failure> {
-        let home = self.folder.join(folder);
-        let made = self.run(&home, &["init", "--yes"])?;
-        let account = made["account"].as_str().unwrap_or_default();
-        let account = account.parse().map_err(|_| failed("init", "no account"))?;
-        let about = ["profile", "--name", &sample.name, "--bio", &sample.bio];
-        self.run(&home, &about)?;
-        let mut ids = Vec::new();
-        for post in &sample.posts {
-            let mut words = vec!["post".to_owned(), post.text.clone()];
-            if let Some(media) = &post.media {
-                let path = self.folder.join(media).display().to_string();
-                words.extend(["--media".to_owned(), path, "--alt".to_owned()]);
-                words.push(post.alt.clone().unwrap_or_default());
-            }
-            let words: Vec<&str> = words.iter().map(String::as_str).collect();
-            let posted = self.run(&home, &words)?;
-            ids.push(posted["id"].as_str().unwrap_or_default().to_owned());
-        }
-        let person = Person {
-            name: sample.name.clone(),
-            account,
-            home,
+        .map(|_| SecretKey::generate())
+        .collect::<Result<Vec<_>, _>>()?;
+    let accounts: &Vec<Account> = &keys.iter().map(SecretKey::address).collect();
+    let homes = thread::scope(|scope| {
+        let start = |((sample, key), number): (_, usize)| {
+            scope.spawn(move || create(&folder.join(number.to_string()), sample, key, accounts))
         };
-        Ok((person, ids))
+        let threads: Vec<_> = samples.iter().zip(&keys).zip(1..).map(start).collect();
+        let done = threads.into_iter().map(|thread| {
+            thread
+                .join()
+                .map_err(|_| Failure::refused("could not set up the demo"))?
+        });
+        done.collect::<Result<Vec<_>, Failure>>()
+    })?;
+    for answer in serde_json::from_str::<Vec<SampleAnswer>>(ANSWERS)? {
+        let (author, post) = answer.to;
+        let relation = Relation::Reply(Target::Item(accounts[author], homes[author].1[post]));
+        compose::post(
+            &homes[answer.by].0,
+            now(),
+            Draft {
+                relation,
+                ..draft(&answer.text, answer.minutes_ago)
+            },
+            None,
+        )?;
     }
+    let person = |(sample, (home, _)): (Sample, (Home, _))| {
+        Ok(Person {
+            name: sample.name,
+            account: home.account()?,
+            home: home.path().to_owned(),
+        })
+    };
+    samples.into_iter().zip(homes).map(person).collect()
+}
 
-    /// Runs one command and gives its answer.
-    fn run(&self, home: &Path, words: &[&str]) -> Result<Value, Failure> {
-        let output = Command::new(&self.program)
-            .arg("--home")
-            .arg(home)
-            .arg("--json")
-            .args(words)
-            .env("OURSPACE_PASSWORD", &self.password)
-            .stdin(Stdio::null())
-            .output()?;
-        (self.step)();
-        if output.status.success() {
-            return Ok(serde_json::from_slice(&output.stdout)?);
+/// One account, and the IDs of its posts. Its photo is also its avatar and its banner.
+fn create(
+    path: &Path,
+    sample: &Sample,
+    key: &SecretKey,
+    accounts: &[Account],
+) -> Result<(Home, Vec<ItemId>), Failure> {
+    let (home, mut ids) = (account::begin(path)?, Vec::new());
+    account::disposable(&home, key, now())?;
+    let mut profile = ProfileEdit {
+        display_name: Some(sample.name.clone()),
+        bio: Some(sample.bio.clone()),
+        ..ProfileEdit::default()
+    };
+    for post in &sample.posts {
+        let (mut draft, mut attacher) = (
+            draft(&post.text, post.minutes_ago),
+            Attacher::new(&home, now())?,
+        );
+        if let Some((_, bytes)) = PICTURES
+            .iter()
+            .find(|(name, _)| Some(*name) == post.media.as_deref())
+        {
+            let photo = attacher.add(
+                Cursor::new(bytes),
+                post.alt.as_deref().unwrap_or_default(),
+                false,
+            )?;
+            profile.avatar = Some(Some(photo.clone()));
+            profile.banner = profile.avatar.clone();
+            draft.attachments.push(photo);
         }
-        let verb = words.first().copied().unwrap_or_default();
-        Err(failed(verb, &String::from_utf8_lossy(&output.stderr)))
+        ids.push(compose::post(&home, now(), draft, Some(attacher.finish()))?.id);
+    }
+    compose::edit_profile(&home, now(), profile, None)?;
+    for other in &sample.follows {
+        follows::follow(&home, now(), accounts[*other], AccountOptions::default())?;
+    }
+    Ok((home, ids))
+}
+
+fn draft(text: &str, minutes_ago: Millis) -> Draft {
+    Draft {
+        text: text.to_owned(),
+        date: Some(now().saturating_sub(minutes_ago * 60_000)),
+        ..Draft::default()
     }
 }
 
-fn failed(verb: &str, why: &str) -> Failure {
-    Failure::refused(format!("could not set up the demo: {verb}: {why}"))
+/// The reply to the user's first post.
+pub(super) fn welcome(post: Target) -> Draft {
+    let text = "Welcome to OurSpace! I'm a demo account, so only you can see this reply.";
+    Draft {
+        text: text.to_owned(),
+        relation: Relation::Reply(post),
+        ..Draft::default()
+    }
 }

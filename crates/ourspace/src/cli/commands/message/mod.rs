@@ -10,16 +10,16 @@ use std::{
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    api::{Addressee, Node, settings::TOX_EXPLAINED},
+    api::{Addressee, Among, Node, settings::TOX_EXPLAINED},
     attach,
-    messages::{MessageId, ToxState, ToxStatus, parse_id},
+    messages::{MessageError, MessageId, ToxState, ToxStatus, parse_id},
 };
 use ourspace_protocol::tox::Peer;
 use serde_json::json;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format::harmless},
+    cli::{context::Context, format::harmless, person::is_display_name},
     failure::Failure,
 };
 use format::{contact, lines, message};
@@ -162,15 +162,16 @@ fn id(text: &str) -> Result<MessageId, &'static str> {
 /// Runs the subcommand.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let (reader, output) = (context.read_only_node()?, &context.output);
-    let peer = |who: &str| reader.addressee(who).map(|to| to.peer);
+    let addressee = |who: &str| addressee(context, &reader, who);
+    let peer = |who: &str| addressee(who).map(|to| to.peer);
     match &arguments.action {
-        Some(Action::Send { who, text }) => send(context, reader.addressee(who)?, Some(text))?,
-        Some(Action::Add { who }) => send(context, reader.addressee(who)?, None)?,
+        Some(Action::Send { who, text }) => send(context, addressee(who)?, Some(text))?,
+        Some(Action::Add { who }) => send(context, addressee(who)?, None)?,
         Some(Action::SendFile {
             who,
             file,
             original,
-        }) => send_file(context, reader.addressee(who)?, file, *original)?,
+        }) => send_file(context, addressee(who)?, file, *original)?,
         Some(Action::Download { who, id, cancel }) => {
             let changed = context.node()?.download_file(peer(who)?, *id, !cancel)?;
             output.done(&changed, &message(&changed))?;
@@ -183,13 +184,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             before,
             mark_read,
         }) => {
-            let peer = peer(who)?;
-            let messages = reader.snapshot()?.messages(
-                peer,
-                *before,
-                *limit,
-                &reader.daemon().chat_status(),
-            )?;
+            let (peer, status) = (peer(who)?, reader.daemon().chat_status());
+            let messages = reader
+                .snapshot()?
+                .messages(peer, *before, *limit, &status)?;
             if *mark_read && !messages.is_empty() {
                 context.node()?.mark_messages_read(peer)?;
             }
@@ -342,4 +340,15 @@ pub(super) fn tox_status(context: &Context) -> Result<(ToxStatus, String), Failu
         outdated.map(|version| format!("; libtoxcore {version} lacks later security fixes")),
     );
     Ok((status, text))
+}
+
+/// The contact that an argument names, also by display name.
+fn addressee(context: &Context, node: &Node, who: &str) -> Result<Addressee, Failure> {
+    match node.addressee(who) {
+        Err(error @ MessageError::Target(_)) if is_display_name(who) => {
+            let account = context.account_named(who, Among::Follows, &error)?;
+            Ok(node.addressee(&account.to_string())?)
+        }
+        found => Ok(found?),
+    }
 }

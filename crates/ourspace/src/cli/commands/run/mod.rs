@@ -2,6 +2,7 @@
 //!
 //! It also serves the web app and the user's feed on localhost.
 
+mod forwarded;
 mod network;
 
 use std::{path::Path, process::ExitCode, sync::Arc};
@@ -21,13 +22,15 @@ use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
+pub(super) use self::forwarded::Forwarded;
 use self::network::Network;
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format::push, parse},
+    cli::{browser, context::Context, format::push, launch, parse},
     daemon::{
         internet::NetworkOptions,
         port::Port,
+        setup_lock::SetupLock,
         tor::TorSwitch,
         web_server::{WebServer, new_key},
         wiring,
@@ -52,6 +55,12 @@ pub(crate) struct Arguments {
     /// Create a new sign-in link and sign out all browsers
     #[arg(long, help_heading = "Web app options")]
     new_link: bool,
+    /// Don't open the browser on the first run
+    #[arg(long, help_heading = "Web app options")]
+    no_browser: bool,
+    /// Print no sign-in link, which would end up in a log, and exit quietly if a node already runs
+    #[arg(long, hide = true)]
+    background: bool,
     #[command(flatten)]
     network: Network,
 
@@ -138,7 +147,12 @@ struct Answer<'a> {
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let options = arguments.network.options()?;
     arguments.tox()?;
-    let opened = open(context)?;
+    let opened = match open(context) {
+        Err(_) | Ok(None) if arguments.background && launch::link(&context.home).is_some() => {
+            return Ok(ExitCode::SUCCESS);
+        }
+        opened => opened?,
+    };
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
@@ -191,20 +205,16 @@ async fn serve(
     // Listened for before anything is told, so that no signal is missed.
     let stop = stopping()?;
     let home = opened.as_ref().map(|(home, _)| &**home);
-    if let Some(home) = home.filter(|_| arguments.new_link) {
-        new_key()?.replace(home)?;
-    }
-    let port = arguments.app_port();
-    let mut pages = WebServer::listen((port, &context.home), home, stop.clone()).await?;
+    let mut pages = listen(arguments, context, home, &stop).await?;
     let opened = match opened {
         Some(opened) => Some(opened),
-        None => begin(&pages, context, &stop).await?,
+        None => begin(&pages, arguments, context, &stop).await?,
     };
     let Some((home, running)) = opened else {
         pages.ended().await;
         return Ok(ExitCode::SUCCESS);
     };
-    port.remember(home.path(), pages.port());
+    arguments.app_port().remember(home.path(), pages.port());
     if home.is_tor_only()? {
         arguments.check_tor_only()?;
     }
@@ -235,7 +245,9 @@ async fn serve(
         onion: tor.and_then(TorSwitch::address).map(Onion::url),
         gittorrent,
     };
-    tell(context, &answer)?;
+    if !arguments.background {
+        tell(context, &answer)?;
+    }
     if let Some(tor) = tor {
         stop.run_until_cancelled(super::tor::show_progress(context, tor))
             .await;
@@ -245,6 +257,26 @@ async fn serve(
         shut_down(node, &home).await;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Opens the app's port.
+async fn listen(
+    arguments: &Arguments,
+    context: &Context,
+    home: Option<&Home>,
+    stop: &CancellationToken,
+) -> Result<WebServer, Failure> {
+    if let Some(home) = home.filter(|_| arguments.new_link) {
+        new_key()?.replace(home)?;
+        ourspace_node::access::sign_out_all(home.path())?;
+    }
+    let mut pages =
+        WebServer::listen((arguments.app_port(), &context.home), home, stop.clone()).await?;
+    let options = std::env::args_os()
+        .skip(1)
+        .map(|word| word.to_string_lossy().into_owned());
+    pages.autostart = launch::service(&context.home, options).ok();
+    Ok(pages)
 }
 
 async fn listen_addresses(node: Option<&wiring::Running>) -> Vec<String> {
@@ -281,11 +313,14 @@ fn stopping() -> Result<CancellationToken, Failure> {
 /// Waits until a person has made an account in their browser; none where they stop before.
 async fn begin(
     pages: &WebServer,
+    arguments: &Arguments,
     context: &Context,
     stop: &CancellationToken,
 ) -> Result<Option<Opened>, Failure> {
     let mut made = pages.begin(context.home.clone());
     let link = pages.link();
+    let _lock = SetupLock::create(&context.home, &link)
+        .inspect_err(|error| tracing::warn!(%error, "`ourspace open` will not find this node"));
     let answer = Answer {
         app: &link,
         url: None,
@@ -294,7 +329,12 @@ async fn begin(
         onion: None,
         gittorrent: None,
     };
-    tell(context, &answer)?;
+    if !arguments.background {
+        tell(context, &answer)?;
+    }
+    if !(arguments.background || arguments.no_browser || context.json) {
+        tokio::spawn(browser::open(link));
+    }
     tokio::select! {
         () = stop.cancelled() => Ok(None),
         _ = made.recv() => open(context),

@@ -1,0 +1,79 @@
+//! Finding an account by its display name.
+//!
+//! Anyone can take any display name, so a name counts only if exactly one candidate has it, and an
+//! exact match does not beat a partial one. Payments never accept display names.
+
+use std::collections::BTreeSet;
+
+use ourspace_protocol::account::Account;
+
+use super::snapshot::Snapshot;
+use crate::read::{self, ReadError};
+
+/// The most strangers whose names are compared.
+const MAX_STRANGERS: usize = 500;
+/// The most candidates that an error lists.
+const MAX_LISTED: usize = 8;
+
+/// The accounts that a display name may stand for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Among {
+    /// The user and their follows.
+    Follows,
+    /// Also those who sent a notification. Not for anything that shares private data.
+    Everyone,
+}
+
+/// A display name does not identify one account.
+#[derive(Debug, thiserror::Error)]
+pub enum DisplayNameError {
+    /// Nobody has it.
+    #[error("nobody you follow has that display name")]
+    Unknown,
+    /// These accounts, and perhaps more, have it.
+    #[error("more than one account has that name; use the full name or the address: {}", list(.0))]
+    Ambiguous(Vec<(Account, String)>),
+    /// See [`ReadError`].
+    #[error(transparent)]
+    Read(#[from] ReadError),
+}
+
+fn list(all: &[(Account, String)]) -> String {
+    let all = all
+        .iter()
+        .take(MAX_LISTED)
+        .map(|(account, name)| format!("{name:?} {account}"));
+    all.collect::<Vec<_>>().join(", ")
+}
+
+impl Snapshot<'_> {
+    /// The one account whose display name contains these whole words, in any letter case.
+    pub fn account_named(&self, text: &str, among: Among) -> Result<Account, DisplayNameError> {
+        let wanted = words(text.trim().trim_start_matches('@'));
+        let follows = self.follows()?.into_iter().map(|follow| follow.account);
+        let mut candidates: BTreeSet<Account> = follows.chain([self.own]).collect();
+        if among == Among::Everyone {
+            candidates.extend(self.named_strangers(MAX_STRANGERS)?);
+        }
+        let mut found = Vec::new();
+        for account in candidates {
+            let name = read::name(&self.reader, account)?;
+            if !wanted.is_empty()
+                && words(&name)
+                    .windows(wanted.len())
+                    .any(|some| some == wanted)
+            {
+                found.push((account, name));
+            }
+        }
+        match found[..] {
+            [] => Err(DisplayNameError::Unknown),
+            [(account, _)] => Ok(account),
+            _ => Err(DisplayNameError::Ambiguous(found)),
+        }
+    }
+}
+
+fn words(text: &str) -> Vec<String> {
+    text.split_whitespace().map(str::to_lowercase).collect()
+}

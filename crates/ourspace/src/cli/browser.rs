@@ -1,0 +1,147 @@
+//! Opens the sign-in link in the user's browser, without putting it on a command line.
+//!
+//! Other users can read process arguments, and sandboxed browsers cannot read a private file. So on
+//! Linux the browser gets the URL of a temporary server, which redirects one request if it comes from
+//! a socket of this user. On macOS the link goes to `osascript` on standard input.
+
+use std::{
+    env, fs,
+    io::{self, Write as _},
+    net::{Ipv4Addr, SocketAddr},
+    os::unix::process::CommandExt as _,
+    process::{Child, Command, Stdio},
+    thread,
+    time::Duration,
+};
+
+use futures::{StreamExt as _, stream::FuturesUnordered};
+use tokio::{
+    io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
+    net::TcpStream,
+    sync::oneshot,
+    time::timeout,
+};
+
+use crate::{
+    daemon::web_server::new_key,
+    failure::Failure,
+    net::{Listener, Net},
+};
+
+/// How long the browser may take to start.
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+/// The most bytes of a request.
+const REQUEST_BYTES: u64 = 64 * 1024;
+
+/// Opens the link, and says whether a browser has taken it.
+pub(crate) async fn open(link: String) -> bool {
+    let variable = |name| env::var(name).ok().filter(|value| !value.is_empty());
+    let opened = match (
+        variable("BROWSER"),
+        variable("DISPLAY").or_else(|| variable("WAYLAND_DISPLAY")),
+    ) {
+        _ if cfg!(target_os = "macos") => open_on_macos(&link).await,
+        (Some(browser), _) => open_by_redirect(&browser, &link).await,
+        (None, Some(_)) => open_by_redirect("xdg-open", &link).await,
+        (None, None) => Ok(false),
+    };
+    opened.unwrap_or_else(|failure| {
+        tracing::debug!(error = failure.text(), "could not open a browser");
+        false
+    })
+}
+
+async fn open_on_macos(link: &str) -> Result<bool, Failure> {
+    let mut child = detached("osascript").stdin(Stdio::piped()).spawn()?;
+    if let Some(mut input) = child.stdin.take() {
+        writeln!(input, "open location \"{link}\"")?;
+    }
+    Ok(succeeds(child).await)
+}
+
+/// `browsers` has the form of `BROWSER`: commands between colons, of which the first is used.
+async fn open_by_redirect(browsers: &str, link: &str) -> Result<bool, Failure> {
+    let listener = Net.listen((Ipv4Addr::LOCALHOST, 0).into()).await?;
+    // Web pages use this user's sockets too, but cannot guess the path.
+    let path = format!("/{}", new_key()?.code());
+    let mut words = browsers
+        .split(':')
+        .take(1)
+        .flat_map(str::split_whitespace)
+        .filter(|word| *word != "%s");
+    let mut command = detached(words.next().unwrap_or_default());
+    let child = command
+        .args(words)
+        .arg(format!("http://{}{path}", listener.local_addr()?))
+        .spawn()?;
+    tokio::select! {
+        biased;
+        served = timeout(START_TIMEOUT, serve(&listener, &path, link)) => Ok(served?.is_ok()),
+        false = succeeds(child) => Ok(false),
+    }
+}
+
+fn detached(program: &str) -> Command {
+    let mut command = Command::new(program);
+    command.env_remove("OURSPACE_PASSWORD").process_group(0);
+    command
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null());
+    command
+}
+
+/// Waits on a thread of its own, because a browser may outlive the runtime.
+async fn succeeds(mut child: Child) -> bool {
+    let (send, exited) = oneshot::channel();
+    thread::spawn(move || send.send(child.wait().is_ok_and(|status| status.success())));
+    exited.await.unwrap_or(false)
+}
+
+async fn serve(listener: &Listener, path: &str, link: &str) -> io::Result<()> {
+    let (server, mut requests) = (listener.local_addr()?, FuturesUnordered::new());
+    loop {
+        tokio::select! {
+            accepted = listener.accept() => {
+                let (stream, client) = accepted?;
+                if is_own(client, server)? {
+                    requests.push(redirect(stream, path, link));
+                }
+            }
+            Some(done) = requests.next() => if done.is_ok() {
+                return Ok(());
+            },
+        }
+    }
+}
+
+async fn redirect(mut stream: TcpStream, path: &str, link: &str) -> io::Result<()> {
+    let mut lines = BufReader::new((&mut stream).take(REQUEST_BYTES)).lines();
+    if !lines
+        .next_line()
+        .await?
+        .is_some_and(|line| line.starts_with(&format!("GET {path} ")))
+    {
+        return Err(io::ErrorKind::NotFound.into());
+    }
+    while lines
+        .next_line()
+        .await?
+        .is_some_and(|line| !line.is_empty())
+    {}
+    let response =
+        format!("HTTP/1.1 303 See Other\r\nLocation: {link}\r\nContent-Length: 0\r\n\r\n");
+    stream.write_all(response.as_bytes()).await
+}
+
+/// Whether the client's end of an established loopback connection belongs to this user (proc_net(5)).
+fn is_own(client: SocketAddr, server: SocketAddr) -> io::Result<bool> {
+    let loopback = u32::from_ne_bytes(Ipv4Addr::LOCALHOST.octets());
+    let [local, remote] = [client, server].map(|end| format!("{loopback:08X}:{:04X}", end.port()));
+    let user = rustix::process::geteuid().as_raw().to_string();
+    let matches = |line: &str| {
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        matches!(fields[..], [_, from, to, "01", _, _, _, owner, ..] if from == local && to == remote && owner == user)
+    };
+    Ok(client.ip() == server.ip() && fs::read_to_string("/proc/net/tcp")?.lines().any(matches))
+}

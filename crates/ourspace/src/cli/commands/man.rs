@@ -1,0 +1,30 @@
+//! `ourspace man DIR`: writes a man page for the program and for each command.
+
+use std::{fs, path::PathBuf, process::ExitCode};
+
+use anyhow::Context as _;
+use clap::{Args, CommandFactory as _};
+use serde_json::json;
+
+use super::Outcome;
+use crate::cli::context::Context;
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  ourspace man ~/.local/share/man/man1")]
+pub(crate) struct Arguments {
+    /// Directory to write the pages to
+    #[arg(value_name = "DIR")]
+    folder: PathBuf,
+}
+
+pub(crate) fn run(Arguments { folder }: &Arguments, context: &Context) -> Outcome {
+    let name = folder.display().to_string();
+    fs::create_dir_all(folder)
+        .and_then(|()| clap_mangen::generate_to(super::Arguments::command(), folder))
+        .with_context(|| format!("could not write to {name}"))?;
+    context.output.done(
+        &json!({ "folder": name }),
+        &format!("wrote the man pages to {name}"),
+    )?;
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,58 @@
+//! `ourspace open`: shows the app in the browser, and starts the node if it does not run.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use serde_json::json;
+
+use super::{Outcome, run::Forwarded};
+use crate::cli::{browser, context::Context, launch};
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+The node keeps running in the background until `ourspace stop`. Set BROWSER to choose a browser.
+
+Examples:
+  ourspace open
+  ourspace open --no-browser -- --local")]
+pub(crate) struct Arguments {
+    /// Print the sign-in link instead of opening it
+    #[arg(long)]
+    no_browser: bool,
+    #[command(flatten)]
+    run: Forwarded,
+}
+
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let (home, has_options) = (&context.home, !arguments.run.options.is_empty());
+    let service = arguments.run.service(context)?;
+    let started = launch::link(home).is_none();
+    if !started && has_options {
+        context
+            .output
+            .say("warning: the node is already running, so the options were ignored");
+    }
+    let link = if !started {
+        launch::wait_for_link(home)?
+    } else if !has_options && service.status(false).installed {
+        service.start()?;
+        launch::wait_for_link(home)?
+    } else {
+        launch::spawn(home, &service)?
+    };
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let opened = !arguments.no_browser && runtime.block_on(browser::open(link.clone()));
+    let text = match opened {
+        true => "Opened OurSpace in your browser.".to_owned(),
+        false => {
+            format!("Open OurSpace in a browser on this computer (keep this link private):\n{link}")
+        }
+    };
+    context.output.answer(
+        &json!({ "app": link, "started": started, "opened": opened }),
+        text,
+    )?;
+    Ok(ExitCode::SUCCESS)
+}

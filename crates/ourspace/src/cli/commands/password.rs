@@ -1,0 +1,54 @@
+//! `ourspace password`: changes the password of the account key.
+
+use std::{path::PathBuf, process::ExitCode};
+
+use clap::Args;
+use ourspace_node::access::{AccessError, Channel};
+use serde_json::json;
+
+use super::Outcome;
+use crate::{
+    cli::{
+        context::Context,
+        password::{PasswordArgs, ask_twice},
+    },
+    failure::Failure,
+};
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Existing backups keep the old password. Browsers that signed in with it are signed out.
+
+Examples:
+  ourspace password
+  ourspace password --password-file old.txt --new-password-file new.txt")]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    current: PasswordArgs,
+    /// Read the new password from this file's first line [default: prompt]
+    #[arg(long, value_name = "FILE")]
+    new_password_file: Option<PathBuf>,
+}
+
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let node = context.read_only_node()?;
+    if !node.has_password() {
+        return Err(AccessError::NoPassword.into());
+    }
+    let old = arguments.current.existing(context, "Current password: ")?;
+    let new = match &arguments.new_password_file {
+        Some(path) => PasswordArgs::file(path).new_password(context, "")?,
+        None if context.can_ask() => ask_twice(context, "New password: ")?,
+        None => {
+            return Err(Failure::usage(
+                "cannot prompt for the new password: use --new-password-file FILE",
+            ));
+        }
+    };
+    node.change_password(&old, &new, Channel::Loopback)?;
+    context.output.done(
+        &json!({ "changed": true }),
+        "changed the password; existing backups keep the old one",
+    )?;
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,48 @@
+//! `ourspace stop`: shuts down the running node.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use rustix::process::{Signal, kill_process};
+use serde_json::json;
+
+use super::Outcome;
+use crate::{
+    cli::{context::Context, launch},
+    daemon::{
+        control::{Client, Request},
+        setup_lock::SetupLock,
+    },
+    failure::Failure,
+};
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Your posts are delivered only while the node runs. An installed service starts it again at login.
+
+Examples:
+  ourspace stop")]
+pub(crate) struct Arguments {}
+
+pub(crate) fn run(context: &Context) -> Outcome {
+    let home = &context.home;
+    let stopped = launch::link(home).is_some();
+    if let Some((process, _)) = SetupLock::holder(home) {
+        kill_process(process, Signal::TERM)?;
+    }
+    // A node that is starting has no control socket yet, and one that stops may not answer.
+    let gone = launch::poll(|| {
+        if let Ok(Some(mut node)) = Client::connect(home) {
+            drop(node.one(&Request::Stop));
+        }
+        launch::link(home).is_none().then_some(())
+    });
+    gone.ok_or_else(|| Failure::refused("the node did not stop; press Ctrl-C where it runs"))?;
+    let text = if stopped {
+        "stopped the node"
+    } else {
+        "the node is not running"
+    };
+    context.output.done(&json!({ "stopped": stopped }), text)?;
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,55 @@
+//! `reply`, `like` and `repost`, and display names as arguments.
+
+use crate::nodes::{Node, until};
+
+#[test]
+fn a_display_name_works_until_it_is_ambiguous_and_never_for_money() {
+    let [ada, bob, other] = [(); 3].map(|()| Node::new());
+    let introduce = |node: &Node, name| {
+        node.place.run(&["profile", "--name", name]).ok();
+        let post = node.post(&["Hello"]);
+        ada.follow(&node.account, node);
+        until("the feed", || {
+            ada.place
+                .run(&["timeline", "--account", &node.account])
+                .out
+                .contains(name)
+        });
+        post
+    };
+    let post = introduce(&bob, "Bob Stone");
+    assert_eq!(ada.texts("bob"), ["Hello"]);
+    ada.place.run(&["message", "send", "@Bob", "Hi"]).ok();
+    assert!(
+        ada.place
+            .run(&["pay", "Bob", "1"])
+            .err
+            .contains("not an address")
+    );
+    assert!(
+        ada.place
+            .run(&["unfollow", "Bo"])
+            .refused(2)
+            .contains("nobody you follow")
+    );
+
+    for command in [
+        &["reply", &post[..6], "Hi", "Bob"][..],
+        &["like", &post],
+        &["repost", &post],
+    ] {
+        ada.place.run(command).ok();
+        until(command[0], || {
+            bob.unread().iter().any(|one| one["reason"] == command[0])
+        });
+    }
+    assert_eq!(bob.answers(&post), ["Hi Bob"]);
+
+    introduce(&other, "Bob");
+    let done = ada.place.run(&["friend", "add", "Bob"]);
+    assert!(done.refused(2).contains(&bob.account) && done.err.contains(&other.account));
+    assert_eq!(
+        ada.place.json(&["unfollow", "bob stone"])["whom"],
+        bob.account
+    );
+}

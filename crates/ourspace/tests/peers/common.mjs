@@ -1,0 +1,48 @@
+// Shared by browser tests. They run with `--eval`, so they import it relative to the crate.
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+
+export const job = JSON.parse(process.argv.at(-1))
+export const complaints = []
+export const DESKTOP = { width: 1280, height: 800 }
+export const PHONE = { width: 390, height: 844 }
+const require = createRequire(join(job.modules, 'x.js'))
+const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
+
+export const launch = (...args) =>
+  require('playwright-core').chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu', ...args] })
+
+export async function open(browser, url, options) {
+  const page = await (await browser.newContext({ viewport: DESKTOP, reducedMotion: 'reduce', ...options })).newPage()
+  page.setDefaultTimeout(60_000)
+  page.on('pageerror', (error) => complaints.push(error.message))
+  await page.goto(url)
+  return page
+}
+
+// Runs axe on the page as it is, at both sizes, light and dark.
+export async function inspect(page, name) {
+  const before = page.viewportSize()
+  await page.evaluate(AXE)
+  for (const size of [DESKTOP, PHONE])
+    for (const colorScheme of ['dark', 'light']) {
+      await page.setViewportSize(size)
+      await page.emulateMedia({ colorScheme })
+      const label = `${name}-${size.width}-${colorScheme}`
+      const { violations } = await page.evaluate(() => window.axe.run())
+      complaints.push(...violations.map((one) => `${label}: ${one.id}: ${one.nodes[0].html}`))
+      if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) complaints.push(`${label}: too wide`)
+      if (job.shots) await page.screenshot({ path: join(job.shots, `${label}.png`) })
+    }
+  await page.setViewportSize(before)
+}
+
+// Leaves the page with the phrases through `proceed`, and returns each field of the check with its word.
+export async function phraseAnswers(page, proceed) {
+  const [recovery, successor] = await Promise.all([0, 1].map((at) => page.locator('.words').nth(at).locator('li:visible').allTextContents()))
+  await proceed()
+  await page.waitForURL(/check/)
+  const names = await page.locator('.pair input').evaluateAll((all) => all.map((one) => one.name))
+  return names.map((name) => [`[name=${name}]`, { recovery, successor }[name.split('-')[0]][name.split('-')[1] - 1]])
+}

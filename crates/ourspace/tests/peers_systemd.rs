@@ -1,0 +1,40 @@
+//! The service under a real `systemd --user`, in namespaces and a control group of its own.
+
+use std::process::Command;
+
+use crate::support::{Done, Place};
+
+#[test]
+fn the_service_starts_at_login_survives_a_crash_and_stays_stopped() {
+    let place = Place::new();
+    let home = place.folder().join("100%h \"$HOME\"");
+    std::fs::rename(place.home(), &home).unwrap();
+    let mut script = Command::new("sh");
+    script.arg(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/tests/peers/systemd.sh"
+    ));
+    script
+        .env_clear()
+        .env("PATH", std::env::var_os("PATH").unwrap())
+        .env("HOME", place.folder());
+    script
+        .env("PROGRAM", env!("CARGO_BIN_EXE_ourspace"))
+        .env("OURSPACE_HOME", home);
+    assert_eq!(
+        Done::of(&script.output().unwrap())
+            .ok()
+            .lines()
+            .collect::<Vec<_>>(),
+        [
+            "installed yes yes",
+            "crashed yes yes",
+            "stopped no yes",
+            "opened yes yes",
+            "login yes yes",
+            "uninstalled no no",
+            "app yes yes",
+            "1"
+        ]
+    );
+}

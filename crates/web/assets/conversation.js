@@ -1,0 +1,66 @@
+// A click on a post opens its thread, and Reply opens a composer inside the post.
+const INTERACTIVE = "a, button, summary, form, audio, video, .chapters, .menu";
+/** @type {AbortController | undefined} */
+let open;
+
+/**
+ * Opens or closes a post's composer. Its draft is kept either way.
+ * @param {HTMLElement} post
+ * @param {string} url
+ */
+async function toggleReply(post, url) {
+  const wasOpen = post.querySelector(".composer");
+  open?.abort();
+  if (wasOpen) return;
+  const main = document.querySelector(`#composer:has([name=reply][value="${post.dataset.post}"])`);
+  if (main) return main.querySelector("textarea")?.focus();
+  const { signal } = (open = new AbortController());
+  const [{ attach }, response] = await Promise.all([import("./write.js"), fetch(url, { headers: { "X-Part": "1" } })]);
+  const part = document.createElement("div");
+  if (response.ok) part.innerHTML = await response.text();
+  if (signal.aborted) return;
+  const composer = part.querySelector("form");
+  // A live update may have replaced the post meanwhile.
+  const parent = post.isConnected ? post : document.querySelector(`[data-post="${post.dataset.post}"]`);
+  if (!composer || !parent) return location.assign(url);
+  for (const element of part.querySelectorAll("[id]")) element.removeAttribute("id");
+  parent.append(composer);
+  attach(composer, parent, signal);
+  signal.addEventListener("abort", () => composer.remove());
+  composer.addEventListener("keydown", (event) => {
+    if (event.key !== "Escape" || event.defaultPrevented || event.isComposing) return;
+    open?.abort();
+    post.focus();
+  });
+  composer.querySelector("textarea")?.focus({ preventScroll: true });
+  composer.scrollIntoView({ block: "nearest" });
+}
+
+/** @param {Element} within A post, or the post that it quotes. */
+function openThread(within) {
+  const link = /** @type {HTMLAnchorElement | null} */ (within.querySelector("a.when"));
+  if (link && link.pathname !== location.pathname) link.click();
+}
+
+// In the capture phase, so that a click which only closes a menu is recognized.
+document.addEventListener("click", (event) => {
+  const target = /** @type {HTMLElement} */ (event.target);
+  const post = /** @type {HTMLElement | null} */ (target.closest("[data-post]"));
+  const link = target.closest("a");
+  if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+  if (link && "back" in link.dataset && document.referrer && history.length > 1) {
+    event.preventDefault();
+    history.back();
+  } else if (post && link && "reply" in link.dataset) {
+    event.preventDefault();
+    toggleReply(post, link.href).catch(() => location.assign(link.href));
+  } else if (post && !target.closest(INTERACTIVE) && !String(getSelection()) && !document.querySelector(".menu[open]")) {
+    openThread(target.closest(".quoted") ?? post);
+  }
+}, true);
+
+document.addEventListener("keydown", ({ key, target }) => {
+  if (key === "Enter" && target instanceof Element && target.matches("[data-post]")) openThread(target);
+});
+
+export {};

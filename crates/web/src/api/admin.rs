@@ -1,0 +1,146 @@
+//! Routes for phone access, logins, the password and the service. All need the admin scope.
+
+use axum::http::StatusCode;
+use ourspace_node::{access::AccessError, api::Node, autostart::Autostart};
+use serde::Deserialize;
+use zeroize::Zeroizing;
+
+use super::{
+    Asked, Route,
+    answer::{Answer, Problem},
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/phone"),
+        "Get the state of phone access, and the signed-in browsers.",
+        Some("phone"),
+        |asked| Answer::of(&node(asked)?.phone_access()?),
+    ),
+    taking(
+        route(
+            ("PATCH", "/phone"),
+            "Turn phone access on or off.",
+            Some("phone"),
+            switch,
+        ),
+        "phone_switch",
+    ),
+    route(
+        ("POST", "/phone/pairings"),
+        "Create links that sign in one browser. Earlier ones stop working.",
+        Some("pairing"),
+        |asked| Answer::of(&node(asked)?.create_pairing()?).map(Answer::made),
+    ),
+    route(
+        ("DELETE", "/logins/{login}"),
+        "Sign out a browser.",
+        None,
+        revoke,
+    ),
+    taking(
+        route(
+            ("PUT", "/password"),
+            "Change the account password.",
+            None,
+            change_password,
+        ),
+        "password_change",
+    ),
+    route(
+        ("GET", "/service"),
+        "Get whether the node starts at login.",
+        Some("service"),
+        service,
+    ),
+    route(
+        ("PUT", "/service"),
+        "Start the node at login, with the options that it runs with.",
+        Some("service"),
+        install,
+    ),
+    route(
+        ("DELETE", "/service"),
+        "Don't start the node at login.",
+        None,
+        uninstall,
+    ),
+    route(("POST", "/stop"), "Shut down the node.", None, stop),
+];
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Switch {
+    lan: Option<bool>,
+    tor: Option<bool>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct PasswordChange {
+    current: Zeroizing<String>,
+    new: Zeroizing<String>,
+}
+
+impl From<AccessError> for Problem {
+    fn from(error: AccessError) -> Self {
+        match error {
+            AccessError::UnknownLogin => Self::absent(),
+            AccessError::RateLimited(_) => Self::new(StatusCode::TOO_MANY_REQUESTS, error),
+            AccessError::Store(_) | AccessError::File(_) => Self::failed(error),
+            _ => Self::refused(error),
+        }
+    }
+}
+
+fn node(asked: &Asked) -> Result<&Node, Problem> {
+    match asked.access.admin {
+        true => Ok(&asked.app.node),
+        false => Err(Problem::forbidden(
+            "this API token cannot manage sign-ins, the password or startup",
+        )),
+    }
+}
+
+fn autostart(asked: &Asked) -> Result<&Autostart, Problem> {
+    node(asked)?
+        .daemon()
+        .autostart()
+        .ok_or_else(|| Problem::refused("this node cannot run as a service"))
+}
+
+fn switch(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, Switch { lan, tor }) = (node(asked)?, asked.object()?);
+    Answer::of(&node.set_phone_access(lan, tor)?)
+}
+
+fn revoke(asked: &Asked) -> Result<Answer, Problem> {
+    node(asked)?.revoke_login(asked.path.get("login").ok_or_else(Problem::absent)?)?;
+    Ok(Answer::done())
+}
+
+fn change_password(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, PasswordChange { current, new }) = (node(asked)?, asked.object()?);
+    node.change_password(&current, &new, asked.session.browser.channel)?;
+    Ok(Answer::done())
+}
+
+fn service(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&autostart(asked)?.status(true))
+}
+
+fn install(asked: &Asked) -> Result<Answer, Problem> {
+    autostart(asked)?.install().map_err(Problem::refused)?;
+    service(asked)
+}
+
+fn uninstall(asked: &Asked) -> Result<Answer, Problem> {
+    autostart(asked)?.uninstall().map_err(Problem::refused)?;
+    Ok(Answer::done())
+}
+
+fn stop(asked: &Asked) -> Result<Answer, Problem> {
+    node(asked)?.daemon().stop();
+    Ok(Answer::done())
+}

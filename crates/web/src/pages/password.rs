@@ -1,0 +1,69 @@
+//! Choosing and changing the account password.
+
+use axum::{
+    Extension, Form as Fields,
+    http::header::SET_COOKIE,
+    response::{IntoResponse as _, Response},
+};
+use ourspace_wallet::strength::Strength;
+use serde::Deserialize;
+use zeroize::Zeroizing;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, broken, go},
+    upload::Form,
+};
+use crate::auth::Session;
+
+#[derive(Deserialize)]
+pub(super) struct Change {
+    current: Zeroizing<String>,
+    password: Zeroizing<String>,
+    again: Zeroizing<String>,
+}
+
+/// Checks a new account's password. Programs written for release 0.1.0 send it once, and pass.
+pub(super) fn check_new(form: &Form) -> Result<(), PageError> {
+    match form.field("again") {
+        Some(again) if again != form.text("password") => Err(PageError::known("password-differs")),
+        Some(again) if Strength::of(again) == Strength::TooWeak => {
+            Err(PageError::known("password-too-weak"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Rates the password in the request body from 0 to 3.
+pub(super) async fn rate(password: String) -> Response {
+    let rated = tokio::task::spawn_blocking(move || Strength::of(&Zeroizing::new(password)) as u8);
+    rated.await.map_or_else(
+        |error| broken(&error),
+        |level| level.to_string().into_response(),
+    )
+}
+
+pub(super) async fn change(
+    request: PageRequest,
+    Extension(session): Extension<Session>,
+    Fields(sent): Fields<Change>,
+) -> Response {
+    request
+        .answer(move |request| {
+            if sent.password != sent.again {
+                return Err(PageError::known("password-differs"));
+            }
+            let (node, browser) = (request.node(), &session.browser);
+            let explain = |error| PageError::of_access(error, request.words);
+            node.change_password(&sent.current, &sent.password, browser.channel)
+                .map_err(explain)?;
+            // This browser stays signed in, even if it used the old password.
+            let secret = (!session.is_valid()).then(|| node.sign_in(&sent.password, browser));
+            let cookie = secret
+                .transpose()
+                .map_err(explain)?
+                .map(|secret| [(SET_COOKIE, session.cookie(&secret))]);
+            Ok((cookie, go("/settings?tab=account")).into_response())
+        })
+        .await
+}

@@ -1,0 +1,116 @@
+//! Settings for phone access: the switches, pairing codes and the signed-in browsers.
+
+use askama::Template;
+use axum::{Extension, Form, response::Response};
+use ourspace_media::Qr;
+use ourspace_node::access::{AccessError, Channel, Endpoint, PhoneView};
+use serde::Deserialize;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+    settings,
+    timeline::Tab,
+};
+use crate::{auth::Session, explain::Explain};
+
+#[derive(Template)]
+#[template(path = "phone.html")]
+struct Page {
+    shell: Shell,
+    tabs: Vec<Tab>,
+    phone: PhoneView,
+    tor_only: bool,
+    tor_status: Option<String>,
+    /// The login of the browser that shows the page.
+    own_login: String,
+    /// Pairing links that were just created, each with its QR code as SVG.
+    codes: Vec<(Endpoint, String)>,
+}
+
+impl Page {
+    fn label(&self, channel: &Channel) -> String {
+        self.shell.words.t(match channel {
+            Channel::Loopback => "phone-loopback",
+            Channel::Lan => "phone-lan",
+            Channel::Tor => "phone-tor",
+        })
+    }
+}
+
+#[derive(Deserialize)]
+pub(super) struct Switch {
+    lan: Option<bool>,
+    tor: Option<bool>,
+    /// Sent to get a pairing code.
+    pair: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Revoke {
+    id: String,
+}
+
+pub(super) async fn page(request: PageRequest, Extension(session): Extension<Session>) -> Response {
+    request
+        .answer(move |request| render(request, &session, Vec::new()))
+        .await
+}
+
+/// Flips a switch or shows a pairing code. Turning a switch on shows one too.
+pub(super) async fn switch(
+    request: PageRequest,
+    Extension(session): Extension<Session>,
+    Form(sent): Form<Switch>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let explain = |error| PageError::of_access(error, request.words);
+            let phone = request
+                .node()
+                .set_phone_access(sent.lan, sent.tor)
+                .map_err(explain)?;
+            let wants_code = sent.pair.is_some() || [sent.lan, sent.tor].contains(&Some(true));
+            if !wants_code || phone.listeners.endpoints.is_empty() {
+                return Ok(go("/settings/phone"));
+            }
+            let mut links = request.node().create_pairing().map_err(explain)?.links;
+            links.rotate_right(usize::from(sent.tor.is_some()));
+            render(request, &session, links)
+        })
+        .await
+}
+
+pub(super) async fn revoke(request: PageRequest, Form(sent): Form<Revoke>) -> Response {
+    request
+        .answer(move |request| match request.node().revoke_login(&sent.id) {
+            Ok(()) | Err(AccessError::UnknownLogin) => Ok(go("/settings/phone")),
+            Err(error) => Err(PageError::refused(error)),
+        })
+        .await
+}
+
+fn render(
+    request: &PageRequest,
+    session: &Session,
+    links: Vec<Endpoint>,
+) -> Result<Response, PageError> {
+    let phone = request.node().phone_access().map_err(PageError::refused)?;
+    let (snapshot, words) = (request.snapshot()?, request.words);
+    let codes = links
+        .into_iter()
+        .map(|link| Qr::of(&link.url).map(|code| (link, code.svg())));
+    html(&Page {
+        shell: request.shell(&request.view(&snapshot)?, "settings", words.t("settings"))?,
+        tabs: settings::tabs(words, "phone"),
+        tor_only: snapshot.is_tor_only()?,
+        tor_status: phone
+            .listeners
+            .tor_status
+            .as_ref()
+            .map(|status| Explain(words).tor_status(status)),
+        own_login: session.login().unwrap_or_default(),
+        codes: codes.collect::<Result<_, _>>().map_err(PageError::failed)?,
+        phone,
+    })
+}

@@ -1,0 +1,70 @@
+//! The check that a new account's recovery phrase and successor phrase were written down.
+
+use std::collections::BTreeMap;
+
+use askama::Template;
+use ourspace_protocol::account::Account;
+
+use super::beginning::Draft;
+use crate::{assets, i18n::Locale};
+
+#[derive(Template)]
+#[template(path = "phrase_check.html")]
+pub(super) struct Check {
+    words: Locale,
+    assets: String,
+    account: Account,
+    /// Each phrase's heading and questions.
+    phrases: [(String, Vec<Question>); 2],
+}
+
+struct Question {
+    field: String,
+    /// The word's position, from 1.
+    number: usize,
+    answer: String,
+    is_wrong: bool,
+}
+
+impl Check {
+    /// Asks for one word from each half of each phrase. The account picks them, so a reload asks for
+    /// the same ones. Programs written for release 0.1.0 send no answers, and pass.
+    pub(super) fn new(draft: &Draft, words: Locale, answers: &BTreeMap<String, String>) -> Self {
+        let mut picks = draft.account.0.into_iter().map(usize::from);
+        let phrases = [
+            ("recovery", "list-title", draft.own.words()),
+            ("successor", "list-successor", draft.successor.words()),
+        ];
+        let phrases = phrases.map(|(name, heading, phrase)| {
+            let half = phrase.len() / 2;
+            let questions = [0, half].into_iter().zip(&mut picks).map(|(start, pick)| {
+                let at = start + pick % half;
+                let field = format!("{name}-{}", at + 1);
+                let answer = answers
+                    .get(&field)
+                    .map(|text| text.trim().to_lowercase())
+                    .unwrap_or_default();
+                Question {
+                    number: at + 1,
+                    is_wrong: !answers.is_empty() && answer != phrase[at],
+                    field,
+                    answer,
+                }
+            });
+            (words.t(heading), questions.collect())
+        });
+        Self {
+            words,
+            assets: assets::folder(),
+            account: draft.account,
+            phrases,
+        }
+    }
+
+    pub(super) fn has_mistake(&self) -> bool {
+        self.phrases
+            .iter()
+            .flat_map(|(_, questions)| questions)
+            .any(|one| one.is_wrong)
+    }
+}

@@ -1,0 +1,197 @@
+//! The check before every page, and the three ways to sign in: the link, a pairing code and the
+//! password. These pages show nothing about the account.
+
+use std::{sync::Arc, time::Duration};
+
+use askama::Template;
+use axum::{
+    body::{Body, to_bytes},
+    extract::{Request, State},
+    http::{Method, StatusCode, header::SET_COOKIE, request::Parts},
+    middleware::Next,
+    response::{IntoResponse as _, Response},
+};
+use ourspace_node::{
+    access::{AccessError, Channel},
+    api::Node,
+};
+use tokio::{sync::Semaphore, task::spawn_blocking, time::timeout};
+use zeroize::Zeroizing;
+
+use super::{
+    beginning::{Notice, page},
+    error::PageError,
+    request::{SWAPS, broken, go},
+};
+use crate::{
+    assets,
+    auth::{Auth, Refusal, Session, safe},
+    i18n::Locale,
+};
+
+/// The size and time limits of the sign-in form.
+const FORM_BYTES: usize = 16 * 1024;
+const FORM_TIMEOUT: Duration = Duration::from_secs(10);
+/// Sign-ins that may hold a blocking thread at once.
+static SIGN_INS: Semaphore = Semaphore::const_new(4);
+
+#[derive(Template)]
+#[template(path = "sign_in.html")]
+struct SignIn {
+    words: Locale,
+    assets: String,
+    error: Option<String>,
+    /// The page to go to afterward.
+    next: String,
+    has_password: bool,
+    is_local: bool,
+    /// Whether another site linked here. The browser then holds back its cookie.
+    is_linked: bool,
+}
+
+/// Asks before a code is used up, because QR scanners and messengers fetch links to preview them.
+#[derive(Template)]
+#[template(path = "pair.html")]
+struct Pair {
+    words: Locale,
+    assets: String,
+}
+
+pub(super) async fn guard(State(auth): State<Auth>, request: Request, next: Next) -> Response {
+    let (mut parts, body) = request.into_parts();
+    let (session, words) = (auth.session(&parts), Locale::wanted(&parts.headers));
+    if let Err(refusal) = auth.check(&parts, true) {
+        return safe(refuse(refusal, words));
+    }
+    let (path, is_post) = (parts.uri.path().to_owned(), parts.method == Method::POST);
+    let form = || SignIn::new(&auth, &parts, &session);
+    let is_open = path.starts_with("/assets/") || path == "/manifest.webmanifest";
+    safe(if let Some(code) = path.strip_prefix("/enter/") {
+        match auth
+            .enter(code)
+            .filter(|_| session.browser.channel == Channel::Loopback)
+        {
+            Some(cookie) => ([(SET_COOKIE, cookie)], go("/")).into_response(),
+            None => form().locked(),
+        }
+    } else if let (Some(code), Some(node)) = (path.strip_prefix("/pair/"), &auth.node) {
+        pair(form(), (node, &session), code.to_owned(), is_post).await
+    } else if let (true, "/sign-in", Some(node)) = (is_post, path.as_str(), &auth.node) {
+        by_password(form(), (node, &session), body).await
+    } else if is_open || session.is_valid() {
+        parts.extensions.insert(session);
+        next.run(Request::from_parts(parts, body)).await
+    } else if parts.headers.contains_key(SWAPS) {
+        (StatusCode::UNAUTHORIZED, words.t("door-locked")).into_response()
+    } else {
+        let wanted = parts.uri.path_and_query().map(ToString::to_string);
+        SignIn {
+            next: wanted.unwrap_or_default(),
+            ..form()
+        }
+        .locked()
+    })
+}
+
+async fn pair(
+    form: SignIn,
+    (node, session): (&Arc<Node>, &Session),
+    code: String,
+    confirmed: bool,
+) -> Response {
+    match node.check_pairing(&code, &session.browser) {
+        Err(_) if session.is_valid() => go("/"),
+        Err(error) => form.failed(error),
+        Ok(()) if !confirmed => page(&Pair {
+            words: form.words,
+            assets: form.assets,
+        }),
+        Ok(()) => {
+            let (node, browser) = (Arc::clone(node), session.browser.clone());
+            form.attempt(session, move || node.pair(&code, &browser))
+                .await
+        }
+    }
+}
+
+async fn by_password(
+    mut form: SignIn,
+    (node, session): (&Arc<Node>, &Session),
+    body: Body,
+) -> Response {
+    let Ok(Ok(body)) = timeout(FORM_TIMEOUT, to_bytes(body, FORM_BYTES)).await else {
+        return form.locked();
+    };
+    let field = |name| {
+        let found = url::form_urlencoded::parse(&body).find(|(key, _)| key == name);
+        found.unwrap_or_default().1.into_owned()
+    };
+    form.next = field("next");
+    let (password, node, browser) = (
+        Zeroizing::new(field("password")),
+        Arc::clone(node),
+        session.browser.clone(),
+    );
+    form.attempt(session, move || node.sign_in(&password, &browser))
+        .await
+}
+
+impl SignIn {
+    fn new(auth: &Auth, request: &Parts, session: &Session) -> Self {
+        Self {
+            words: Locale::wanted(&request.headers),
+            assets: assets::folder(),
+            error: None,
+            next: String::new(),
+            has_password: auth.node.as_deref().is_some_and(Node::has_password),
+            is_local: session.browser.channel == Channel::Loopback,
+            is_linked: request
+                .headers
+                .get("sec-fetch-site")
+                .is_some_and(|site| site == "cross-site"),
+        }
+    }
+
+    fn locked(&self) -> Response {
+        (StatusCode::UNAUTHORIZED, page(self)).into_response()
+    }
+
+    fn failed(mut self, error: AccessError) -> Response {
+        let (status, text) = PageError::of_access(error, self.words).said(self.words);
+        self.error = Some(text);
+        match status {
+            StatusCode::UNPROCESSABLE_ENTITY => self.locked(),
+            status => (status, page(&self)).into_response(),
+        }
+    }
+
+    /// Sets the cookie of the login that `sign_in` creates, or shows the form again.
+    async fn attempt(
+        self,
+        session: &Session,
+        sign_in: impl FnOnce() -> Result<String, AccessError> + Send + 'static,
+    ) -> Response {
+        let permit = SIGN_INS.acquire().await;
+        match spawn_blocking(move || (sign_in(), permit).0).await {
+            Ok(Ok(secret)) => {
+                ([(SET_COOKIE, session.cookie(&secret))], go(&self.next)).into_response()
+            }
+            Ok(Err(error)) => self.failed(error),
+            Err(error) => broken(&error),
+        }
+    }
+}
+
+fn refuse(refusal: Refusal, words: Locale) -> Response {
+    let (status, title, text) = match refusal {
+        Refusal::Misdirected => (
+            StatusCode::MISDIRECTED_REQUEST,
+            "door-misdirected",
+            "door-misdirected-text",
+        ),
+        Refusal::Foreign | Refusal::Locked => {
+            (StatusCode::FORBIDDEN, "door-foreign", "door-foreign-text")
+        }
+    };
+    (status, page(&Notice::new(words, title, text))).into_response()
+}
