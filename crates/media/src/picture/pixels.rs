@@ -4,7 +4,7 @@
 //! ones decide how much memory a picture takes.
 
 use fast_image_resize::{
-    FilterType, MulDiv, PixelType, ResizeAlg, ResizeOptions, Resizer, images::Image,
+    FilterType, MulDiv, PixelTrait, ResizeAlg, ResizeOptions, Resizer, images::TypedImage, pixels,
 };
 use image::{DynamicImage, RgbImage, RgbaImage, metadata::Orientation};
 use moxcms::{ColorProfile, DataColorSpace, Layout, TransformOptions};
@@ -29,15 +29,6 @@ fn failed(error: impl std::fmt::Display) -> MediaError {
 }
 
 impl Pixels {
-    fn layout(&self) -> PixelType {
-        match self.channels {
-            1 => PixelType::U8,
-            2 => PixelType::U8x2,
-            3 => PixelType::U8x3,
-            _ => PixelType::U8x4,
-        }
-    }
-
     fn alpha(&self) -> bool {
         self.channels.is_multiple_of(2)
     }
@@ -74,33 +65,49 @@ impl Pixels {
         )
     }
 
-    /// Alpha is multiplied in place, since the resizer would do it on a copy.
+    /// Names the pixel types, because compiling the resizer for all that it knows takes minutes.
     fn resize(self, width: u32, height: u32, options: &ResizeOptions) -> Result<Self, MediaError> {
-        let (layout, channels, alpha) = (self.layout(), self.channels, self.alpha());
-        let mut from =
-            Image::from_vec_u8(self.width, self.height, self.data, layout).map_err(failed)?;
-        let mut to = Image::new(width, height, layout);
+        match self.channels {
+            1 => self.resize_as::<pixels::U8>(width, height, options),
+            2 => self.resize_as::<pixels::U8x2>(width, height, options),
+            3 => self.resize_as::<pixels::U8x3>(width, height, options),
+            _ => self.resize_as::<pixels::U8x4>(width, height, options),
+        }
+    }
+
+    /// Alpha is multiplied in place, since the resizer would do it on a copy.
+    fn resize_as<P: PixelTrait>(
+        mut self,
+        width: u32,
+        height: u32,
+        options: &ResizeOptions,
+    ) -> Result<Self, MediaError> {
+        let (channels, alpha) = (self.channels, self.alpha());
+        let mut from = TypedImage::<P>::from_buffer(self.width, self.height, &mut self.data)
+            .map_err(failed)?;
+        let mut data = vec![0; width as usize * height as usize * size_of::<P>()];
+        let mut to = TypedImage::<P>::from_buffer(width, height, &mut data).map_err(failed)?;
         if alpha {
             MulDiv::new()
-                .multiply_alpha_inplace(&mut from)
+                .multiply_alpha_inplace_typed(&mut from)
                 .map_err(failed)?;
         }
         let options = options
             .resize_alg(ResizeAlg::Convolution(FilterType::Lanczos3))
             .use_alpha(false);
         Resizer::new()
-            .resize(&from, &mut to, &options)
+            .resize_typed(&from, &mut to, &options)
             .map_err(failed)?;
         if alpha {
             MulDiv::new()
-                .divide_alpha_inplace(&mut to)
+                .divide_alpha_inplace_typed(&mut to)
                 .map_err(failed)?;
         }
         Ok(Self {
             width,
             height,
             channels,
-            data: to.into_vec(),
+            data,
         })
     }
 
