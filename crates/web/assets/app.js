@@ -41,6 +41,8 @@ async function swap(old, url, body) {
     if (!answer.ok) throw new Error(page.content.textContent);
     const came = [...page.content.children];
     if (recount(old, came[0])) return;
+    // Its reply box stays open; the rest of the post is updated afterward.
+    if ($(".composer", old) && came[0]?.dataset.post) return replace($(":scope > footer", old), $(":scope > footer", came[0]));
     if (old.dataset.post && came[0]?.dataset.post) came[0].className = old.className;
     const held = old.contains(document.activeElement);
     old.replaceWith(...came);
@@ -106,6 +108,8 @@ export function takeBack(undo) {
 }
 all("[data-undo]").forEach(takeBack);
 
+const edited = new Set();
+document.addEventListener("input", ({ target }) => edited.add(target.form));
 // What cannot be saved stays where it was typed, with the reason; what was saved is said, too.
 for (const form of all("form[data-stay]"))
   form.addEventListener("submit", async (event) => {
@@ -116,6 +120,13 @@ for (const form of all("form[data-stay]"))
       const answer = await fetch(form.action, { method: "POST", headers: { "X-Part": "1" }, body });
       if (!answer.ok) throw new Error(await answer.text());
       if ("kept" in form.dataset) localStorage.removeItem("edit:" + location.pathname);
+      // Loading the page again would discard what was typed into its other forms.
+      edited.delete(form);
+      if (form.dataset.stay && edited.size) {
+        for (const before of all("[name$=-before]", form)) before.value = data.get(before.name.replace("-before", ""));
+        for (const secret of all("[type=password]", form)) secret.value = "";
+        return say(form.dataset.stay);
+      }
       if (form.dataset.stay) sessionStorage.setItem("saved", form.dataset.stay);
       location.assign(answer.url);
     } catch (error) {
@@ -256,6 +267,11 @@ function lead(text, player) {
 }
 ready(document);
 
+// A post's menu opens upward if there is more room there.
+document.addEventListener("click", ({ target }) => {
+  const menu = target.closest(".post .menu");
+  menu?.classList.toggle("up", menu.getBoundingClientRect().top > innerHeight / 2);
+});
 // Menus close when one looks elsewhere.
 document.addEventListener("click", (event) => {
   for (const menu of all(".menu[open]")) if (!menu.contains(event.target)) menu.open = false;

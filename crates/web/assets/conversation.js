@@ -13,7 +13,7 @@ async function toggleReply(post, url) {
   open?.abort();
   if (wasOpen) return;
   const main = document.querySelector(`#composer:has([name=reply][value="${post.dataset.post}"])`);
-  if (main) return main.querySelector("textarea")?.focus();
+  if (main) return main.querySelector("textarea")?.focus({ preventScroll: true });
   const { signal } = (open = new AbortController());
   const [{ attach }, response] = await Promise.all([import("./write.js"), fetch(url, { headers: { "X-Part": "1" } })]);
   const part = document.createElement("div");

@@ -65,7 +65,7 @@ async function newer() {
     }
     // A conversation that has grown stays where it is, so the page's order can differ from the response's.
     const below = !old && !joined && [...there.values()].find((one) => wanted.has(key(one)));
-    if (old?.dataset.pinned) pin(post);
+    if (old?.dataset.pinned) pin(post, old.dataset.pinned);
     if (old) replace(old, post);
     else if (below) (below.previousElementSibling?.matches(".read") ? below.previousElementSibling : below).before(post);
     else if (last) last.after(post);
@@ -73,6 +73,7 @@ async function newer() {
     ready(post);
     last = post;
   }
+  for (const one of all("[data-pinned]", posts)) one.classList.toggle("direct", one.previousElementSibling?.dataset.post === one.dataset.pinned);
   // Of what stands further down the answer says nothing, unless it holds all that there is.
   const before = (post) => last && post.compareDocumentPosition(last) & Node.DOCUMENT_POSITION_FOLLOWING;
   for (const gone of there.values()) if ((!more || before(gone)) && !gone.dataset.pinned && !waits(gone)) gone.remove();
@@ -161,8 +162,8 @@ async function placed(path) {
   return page;
 }
 // Marks a reply that stays below its parent, even on a page that would not list it.
-function pin(post) {
-  post.dataset.pinned = "1";
+function pin(post, parent) {
+  post.dataset.pinned = parent;
   post.classList.add("joined", "direct");
 }
 async function placedBelow(parent, path) {
@@ -170,7 +171,7 @@ async function placedBelow(parent, path) {
   const post = page && $("[data-post]", page);
   if (!post) return;
   all(`[data-post="${key(post)}"]`).forEach((early) => early.remove());
-  pin(post);
+  pin(post, parent.dataset.post);
   if (parent.nextElementSibling?.matches(".joined")) parent.nextElementSibling.classList.remove("direct");
   parent.after(post);
   ready(post);

@@ -358,6 +358,7 @@ export function attach(composer, parent, signal) {
       }
       composer.reset();
       names.replaceChildren();
+      toggle.ariaPressed = false;
       render();
       address(body.get("audience"));
       files.replaceChildren();
@@ -371,7 +372,7 @@ export function attach(composer, parent, signal) {
     }
     button.disabled = composer.inert = false;
     // Whoever goes by keys goes on from here.
-    if (document.activeElement === document.body) button.focus();
+    if (document.activeElement === document.body) button.focus({ preventScroll: true });
   });
 }
 all("#composer").forEach((composer) => attach(composer));

@@ -243,7 +243,7 @@ people-qr = QR-Code deines Einladungslinks
 look = Demokonten ausprobieren
 look-text = Probiere OurSpace mit fünf Demokonten aus. Es gibt sie nur auf diesem Computer, und du kannst sie jederzeit entfernen.
 look-busy = Demo wird gestartet …
-look-there = Die Demokonten gibt es nur auf diesem Computer.
+look-there = Die Demokonten gibt es nur auf diesem Computer. Antworten an sie sind öffentlich.
 look-leave = Demo entfernen
 
 programs = API-Tokens
@@ -936,6 +936,7 @@ phone-lan-text = Im selben WLAN. Andere in diesem Netzwerk können das Passwortf
 phone-tor = Überall, über Tor
 phone-tor-text = Erfordert den Tor Browser auf deinem Smartphone. Die Adresse ist privat und wird nie veröffentlicht.
 phone-pair = Kopplungscode anzeigen
+phone-paired = Gekoppelt. Der neue Browser steht unten in der Liste.
 phone-scan = Kopplungscode
 phone-code-text = Scanne ihn mit der Kamera deines Smartphones. Er gilt 10 Minuten, funktioniert nur einmal und gewährt vollen Zugriff auf dein Konto.
 phone-certificate = Dein Smartphone wird warnen, dass die Verbindung nicht privat ist, weil dieser Computer sein Zertifikat selbst erstellt hat. Fahre fort, wenn das Zertifikat diesen SHA-256-Fingerabdruck hat:

@@ -243,7 +243,7 @@ people-qr = QR code of your invite link
 look = Try demo accounts
 look-text = Try OurSpace with five demo accounts. They exist only on this computer, and you can remove them at any time.
 look-busy = Starting demo…
-look-there = The demo accounts exist only on this computer.
+look-there = The demo accounts exist only on this computer. Your replies to them are public.
 look-leave = Remove demo
 
 programs = API tokens
@@ -937,6 +937,7 @@ phone-lan-text = On the same Wi-Fi. Others on that network can see the password 
 phone-tor = Anywhere, through Tor
 phone-tor-text = Needs Tor Browser on your phone. The address is private and never published.
 phone-pair = Show pairing code
+phone-paired = Paired. The new browser is listed below.
 phone-scan = Pairing code
 phone-code-text = Scan it with your phone's camera. It works once, for 10 minutes, and gives full access to your account.
 phone-certificate = Your phone will warn that the connection is not private, because this computer made its own certificate. Continue if the certificate has this SHA-256 fingerprint:

@@ -243,7 +243,7 @@ people-qr = Código QR de tu enlace de invitación
 look = Probar cuentas demo
 look-text = Prueba OurSpace con cinco cuentas demo. Solo existen en este ordenador y puedes quitarlas cuando quieras.
 look-busy = Iniciando la demo…
-look-there = Las cuentas demo solo existen en este ordenador.
+look-there = Las cuentas demo solo existen en este ordenador. Tus respuestas a ellas son públicas.
 look-leave = Quitar la demo
 
 programs = Tokens de API
@@ -936,6 +936,7 @@ phone-lan-text = En la misma red wifi. Otras personas de esa red pueden ver el f
 phone-tor = Desde cualquier lugar, con Tor
 phone-tor-text = Necesitas el Navegador Tor en tu móvil. La dirección es privada y nunca se publica.
 phone-pair = Mostrar código de vinculación
+phone-paired = Vinculado. El nuevo navegador aparece más abajo.
 phone-scan = Código de vinculación
 phone-code-text = Escanéalo con la cámara de tu móvil. Es de un solo uso, caduca a los 10 minutos y da acceso total a tu cuenta.
 phone-certificate = Tu móvil avisará de que la conexión no es privada, porque este ordenador ha creado su propio certificado. Continúa si el certificado tiene esta huella digital SHA-256:

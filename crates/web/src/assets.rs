@@ -19,7 +19,8 @@ const JS: &str = "text/javascript; charset=utf-8";
 const SVG: &str = "image/svg+xml";
 
 /// Each by its name, with its type.
-static FILES: [(&str, &str, &[u8]); 21] = [
+static FILES: [(&str, &str, &[u8]); 22] = [
+    ("pairing.js", JS, include_bytes!("../assets/pairing.js")),
     ("app.css", CSS, include_bytes!("../assets/app.css")),
     ("app.js", JS, include_bytes!("../assets/app.js")),
     ("live.js", JS, include_bytes!("../assets/live.js")),

@@ -159,6 +159,8 @@ pub struct LoginView {
     pub name: String,
     /// How it reaches the app.
     pub channel: Channel,
+    /// Whether it used the password, and not a pairing code.
+    pub by_password: bool,
     /// When it signed in (RFC 3339).
     pub created: String,
     /// Whether the computer no longer has the address at which it signed in.

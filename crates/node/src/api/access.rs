@@ -31,6 +31,7 @@ impl Node {
             id: login.id(),
             name: login.name.clone(),
             channel: login.channel,
+            by_password: login.by_password,
             created: rfc3339(login.credential.created),
             address_changed: running
                 && state.switches.lan

@@ -69,7 +69,7 @@ function media(from) {
 }
 function copy(from, to) {
   for (const node of from.childNodes) {
-    if (node.nodeType === Node.TEXT_NODE) to.append(node.data);
+    if (node.nodeType === Node.TEXT_NODE) to.append(from.closest("code") ? node.data : node.data.replace(/(@0x[\da-f]{4})[\da-f]{32}([\da-f]{4})\b/gi, "$1…$2"));
     if (node.nodeType !== Node.ELEMENT_NODE) continue;
     if (["IMG", "VIDEO", "AUDIO"].includes(node.tagName)) {
       to.append(media(node));
@@ -95,7 +95,7 @@ function show(item) {
   if (item.title) body.appendChild(document.createElement("h2")).textContent = item.title;
   copy(new DOMParser().parseFromString(item.content_html ?? "", "text/html").body, body);
   const context = item._ourspace?.kind === "reply" && body.querySelector("p");
-  if (context && context.textContent.startsWith("Reply to a post of")) Object.assign(context, { className: "context", textContent: say("reply") });
+  if (context && /^Reply to (a post of|an earlier post)/.test(context.textContent)) Object.assign(context, { className: "context", textContent: say("reply") });
   post.append(Object.assign(document.createElement("bdi"), { textContent: document.title }), when, body);
   return post;
 }

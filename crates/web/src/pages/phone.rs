@@ -4,6 +4,7 @@ use askama::Template;
 use axum::{Extension, Form, response::Response};
 use ourspace_media::Qr;
 use ourspace_node::access::{AccessError, Channel, Endpoint, PhoneView};
+use ourspace_protocol::time::{Millis, parse_rfc3339};
 use serde::Deserialize;
 
 use super::{
@@ -21,6 +22,7 @@ struct Page {
     tabs: Vec<Tab>,
     phone: PhoneView,
     tor_only: bool,
+    now: Millis,
     tor_status: Option<String>,
     /// The login of the browser that shows the page.
     own_login: String,
@@ -29,6 +31,12 @@ struct Page {
 }
 
 impl Page {
+    fn age(&self, date: &str) -> String {
+        self.shell
+            .words
+            .ago(parse_rfc3339(date).unwrap_or(self.now), self.now)
+    }
+
     fn label(&self, channel: &Channel) -> String {
         self.shell.words.t(match channel {
             Channel::Loopback => "phone-loopback",
@@ -103,6 +111,7 @@ fn render(
     html(&Page {
         shell: request.shell(&request.view(&snapshot)?, "settings", words.t("settings"))?,
         tabs: settings::tabs(words, "phone"),
+        now: request.node().now(),
         tor_only: snapshot.is_tor_only()?,
         tor_status: phone
             .listeners

@@ -55,7 +55,10 @@ struct Page {
 
 /// The data of one tab.
 enum Section {
-    Profile(Box<Profile>),
+    Profile {
+        profile: Box<Profile>,
+        banner: Option<String>,
+    },
     Preferences {
         /// The chosen language; empty for the browser's.
         language: String,
@@ -155,7 +158,13 @@ pub(super) async fn settings(request: PageRequest, Query(open): Query<Open>) -> 
 fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section, PageError> {
     let (snapshot, node) = (view.snapshot, request.node());
     Ok(match tab {
-        "profile" => Section::Profile(Box::new(snapshot.profile(request.own())?)),
+        "profile" => {
+            let profile = Box::new(snapshot.profile(request.own())?);
+            Section::Profile {
+                banner: view.banner(request.own(), &profile)?,
+                profile,
+            }
+        }
         "preferences" => {
             let off = snapshot.setting(&HIDDEN_NOTIFICATIONS)?;
             let alerts =
@@ -271,7 +280,7 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
             let mut attacher = Attacher::new(request.home(), now)?;
             let avatar = match form.files.first() {
                 Some((file, _)) => Some(Some(attacher.add_avatar(file)?)),
-                None => None,
+                None => form.given("remove-avatar").map(|_| None),
             };
             // What was not touched stays as it is by now, also where this page is an old one.
             let touched = |name: &str, before: &str| {
@@ -285,7 +294,8 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
                     .banner
                     .as_ref()
                     .map(|file| attacher.add_banner(file).map(Some))
-                    .transpose()?,
+                    .transpose()?
+                    .or(form.given("remove-banner").map(|_| None)),
                 avatar,
                 ..ProfileEdit::default()
             };

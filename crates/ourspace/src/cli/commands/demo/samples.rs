@@ -158,7 +158,7 @@ fn draft(text: &str, minutes_ago: Millis) -> Draft {
 
 /// The reply to the user's first post.
 pub(super) fn welcome(post: Target) -> Draft {
-    let text = "Welcome to OurSpace! I'm a demo account, so only you can see this reply.";
+    let text = "Welcome to OurSpace! I'm only a demo account, but your posts and replies are real and public.";
     Draft {
         text: text.to_owned(),
         relation: Relation::Reply(post),
