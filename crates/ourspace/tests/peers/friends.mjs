@@ -48,7 +48,7 @@ async function inspect(page, name) {
 async function publish(page, audience, text) {
   if (audience) await page.selectOption('[name=audience]', audience)
   await page.fill('#text', text)
-  await press(page, 'Post')
+  await page.click('#composer .send .button')
   await post(page, text).waitFor()
 }
 

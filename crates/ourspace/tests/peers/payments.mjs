@@ -123,7 +123,7 @@ await inspect(bea, 'chains')
 
 // Send, with the account key.
 await bea.go('/at/ada.example')
-await bea.locator('.profile .handle').waitFor()
+await bea.locator('.profile .handle .verified').waitFor()
 await inspect(bea, 'profile')
 await bea.getByRole('link', { name: 'Send money' }).click()
 await review(bea, '1,000', 'ETH')
