@@ -37,6 +37,7 @@ mod explain;
 mod explain_people;
 mod files;
 mod i18n;
+mod identicon;
 mod import_export;
 mod live;
 mod pages;

@@ -48,6 +48,7 @@ const state = async (change) => {
   await state.waitFor()
   const said = [await state.getAttribute('class')]
   if (said[0] === 'genuine') {
+    await tab.waitForFunction(() => document.querySelector('#face')?.naturalWidth > 0)
     // Pictures are checked when they come into view.
     await tab.evaluate(() => document.querySelector('article').scrollIntoView())
     await tab.waitForFunction(() => document.querySelector('article img[src], article .altered'))

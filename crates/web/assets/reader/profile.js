@@ -1,4 +1,4 @@
-// The public page's Follow panel, feed link and banner.
+// The public page's Follow panel, feed link, default avatar and banner.
 import { named } from "./site.js";
 
 /**
@@ -11,6 +11,10 @@ export async function showProfile(site, words) {
   panel.querySelector("h2")?.append(words.follow);
   panel.querySelector("a")?.setAttribute("href", new URL("feed.xml", site.base).href);
   panel.hidden = false;
+  if (!document.querySelector("#face")) {
+    const src = `identicon/${site.record?.account}`;
+    document.querySelector("h1")?.before(Object.assign(new Image(), { src, id: "face", alt: "" }));
+  }
   const profile = await site.top("profile.json");
   const path = profile && JSON.parse(await profile.text()).banner?.url;
   if (!/^media\/[\w/.-]+$/.test(path)) return;

@@ -18,7 +18,7 @@ mod edit;
 mod error;
 mod friends;
 mod handles;
-mod identicon;
+
 mod import_export;
 mod invite;
 mod lists;
@@ -116,8 +116,8 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/card", post(compose::card))
         .route("/live", get(hear))
         .route("/media/{account}/{*path}", get(media))
-        .route("/face/{account}", get(identicon::face))
-        .route("/preview/{hash}", get(identicon::preview))
+        .route("/face/{account}", get(crate::identicon::face))
+        .route("/preview/{hash}", get(crate::identicon::preview))
         .route("/backup", post(backup::backup))
         .route("/tokens", post(settings::token))
         .route("/devices", get(devices::devices).post(devices::consent))

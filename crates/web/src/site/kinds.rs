@@ -29,6 +29,10 @@ pub(crate) fn kind(path: &str) -> Kind {
         "ico" => "image/x-icon",
         "cbor" => "application/vnd.ipld.dag-cbor",
         "jpg" if path.starts_with(".well-known/") => "image/jpeg",
+        // SVG can hold a script, so only the one that this program draws is shown.
+        "svg" if path.strip_prefix(super::reader::READER) == Some("identicon.svg") => {
+            "image/svg+xml"
+        }
         // The trustless gateway specification requires `Content-Disposition: attachment`.
         _ if path.starts_with(".well-known/") || path.starts_with("ipfs/") => {
             let (mime, shown) = ("application/vnd.ipld.raw", false);

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use axum::body::Bytes;
 
-use crate::i18n;
+use crate::{i18n, identicon};
 
 /// Where it lies beside the tree.
 pub(super) const READER: &str = ".well-known/ourspace/reader/";
@@ -43,6 +43,12 @@ pub(super) fn part(name: &str) -> Option<(&'static str, Bytes)> {
     let name = if name.is_empty() { "index.html" } else { name };
     if name == "words.js" {
         return Some(("words.js", WORDS.clone()));
+    }
+    if let Some(account) = name.strip_prefix("identicon/") {
+        return Some((
+            "identicon.svg",
+            identicon::draw(&account.parse().ok()?).into(),
+        ));
     }
     let found = FILES.iter().find(|(own, _)| *own == name);
     found.map(|(name, bytes)| (*name, Bytes::from_static(bytes)))

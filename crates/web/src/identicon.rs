@@ -22,7 +22,7 @@ const LASTING: &str = "public, max-age=31536000, immutable";
 /// Squares in a row; the right half mirrors the left one.
 const SIDE: usize = 5;
 
-pub(super) async fn face(Path(account): Path<String>) -> Response {
+pub(crate) async fn face(Path(account): Path<String>) -> Response {
     let Ok(account) = account.parse::<Account>() else {
         return StatusCode::NOT_FOUND.into_response();
     };
@@ -31,7 +31,7 @@ pub(super) async fn face(Path(account): Path<String>) -> Response {
 }
 
 /// The colours of a picture, which its post says in some bytes.
-pub(super) async fn preview(Path(hash): Path<String>) -> Response {
+pub(crate) async fn preview(Path(hash): Path<String>) -> Response {
     let bytes = BASE64URL_NOPAD.decode(hash.as_bytes()).ok();
     let Some(picture) = bytes.and_then(|hash| ourspace_media::preview(&hash).ok()) else {
         return StatusCode::NOT_FOUND.into_response();
@@ -40,7 +40,8 @@ pub(super) async fn preview(Path(hash): Path<String>) -> Response {
     (headers, picture).into_response()
 }
 
-fn draw(account: &Account) -> String {
+/// An account's identicon, as SVG.
+pub(crate) fn draw(account: &Account) -> String {
     let digest = sha256(&account.0);
     let byte = |at: usize| u32::from(digest.get(at).copied().unwrap_or_default());
     let hue = (byte(0) << 8 | byte(1)) % 360;
