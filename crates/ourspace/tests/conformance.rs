@@ -1,10 +1,10 @@
-//! What other programs rely on: the tus specification, stable ports and record files.
+//! What other programs rely on: the tus specification and record files.
 
 use std::fs;
 
 use crate::{
     nodes::Node,
-    served::{Guest, Program, Server},
+    served::{Guest, Program},
     support::Place,
 };
 
@@ -34,16 +34,6 @@ fn uploads_check_the_tus_version_and_accept_a_method_override() {
     assert_eq!(call("HEAD", "").headers["upload-offset"], "4");
     assert_eq!(call("DELETE", "").status, 204);
     assert_eq!(call("HEAD", "").status, 404);
-}
-
-#[test]
-fn two_nodes_keep_their_ports_whichever_starts_first() {
-    let places = [Place::new(), Place::new()];
-    let start = |at: usize| Server::start(&places[at], &["--no-tox"]);
-    let ports = |server: &Server| (server.app.clone(), server.host.clone());
-    let before = [start(0), start(1)].each_ref().map(ports);
-    let after = [start(1), start(0)];
-    assert_eq!(before, [ports(&after[1]), ports(&after[0])]);
 }
 
 #[test]

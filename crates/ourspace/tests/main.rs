@@ -76,6 +76,7 @@ mod peers_payments;
 mod peers_payments_app;
 mod peers_payments_retries;
 mod peers_phone;
+mod peers_ports;
 mod peers_schemas;
 mod peers_site;
 mod peers_systemd;
