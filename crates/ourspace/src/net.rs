@@ -122,13 +122,17 @@ impl seams::Net for ThisMachine {
     fn dial<'a>(&'a self, to: Dial<'a>) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         Box::pin(async move {
             let has_local_dns = name_server()?.is_some_and(|server| server.ip().is_loopback());
-            let found = match to.private && (has_local_dns || is_here(to.host)) {
+            let may_be_here = has_local_dns || is_here(to.host);
+            if may_be_here && !to.private {
+                return Err(private_network(to.host));
+            }
+            let found = match may_be_here {
                 true => look_up(to).await?,
                 false => Vec::new(),
             };
             if found.is_empty() || !found.iter().all(|address| address.ip().is_loopback()) {
                 return Err(io::Error::new(
-                    io::ErrorKind::PermissionDenied,
+                    io::ErrorKind::NetworkUnreachable,
                     format!(
                         "{} is not on this computer, and the node is in --local mode",
                         to.host
@@ -158,13 +162,7 @@ async fn addresses(to: Dial<'_>) -> io::Result<Vec<SocketAddr>> {
     match (allowed.is_empty(), found.is_empty()) {
         (false, _) => Ok(by_turns(&allowed)),
         (true, true) => Err(not_found(to.host)),
-        (true, false) => Err(io::Error::new(
-            io::ErrorKind::PermissionDenied,
-            format!(
-                "{} is on a private network, which is blocked for untrusted URLs",
-                to.host
-            ),
-        )),
+        (true, false) => Err(private_network(to.host)),
     }
 }
 
@@ -252,6 +250,11 @@ fn late(what: &str) -> io::Error {
     io::Error::new(io::ErrorKind::TimedOut, text)
 }
 
+fn private_network(host: &str) -> io::Error {
+    let text = format!("{host} is on a private network, which is blocked for untrusted URLs");
+    io::Error::new(io::ErrorKind::PermissionDenied, text)
+}
+
 fn not_found(host: &str) -> io::Error {
     let text = format!("could not resolve {host}");
     io::Error::new(io::ErrorKind::NotFound, text)
@@ -293,9 +296,14 @@ mod tests {
             "fd00::1",
             "localhost",
         ] {
-            let kind = refusal(host, false).await;
+            // Without dialling, so that a broken guard sends nothing.
+            let kind = addresses(to(host, 9, false)).await.unwrap_err().kind();
             assert_eq!(kind, io::ErrorKind::PermissionDenied, "{host}");
         }
+        assert_eq!(
+            refusal("localhost", false).await,
+            io::ErrorKind::PermissionDenied
+        );
     }
 
     #[tokio::test]
@@ -337,7 +345,10 @@ mod tests {
         ] {
             let dialled = ThisMachine.dial(to(host, 9, true)).await;
             let error = dialled.err().unwrap();
-            assert_eq!(error.kind(), io::ErrorKind::PermissionDenied, "{host}");
+            assert!(
+                error.to_string().contains("--local mode"),
+                "{host}: {error}"
+            );
         }
         let dialled = ThisMachine.dial(to("localhost", 9, true)).await;
         assert_eq!(

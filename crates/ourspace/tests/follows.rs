@@ -211,3 +211,10 @@ fn who_comes_after_a_post_that_nobody_has_gets_what_the_mirrors_have() {
     author.dial(&newcomer);
     until("all of them", || newcomer.texts(&whom).len() == 2);
 }
+
+#[test]
+fn local_mode_is_named_as_the_reason_for_not_connecting() {
+    let check = ["name", "check", "bea.eth", "--rpc", "https://rpc.invalid"];
+    let done = Place::new().run(&check);
+    assert!(done.refused(1).contains("--local mode"), "{}", done.err);
+}
