@@ -19,7 +19,13 @@ fn a_display_name_works_until_it_is_ambiguous_and_never_for_money() {
     };
     let post = introduce(&bob, "Bob Stone");
     assert_eq!(ada.texts("bob"), ["Hello"]);
-    ada.place.run(&["message", "send", "@Bob", "Hi"]).ok();
+    let sent = ada.place.run(&["message", "send", "@Bob", "Hi"]);
+    sent.ok();
+    assert!(
+        sent.err.contains(&format!("Bob Stone ({})", bob.account)),
+        "{}",
+        sent.err
+    );
     assert!(
         ada.place
             .run(&["pay", "Bob", "1"])

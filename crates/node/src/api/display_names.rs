@@ -47,8 +47,13 @@ fn list(all: &[(Account, String)]) -> String {
 }
 
 impl Snapshot<'_> {
-    /// The one account whose display name contains these whole words, in any letter case.
-    pub fn account_named(&self, text: &str, among: Among) -> Result<Account, DisplayNameError> {
+    /// The one account whose display name contains these whole words, in any letter case, and
+    /// that name.
+    pub fn account_named(
+        &self,
+        text: &str,
+        among: Among,
+    ) -> Result<(Account, String), DisplayNameError> {
         let wanted = words(text.trim().trim_start_matches('@'));
         let follows = self.follows()?.into_iter().map(|follow| follow.account);
         let mut candidates: BTreeSet<Account> = follows.chain([self.own]).collect();
@@ -66,9 +71,9 @@ impl Snapshot<'_> {
                 found.push((account, name));
             }
         }
-        match found[..] {
+        match &found[..] {
             [] => Err(DisplayNameError::Unknown),
-            [(account, _)] => Ok(account),
+            [one] => Ok(one.clone()),
             _ => Err(DisplayNameError::Ambiguous(found)),
         }
     }

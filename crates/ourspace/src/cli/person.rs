@@ -5,7 +5,10 @@ use std::str::FromStr;
 use ourspace_node::api::{Among, DisplayNameError, FollowTarget, TargetError, Who};
 use ourspace_protocol::account::Account;
 
-use crate::{cli::context::Context, failure::Failure};
+use crate::{
+    cli::{context::Context, format::harmless},
+    failure::Failure,
+};
 
 /// An account, as the user named it.
 #[derive(Clone, Debug)]
@@ -60,7 +63,8 @@ impl Context {
         }
     }
 
-    /// Looks up a display name. `expected` says what else the argument could have been.
+    /// Looks up a display name and says whom it matched. `expected` says what else the argument could
+    /// have been.
     pub(crate) fn account_named(
         &self,
         name: &str,
@@ -70,12 +74,18 @@ impl Context {
         let node = self
             .read_only_node()
             .map_err(|_| Failure::usage(expected.to_string()))?;
-        node.snapshot()?
-            .account_named(name, among)
-            .map_err(|error| match error {
-                DisplayNameError::Unknown => Failure::usage(format!("{expected}; {error}")),
-                DisplayNameError::Ambiguous(_) => Failure::usage(error.to_string()),
-                DisplayNameError::Read(error) => error.into(),
-            })
+        let (account, full_name) =
+            node.snapshot()?
+                .account_named(name, among)
+                .map_err(|error| match error {
+                    DisplayNameError::Unknown => Failure::usage(format!("{expected}; {error}")),
+                    DisplayNameError::Ambiguous(_) => Failure::usage(error.to_string()),
+                    DisplayNameError::Read(error) => error.into(),
+                })?;
+        if !self.json {
+            self.output
+                .say(harmless(&format!("Matched {full_name} ({account})")));
+        }
+        Ok(account)
     }
 }
