@@ -174,6 +174,7 @@ fn a_record_leads_to_where_the_feed_lies_as_well() {
     let words = ["follow", &whom, "--text-only", "--peer", &author.listen];
     first.place.run(&words).ok();
     until("the words", || first.texts(&whom) == ["a file"]);
+    first.wait_for_feed(&author);
     author.kill();
     // Who has the words has no file, and says where it is.
     let second = Node::new();

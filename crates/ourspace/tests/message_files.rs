@@ -60,6 +60,7 @@ fn a_follower_carries_a_file_that_it_cannot_read() {
     until("the mirror's copy", || {
         mirror.place.json(&["status"])["media_files"] == 1
     });
+    mirror.wait_for_feed(&ada);
     ada.kill();
     bea.start();
     bea.dial(&mirror);

@@ -38,7 +38,7 @@ pub(crate) fn second_device(first: &Node) -> Node {
     node
 }
 
-/// Whether a node has the newest version of another's feed. A public post marks that version.
+/// Publishes a post, and waits until another node shows it.
 pub(crate) fn catches_up(node: &Node, with: &Node, marker: &str) {
     with.post(&[marker]);
     until(marker, || {
@@ -69,7 +69,7 @@ fn a_follower_carries_messages_between_people_who_are_never_online_together() {
     until("the outbox", || {
         conversation(&ada, &bea.account, "status")[1..] == ["sent"; 8]
     });
-    catches_up(&mirror, &ada, "marker");
+    mirror.wait_for_feed(&ada);
     ada.kill();
     bea.start();
     bea.dial(&mirror);

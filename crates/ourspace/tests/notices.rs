@@ -12,6 +12,7 @@ fn asked() -> (Node, Node, String) {
     until("the post at the mirror", || {
         mirror.texts(&author.account).len() == 1
     });
+    mirror.wait_for_feed(&author);
     (author, mirror, target)
 }
 

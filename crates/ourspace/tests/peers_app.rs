@@ -246,6 +246,7 @@ fn a_thread_grows_while_its_author_is_away() {
     let friend = Guest::enter(&follower.app);
     friend.follow(&author.place);
     until("the picture", || friend.page("/").contains("data-zoom"));
+    follower.wait_for_feed(&author);
     author.stop();
     let modules = peers().join("node/node_modules");
     let link = format!("ourspace:{}?peer={}", author.account, follower.listen);

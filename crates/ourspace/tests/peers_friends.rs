@@ -205,12 +205,14 @@ fn a_mutual_friend_carries_requests_posts_and_a_restore_without_a_public_follow(
     until("the mirror's copy", || {
         ada.texts(&cy.account) == ["from Cy"]
     });
+    ada.wait_for_feed(&cy);
     cy.stop();
     bea.start();
     bea.dial(&ada);
     until("the post", || bea.texts(&cy.account) == ["from Cy"]);
     bea.post(&["--audience", "friends", "after the backup"]);
     until("the mirror's copy", || !ada.texts(&bea.account).is_empty());
+    ada.wait_for_feed(&bea);
     bea.stop();
 
     let (place, backup) = (Place::empty(), bea.place.folder().join("backup"));

@@ -278,6 +278,7 @@ fn an_account_that_has_moved_warns_before_any_payment() {
     ada.post(&["Before the loss"]);
     bea.follow(&ada.account, &ada);
     until("the post", || !bea.texts(&ada.account).is_empty());
+    bea.wait_for_feed(&ada);
     ada.kill();
     chain.join(&bea.place);
     let (heir, words) = (

@@ -34,6 +34,7 @@ fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
     let post = ada.post(&["Worth a tip"]);
     bea.follow(&ada.account, &ada);
     until("the post", || !bea.texts(&ada.account).is_empty());
+    bea.wait_for_feed(&ada);
     ada.kill();
     bea.kill();
     chain.join(&bea.place);

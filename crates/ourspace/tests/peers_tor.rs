@@ -143,6 +143,7 @@ fn nodes_follow_resolve_push_notify_and_mirror_through_onion_addresses() {
     });
 
     // Cat knows only Bea, and finds Ada's record and feed while Ada is off.
+    bea.wait_for_feed(&ada);
     ada.stop();
     cat.place.run(&["peers", "--dial", &bea.listen]).ok();
     let resolved = cat.place.json(&["resolve", &ada.account]);

@@ -39,6 +39,7 @@ fn who_restores_and_posts_at_once_loses_nothing() {
     lost.post(&["after"]);
     lost.place.run(&["delete", &typo, "--yes"]).ok();
     until("all of it", || has(&ben, &ada, &["after", "before"]));
+    ben.wait_for_feed(&lost);
     lost.kill();
 
     let place = Place::empty();

@@ -9,6 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ourspace_node::Home;
 use serde_json::Value;
 
 use crate::{schema, support::Place};
@@ -130,6 +131,20 @@ impl Node {
         items
             .map(|item| item["content_text"].as_str().unwrap_or_default().to_owned())
             .collect()
+    }
+
+    /// Waits until it can serve the author's current feed. A visible post does not prove that: new
+    /// posts are shown before their tree is complete.
+    pub(crate) fn wait_for_feed(&self, author: &Self) {
+        let account = author.account.parse().unwrap();
+        let root = |node: &Self| {
+            let home = Home::open_reader(&node.place.home()).unwrap();
+            let root = home.store().read().unwrap().root(account).unwrap();
+            root.map(|root| root.cid)
+        };
+        until("the complete feed", || {
+            root(self).is_some_and(|cid| Some(cid) == root(author))
+        });
     }
 
     /// The texts of the answers to an item.

@@ -158,6 +158,7 @@ pub(crate) fn friends_and_followers(programs: &[&Path]) {
     until("the encrypted file", || {
         mirrored() > Some(private.len() as u64)
     });
+    followers.last().unwrap().wait_for_feed(&ada);
     ada.stop();
 
     // Bea learns of the acceptance and gets the post while its author is offline.
