@@ -116,6 +116,11 @@ fn anybodys_browser_checks_a_feed() {
     author.place.run(&["profile", "--name", "Ada"]).ok();
     std::fs::write(author.place.folder().join("tone.wav"), served::sound()).unwrap();
     author.post(&["A tone", "--media", "tone.wav"]);
+    let [public, quiet, former] = ["1", "2", "3"].map(|digit| format!("0x{}", digit.repeat(40)));
+    author.place.run(&["follow", &public]).ok();
+    author.place.run(&["follow", &quiet, "--quiet"]).ok();
+    author.place.run(&["follow", &former]).ok();
+    author.place.run(&["unfollow", &former]).ok();
     let own = Path::new(env!("CARGO_MANIFEST_DIR"));
     let picture = own.join("demo/lake.jpg");
     author.post(&[
@@ -143,6 +148,7 @@ fn anybodys_browser_checks_a_feed() {
             .unwrap()
             .contains("The lake <b>today</b>")
     );
+    assert_eq!(genuine[3], "Posts: 2 · Following: 1");
     let altered = &report["altered"];
     assert_eq!(altered["record"], json!(["altered"]), "{report:#}");
     assert_eq!(altered["feed"], json!(["altered"]));

@@ -44,7 +44,9 @@ static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
 
 /// What the page says that checks a feed in anybody's browser. It lies at hosts that know no languages, so it has
 /// all of them with it.
-const READER: [&str; 26] = [
+const READER: [&str; 28] = [
+    "posts",
+    "follows",
     "reader-reply",
     "follow",
     "reader-checking",

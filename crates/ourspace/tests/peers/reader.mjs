@@ -56,6 +56,7 @@ const state = async (change) => {
     const { violations } = await tab.evaluate(() => axe.run())
     for (const one of violations) barriers.push(`${one.id}: ${one.nodes[0].html.slice(0, 200)}`)
     said.push(await tab.locator('article img[src]').count(), await tab.locator('article').allTextContents())
+    said.push(await tab.locator('#counts:not(:empty)').textContent())
   }
   await tab.close()
   return said

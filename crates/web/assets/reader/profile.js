@@ -1,4 +1,4 @@
-// The public page's Follow panel, feed link, default avatar and banner.
+// The public page's counts, Follow panel, feed link, default avatar and banner.
 import { named } from "./site.js";
 
 /**
@@ -20,4 +20,20 @@ export async function showProfile(site, words) {
   if (!/^media\/[\w/.-]+$/.test(path)) return;
   const src = URL.createObjectURL(await site.file(named(path), path));
   document.querySelector("#banner")?.append(Object.assign(new Image(), { src, alt: "" }));
+}
+
+/**
+ * Counts only verified data. The tree has no totals and no followers, so a feed with archive pages
+ * shows a lower bound. Rejects if the follows fail verification.
+ * @param {import("./site.js").Site} site
+ * @param {{items: unknown[], next_url?: string}} feed
+ * @param {Record<string, string>} words
+ */
+export async function showCounts(site, feed, words) {
+  const file = await site.top("follows.json");
+  /** @type {{account?: string, following?: boolean}[]} */
+  const follows = (file && JSON.parse(await file.text()).follows) ?? [];
+  const following = follows.filter((follow) => follow.account && follow.following).length;
+  const posts = `${feed.items.length}${feed.next_url ? "+" : ""}`;
+  document.querySelector("#counts")?.append(`${words.posts}: ${posts} · ${words.follows}: ${following}`);
 }

@@ -1,7 +1,7 @@
 // Shows a feed, checked byte by byte, to anybody's browser.
 import { Altered, Missing, Site, named } from "./site.js";
 import { offerPayment } from "./pay.js";
-import { showProfile } from "./profile.js";
+import { showCounts, showProfile } from "./profile.js";
 import WORDS from "./words.js";
 
 const $ = (what) => document.querySelector(what);
@@ -121,6 +121,7 @@ try {
     $("h1").before(face);
     load(face);
   }
+  showCounts(site, shown, WORDS[lang]).catch(() => {});
   showProfile(site, WORDS[lang]).catch(() => {});
   $("#state").className = "genuine";
   $("#state").textContent = say("genuine", new Date(timestamp).toLocaleString(lang, { dateStyle: "medium", timeStyle: "short" }));
