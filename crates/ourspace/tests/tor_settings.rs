@@ -119,6 +119,35 @@ fn a_helper_that_cannot_start_says_why_and_recovers() {
 }
 
 #[test]
+fn both_tor_clients_read_the_data_directorys_configuration() {
+    let place = tor_only();
+    let config = place.home().join("tor.toml");
+    fs::write(&config, "[bridge]\n").unwrap();
+    let node = Node::of(place);
+    assert!(problem(&node, "config").contains("tor.toml: unknown setting `bridge`"));
+    node.place.run(&["phone", "on", "--tor"]).ok();
+    until("the phone client's error", || {
+        node.place.json(&["phone"])["tor_status"]["problem"] == "config"
+    });
+}
+
+#[test]
+fn a_dangling_configuration_link_is_an_error_unless_the_variable_overrides_it() {
+    for (place, expected) in [
+        (tor_only(), "config"),
+        (configured(tor_only(), ""), "local"),
+    ] {
+        std::os::unix::fs::symlink("unmounted", place.home().join("tor.toml")).unwrap();
+        let said = problem(&Node::of(place), expected);
+        assert_eq!(
+            said.contains("tor.toml: No such file"),
+            expected == "config",
+            "{said}"
+        );
+    }
+}
+
+#[test]
 fn malformed_onion_addresses_are_refused_and_valid_ones_ask_for_tor() {
     let node = Node::new();
     let mistyped = NOBODY.replacen("pg6", "pg7", 1);

@@ -56,6 +56,8 @@ impl Sockets {
 pub struct Options {
     /// The program, which calls [`helper::run`] when it is given [`helper::ARGUMENT`].
     pub program: PathBuf,
+    /// The optional arti configuration file. `OURSPACE_TOR_CONFIG` overrides it.
+    pub config: PathBuf,
     /// The folder for guards, keys and the directory cache. It is created if needed.
     pub state: PathBuf,
     /// The folder for sockets.
@@ -148,6 +150,7 @@ impl Tor {
         };
         let sockets = options.sockets.0.path();
         let launch = Launch {
+            config: options.config.clone(),
             state: options.state.clone(),
             sockets: sockets.to_owned(),
             local: options.local,

@@ -50,9 +50,11 @@ impl fmt::Debug for OnionKey {
     }
 }
 
-/// The helper's options. It inherits the path of its configuration file with the environment.
+/// The helper's options.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Launch {
+    /// The optional arti configuration file. `OURSPACE_TOR_CONFIG` overrides it.
+    pub(crate) config: PathBuf,
     /// The folder for guards, keys and the directory cache.
     pub(crate) state: PathBuf,
     /// The folder of the Unix sockets.

@@ -5,7 +5,7 @@ use std::{
     fs::File,
     io::{self, Read as _},
     net::SocketAddr,
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use arti_client::{TorClientConfig, config::TorClientConfigBuilder};
@@ -14,7 +14,7 @@ use toml::{Table, Value};
 
 use crate::wire::Launch;
 
-/// The environment variable with the path of the user's file.
+/// The environment variable that overrides the path of the user's file.
 const VARIABLE: &str = "OURSPACE_TOR_CONFIG";
 /// The largest file.
 const FILE_BYTES: u64 = 1 << 20;
@@ -32,8 +32,8 @@ const PROGRAM_ONLY: [&str; 7] = [
 ];
 
 pub(super) fn load(launch: &Launch) -> Result<TorClientConfig, TorStatus> {
-    let path = env::var_os(VARIABLE).filter(|path| !path.is_empty());
-    let path = path.as_deref().map(Path::new);
+    let path = locate(&launch.config);
+    let path = path.as_deref();
     let invalid = |why: String| {
         let file = path.map_or("its configuration".into(), Path::to_string_lossy);
         TorStatus::failed(TorProblem::Config, format!("{file}: {why}"))
@@ -48,6 +48,18 @@ pub(super) fn load(launch: &Launch) -> Result<TorClientConfig, TorStatus> {
         return Err(TorStatus::failed(TorProblem::Local, why));
     }
     Ok(config)
+}
+
+/// Only a missing default file means "no configuration". An unreadable one or a dangling link
+/// must fail, because it may list bridges.
+fn locate(default: &Path) -> Option<PathBuf> {
+    if let Some(path) = env::var_os(VARIABLE).filter(|path| !path.is_empty()) {
+        return Some(path.into());
+    }
+    match default.symlink_metadata() {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+        _ => Some(default.to_owned()),
+    }
 }
 
 fn read(path: &Path) -> io::Result<String> {

@@ -20,7 +20,8 @@ const PROGRESS_STEP: u8 = 20;
 With Tor on, your feed also has an onion address, and you can follow other onion addresses.
 It does not hide your IP address: for that, create an account with `ourspace init --tor-only`.
 
-Set OURSPACE_TOR_CONFIG to an arti configuration file to use bridges or a test network.
+To use bridges or a test network, save an arti configuration as tor.toml in the data directory,
+or set OURSPACE_TOR_CONFIG to its path.
 
 Examples:
   ourspace tor

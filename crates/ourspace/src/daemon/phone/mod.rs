@@ -145,7 +145,8 @@ impl PhoneServer {
         let (address, client, stop) = (key.address(), Tor::default(), self.stop.child_token());
         let options = Options {
             key: Some(key),
-            ..tor::options(&access::folder(self.home.path()), self.egress.local)?
+            state: access::folder(self.home.path()).canonicalize()?.join("tor"),
+            ..tor::options(self.home.path(), self.egress.local)?
         };
         let listener = listen_local(&options.sockets.port(SITE_PORT))?;
         let router = self.router.router_at(Hosts::onion(address));

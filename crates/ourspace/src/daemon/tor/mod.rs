@@ -37,9 +37,11 @@ pub(crate) async fn save_peers(home: Arc<Home>, memory: Arc<NetworkStore>, most:
 
 /// The options of a Tor client without an onion service.
 pub(super) fn options(home: &Path, local: bool) -> io::Result<Options> {
+    let home = home.canonicalize()?;
     Ok(Options {
         program: env::current_exe()?,
-        state: home.canonicalize()?.join("tor"),
+        config: home.join("tor.toml"),
+        state: home.join("tor"),
         sockets: Sockets::new()?,
         local,
         key: None,
