@@ -118,7 +118,9 @@ fn all_devices_ring_and_get_files_and_too_much_video_steps_down() {
     online(&[&ada, &laptop]);
 
     let [mut at_ada, mut at_laptop, mut at_bea] = [&ada, &laptop, &bea].map(CallSocket::open);
-    for (action, result) in [("hang_up", "declined"), ("answer", "active")] {
+    // A hang-up that is left over from one call would end the next.
+    let declined = std::iter::repeat_n(("hang_up", "declined"), 200);
+    for (action, result) in declined.chain([("answer", "active")]) {
         at_bea.act("call", &ada.account);
         at_ada.reports("ringing");
         at_laptop.reports("ringing");

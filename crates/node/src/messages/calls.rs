@@ -204,6 +204,11 @@ impl Calls {
 
     pub(super) fn handled_elsewhere(&mut self, link: &Link, key: ToxKey, now: Millis) {
         if self.keys.contains(&key) {
+            // The caller cancels the invitation. Tox calls have no ID, so a hang-up from here
+            // could arrive after a redial and decline that call.
+            if self.state() == CallState::Ringing {
+                self.keys.clear();
+            }
             self.end(link, [CallOutcome::Elsewhere; 3], now);
         }
     }
