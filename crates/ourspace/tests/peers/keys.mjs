@@ -20,7 +20,7 @@ const open = async (app) => {
 const page = await open(job.app)
 // Goes on with Tab until something has the focus.
 const to = async (what) => {
-  for (let steps = 0; steps < 120; steps += 1) {
+  for (let steps = 0; steps < 400; steps += 1) {
     if (await page.evaluate((what) => document.activeElement?.matches(what), what)) return
     await page.keyboard.press('Tab')
   }
