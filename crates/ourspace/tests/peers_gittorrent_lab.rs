@@ -80,9 +80,10 @@ fn downloaded(node: &Node) -> String {
 }
 
 /// Announces ports at which nothing answers under an account's key, at every DHT node (BEP 5).
-fn announce_junk(from: &Host, dht: &MainlineNodes, account: &str, ports: Range<u16>) {
+/// Returns once every node also lists the real seeder.
+fn announce_junk(from: &Host, nodes: &[String], seeder: &Node, ports: Range<u16>) {
     let now = UNIX_EPOCH.elapsed().unwrap().as_millis() as u64;
-    let key = keys::of_seeders(account.parse().unwrap(), keys::week(now));
+    let key = keys::of_seeders(seeder.account.parse().unwrap(), keys::week(now));
     let socket = from
         .within(|| UdpSocket::bind("0.0.0.0:0"))
         .unwrap()
@@ -115,8 +116,8 @@ fn announce_junk(from: &Host, dht: &MainlineNodes, account: &str, ports: Range<u
             }
         }
     };
-    let first: SocketAddr = dht.bootstrap().parse().unwrap();
-    for node in (0..8).map(|at| SocketAddr::new(first.ip(), first.port() + at)) {
+    let nodes = nodes.iter().map(|node| node.parse().unwrap());
+    for node in nodes.clone() {
         let reply = ask(node, "get_peers", b"");
         let token = &reply[memchr::memmem::find(&reply, b"5:token4:").unwrap()..][..13];
         for port in ports.clone() {
@@ -126,6 +127,16 @@ fn announce_junk(from: &Host, dht: &MainlineNodes, account: &str, ports: Range<u
                 &[format!("4:porti{port}e").as_bytes(), token].concat(),
             );
         }
+    }
+    let entry = [
+        &host(&seeder.place).address().octets()[..],
+        &4012_u16.to_be_bytes(),
+    ]
+    .concat();
+    for node in nodes {
+        soon("the seeder's announcement", || {
+            memchr::memmem::find(&ask(node, "get_peers", b""), &entry).is_some()
+        });
     }
 }
 
@@ -195,15 +206,20 @@ fn a_node_follows_and_seeds_over_bittorrent_alone_and_stock_programs_need_only_t
 #[test]
 fn a_seeder_is_found_among_hundreds_of_junk_announcers() {
     let mut lab = Lab::new(Weather::FINE).unwrap();
-    let dht = MainlineNodes::start(lab.host(Nat::Open).unwrap()).unwrap();
-    let [ada, junk] = [(); 2].map(|()| place_on(lab.host(Nat::Open).unwrap(), &dht));
+    // Each reply is a random quarter of the addresses, so a lookup needs all eight nodes. Each has
+    // its own host, because the client ignores most nodes that share an IP address.
+    let dht = [(); 8].map(|()| MainlineNodes::start_with(lab.host(Nat::Open).unwrap(), 1).unwrap());
+    let nodes = dht.each_ref().map(MainlineNodes::bootstrap);
+    let [mut ada, junk] = [(); 2].map(|()| place_on(lab.host(Nat::Open).unwrap(), &dht[0]));
+    ada.run_options
+        .extend(nodes[1..].iter().map(|node| format!("--dht-node={node}")));
     let ada = seeder(ada);
     ada.post(&["Among the junk"]);
     firewall(&junk, &["tcp dport 20000-30000 drop"]);
-    announce_junk(host(&junk), &dht, &ada.account, 20_000..20_400);
+    announce_junk(host(&junk), &nodes, &ada, 20_000..20_400);
     let mut reader = Place::empty();
     reader.host = Some(Arc::new(lab.host(Nat::Open).unwrap()));
-    reader.env.push(("OURSPACE_DHT_NODES", dht.bootstrap()));
+    reader.env.push(("OURSPACE_DHT_NODES", nodes.join(",")));
     assert!(clone(&reader, &ada.account, "clone").contains("Among the junk"));
     // The DHT lookup puts off addresses that share a host. These come before the seeder.
     let peer = |port| format!("peer={}:{port}&", host(&junk).address());

@@ -27,6 +27,14 @@ impl MainlineNodes {
     /// # Errors
     /// When libtorrent is missing or the nodes do not find each other.
     pub fn start(host: Host) -> Result<Self> {
+        Self::start_with(host, 8)
+    }
+
+    /// Starts `count` nodes that know each other.
+    ///
+    /// # Errors
+    /// As for [`Self::start`].
+    pub fn start_with(host: Host, count: u16) -> Result<Self> {
         // libtorrent binds to the device, so packets between its nodes go out and come back.
         host.within(|| fs::write("/proc/sys/net/ipv4/conf/all/accept_local", "1"))??;
         let mut python = host.command(peers()?.join("venv/bin/python"));
@@ -36,7 +44,7 @@ impl MainlineNodes {
             "-c",
             SCRIPT,
             &host.address().to_string(),
-            "8",
+            &count.to_string(),
         ]);
         let child = python.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let child = child.context("cannot start libtorrent")?;
