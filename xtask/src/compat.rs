@@ -1,8 +1,9 @@
-//! `cargo xtask compat [PROGRAM]`: compatibility with the released version.
+//! `cargo xtask compat [PROGRAM...]`: compatibility with the released versions.
 //!
-//! Runs a released node and a current one that follow each other, then checks that the
-//! release's own programs (CLI, benchmarks, simulator, fuzz targets) compile unchanged against
-//! today's libraries. Without `PROGRAM`, the released binary is built from git history.
+//! For each release, runs a released node and a current one that follow each other, then checks
+//! that the release's own programs (CLI, benchmarks, simulator, fuzz targets) compile unchanged
+//! against today's libraries. The binaries are given oldest first; those that are not are built
+//! from git history.
 
 use std::{
     fs,
@@ -18,8 +19,8 @@ use crate::{
     run,
 };
 
-/// The commit of release 0.1.0.
-const RELEASE: &str = "1cd73cb";
+/// The version and the commit of each release.
+const RELEASES: [(&str, &str); 2] = [("0.1.0", "1cd73cb"), ("0.2.0", "5c7ebe7")];
 
 /// Where the tests find the released binary.
 const VARIABLE: &str = "OURSPACE_RELEASED";
@@ -29,31 +30,39 @@ const PROGRAMS: [&str; 4] = ["crates/ourspace", "benches", "sim", "fuzz"];
 
 /// Runs the task.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
-    let cache = run::cache()?.join(format!("release-{RELEASE}"));
-    let program = match arguments {
-        [] => build_release(&cache)?,
-        [program] => fs::canonicalize(program).with_context(|| format!("cannot find {program}"))?,
-        _ => bail!("usage: cargo xtask compat [PROGRAM]"),
-    };
-    let mut tests = Nextest::find_or_build()?.run("compat");
-    let counts = nextest::run_counted(tests.env(VARIABLE, program), "compat")?;
-    if counts.failed > 0 {
-        bail!("{} compatibility tests failed", counts.failed);
+    if arguments.len() > RELEASES.len() {
+        bail!("usage: cargo xtask compat [PROGRAM_0.1.0 [PROGRAM_0.2.0]]");
     }
-    check_public_api(&cache)?;
-    println!("compatible with {RELEASE}: {} tests passed", counts.passed);
+    for (at, (version, commit)) in RELEASES.into_iter().enumerate() {
+        let cache = run::cache()?.join(format!("release-{commit}"));
+        let program = match arguments.get(at) {
+            Some(path) => fs::canonicalize(path).with_context(|| format!("cannot find {path}"))?,
+            None => build_release(commit, &cache)?,
+        };
+        let profile = format!("compat-{}", version.replace('.', "-"));
+        let mut tests = Nextest::find_or_build()?.run(&profile);
+        let counts = nextest::run_counted(tests.env(VARIABLE, program), &profile)?;
+        if counts.failed > 0 {
+            bail!(
+                "{} compatibility tests failed with {version}",
+                counts.failed
+            );
+        }
+        check_public_api(commit, &cache)?;
+        println!("compatible with {version}: {} tests passed", counts.passed);
+    }
     Ok(ExitCode::SUCCESS)
 }
 
 /// Builds the released binary, once.
-fn build_release(cache: &Path) -> Result<PathBuf> {
+fn build_release(commit: &str, cache: &Path) -> Result<PathBuf> {
     let program = cache.join("ourspace");
     if program.exists() {
         return Ok(program);
     }
     let source = cache.join("source");
-    extract(&source, &[])?;
-    println!("building {RELEASE} into {} (once)", cache.display());
+    extract(commit, &source, &[])?;
+    println!("building {commit} into {} (once)", cache.display());
     let mut cargo = run::cargo();
     cargo.args(["build", "--quiet", "--locked", "--package", "ourspace"]);
     run::succeed(cargo.args(["--target-dir", "target"]).current_dir(&source))?;
@@ -63,9 +72,9 @@ fn build_release(cache: &Path) -> Result<PathBuf> {
 }
 
 /// Type-checks the release's programs in a workspace whose libraries are today's.
-fn check_public_api(cache: &Path) -> Result<()> {
+fn check_public_api(commit: &str, cache: &Path) -> Result<()> {
     let (root, workspace) = (run::root(), cache.join("workspace"));
-    extract(&workspace, &PROGRAMS)?;
+    extract(commit, &workspace, &PROGRAMS)?;
     for name in ["Cargo.toml", "Cargo.lock"] {
         fs::copy(root.join(name), workspace.join(name))?;
     }
@@ -78,15 +87,17 @@ fn check_public_api(cache: &Path) -> Result<()> {
             }
         }
     }
-    println!("compiling the programs of {RELEASE} against today's libraries");
+    println!("compiling the programs of {commit} against today's libraries");
     let mut cargo = run::cargo();
     cargo.args(["check", "--quiet", "--workspace", "--exclude", "xtask"]);
-    cargo.arg("--target-dir").arg(cache.join("target"));
+    cargo
+        .arg("--target-dir")
+        .arg(run::cache()?.join("compat-target"));
     run::succeed(cargo.current_dir(workspace))
 }
 
 /// Replaces `folder` with these paths of the release, or with all of it.
-fn extract(folder: &Path, paths: &[&str]) -> Result<()> {
+fn extract(commit: &str, folder: &Path, paths: &[&str]) -> Result<()> {
     if folder.exists() {
         fs::remove_dir_all(folder)?;
     }
@@ -94,7 +105,7 @@ fn extract(folder: &Path, paths: &[&str]) -> Result<()> {
     let archive = folder.with_extension("tar");
     let mut git = run::command("git");
     git.args(["archive", "--output"]).arg(&archive);
-    run::succeed(git.arg(RELEASE).args(paths))
+    run::succeed(git.arg(commit).args(paths))
         .context("the release is not in this clone: run `git fetch --unshallow`")?;
     run::succeed(
         run::command("tar")

@@ -65,8 +65,8 @@ const TASKS: &[Task] = &[
     },
     Task {
         name: "compat",
-        arguments: "[PROGRAM]",
-        about: "test against the released node, and compile its programs against today's API",
+        arguments: "[PROGRAM...]",
+        about: "test against the released nodes, and compile their programs against today's API",
         run: compat::run,
     },
     Task {

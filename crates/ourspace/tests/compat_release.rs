@@ -1,4 +1,4 @@
-//! A data directory, a backup and an exported site made by release 0.1.0 open whole.
+//! A data directory, a backup and an exported site made by each release open whole.
 //! `releases/make.py` made them, and recorded what that release answered.
 
 use std::{fs, process::Command};
@@ -13,12 +13,18 @@ use crate::{
     support::Place,
 };
 
-const ARCHIVE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/releases/0.1.0.tar.gz");
+const ARCHIVES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/releases");
+const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
 
 /// Unpacks one artefact, and returns what the release answered.
-fn unpack(place: &Place, artefact: &str) -> Value {
+fn unpack(place: &Place, release: &str, artefact: &str) -> Value {
     let mut tar = Command::new("tar");
-    tar.args(["-xzf", ARCHIVE, artefact, "expected.json"]);
+    tar.args([
+        "-xzf",
+        &format!("{ARCHIVES}/{release}.tar.gz"),
+        artefact,
+        "expected.json",
+    ]);
     assert!(tar.current_dir(place.folder()).status().unwrap().success());
     serde_json::from_slice(&fs::read(place.folder().join("expected.json")).unwrap()).unwrap()
 }
@@ -69,8 +75,12 @@ fn assert_api(node: &Node, expected: &Value, path: &str) {
 
 #[test]
 fn a_released_home_answers_as_before_and_still_publishes() {
+    RELEASES.into_iter().for_each(check_home);
+}
+
+fn check_home(release: &str) {
     let place = Place::empty();
-    let expected = unpack(&place, "home");
+    let expected = unpack(&place, release, "home");
     for (command, released) in entries(&expected["cli"]) {
         let words: Vec<&str> = command.split(' ').collect();
         assert_extends(&place.json(&words), released, command);
@@ -92,8 +102,12 @@ fn a_released_home_answers_as_before_and_still_publishes() {
 
 #[test]
 fn a_released_backup_is_restored_whole() {
+    RELEASES.into_iter().for_each(check_backup);
+}
+
+fn check_backup(release: &str) {
     let place = Place::empty();
-    let expected = unpack(&place, "backup");
+    let expected = unpack(&place, release, "backup");
     place.run(&["restore", "backup"]).ok();
     place.run(&["verify"]).ok();
     let node = Node::of(place);
@@ -108,8 +122,12 @@ fn a_released_backup_is_restored_whole() {
 
 #[test]
 fn a_released_site_is_valid_and_imports_whole() {
+    RELEASES.into_iter().for_each(check_site);
+}
+
+fn check_site(release: &str) {
     let place = Place::new();
-    let expected = unpack(&place, "site");
+    let expected = unpack(&place, release, "site");
     assert_eq!(
         place.json(&["verify", "site"])["account"],
         expected["account"]
@@ -117,7 +135,7 @@ fn a_released_site_is_valid_and_imports_whole() {
     place.run(&["import", "site"]).ok();
     let posts = |timeline: &Value, account: &Value| -> Vec<(Value, Value)> {
         let items = timeline.as_array().unwrap().iter();
-        let own = items.filter(|item| item["account"] == *account);
+        let own = items.filter(|item| item["account"] == *account && item["audience"].is_null());
         let parts = |item: &Value| (item["content_text"].clone(), item["attachments"].clone());
         own.map(parts).collect()
     };

@@ -1,6 +1,6 @@
 """Makes the artefacts of a release that `compat_release.rs` opens.
 
-    python3 make.py PROGRAM OUTPUT.tar.gz
+    python3 make.py PROGRAM ANVIL OUTPUT.tar.gz
 
 The archive holds a data directory (`home/`), its `backup`, its exported `site/`, and
 `expected.json`: an API token and what PROGRAM answered about that data. Run it once per
@@ -23,10 +23,10 @@ import urllib.request
 import wave
 from pathlib import Path
 
-PROGRAM, OUTPUT = (Path(path).resolve() for path in sys.argv[1:])
+PROGRAM, ANVIL, OUTPUT = (Path(path).resolve() for path in sys.argv[1:])
 PHOTO = Path(__file__).resolve().parents[2] / "demo/night.jpg"
-ENV = {**os.environ, "OURSPACE_PASSWORD": "correct horse"}
-RUN = "run --local --json --port 0 --feed-port 0 --node-port 0"
+ENV = {**os.environ, "OURSPACE_PASSWORD": "correct horse", "OURSPACE_LOCAL": "1"}
+RUN = "run --local --no-tox --json --port 0 --feed-port 0 --node-port 0"
 BLOCKED = "0x52908400098527886E0F7030069857D2E4169EE7"
 
 
@@ -101,13 +101,48 @@ def socialize(node, other, first, theirs):
     node.api("PATCH", f"/moderation/{BLOCKED}", {"blocked": True})
 
 
-def record(node, first):
+def befriend(node, other):
+    own, friend = node.said["account"], other.said["account"]
+    cli("home", "friend", "add", friend)
+    until(lambda: cli("friend", "friend", "list"))
+    cli("friend", "friend", "add", own)
+    until(lambda: cli("home", "friend", "list")[0]["state"] == "friends")
+    node.api("PUT", "/audiences/Family", {"add": [friend]})
+    cli("home", "post", "For friends", "--audience", "friends")
+    cli("friend", "post", "Bob's secret", "--audience", "friends")
+    until(lambda: len(cli("home", "timeline", "--account", friend)) == 3)
+    cli("home", "message", "send", friend, "Hello Bob")
+    until(lambda: cli("friend", "message", "list", own))
+    cli("friend", "message", "send", own, "Hello Ada")
+    until(lambda: [m["status"] for m in cli("home", "message", "list", friend)] == ["delivered"] * 2)
+    Path("book.vcf").write_text("BEGIN:VCARD\nFN:Cleo\nEMAIL:cleo@example.org\nEND:VCARD\n")
+    cli("home", "contacts", "import", "book.vcf")
+
+
+def pay(own, friend):
+    with subprocess.Popen([ANVIL, "--port", "0"], stdout=subprocess.PIPE, text=True) as anvil:
+        try:
+            url = "http://" + next(one for one in anvil.stdout if "Listening" in one).split()[-1]
+            call = {"jsonrpc": "2.0", "id": 0, "method": "anvil_setBalance"}
+            body = json.dumps({**call, "params": [own, hex(10**18)]}).encode()
+            headers = {"Content-Type": "application/json"}
+            urllib.request.urlopen(urllib.request.Request(url, body, headers))
+            cli("home", "chain", "set", "Local", "--default", "--rpc", url)
+            cli("home", "pay", friend, "0.25", "--yes")
+        finally:
+            anvil.kill()
+
+
+def record(node, friend, first):
     own = node.said["account"]
     form = "application/x-www-form-urlencoded"
-    page = node.send("POST", "/tokens", b"name=test", form).decode()
+    page = node.send("POST", "/tokens", b"name=test&friends=1&messages=1&address_book=1", form).decode()
     token = re.search(r"<code>([^<]+)</code>", page)[1]
     commands = ["timeline", "profile", "notifications", "search owls", f"thread {first}"]
     paths = ["/timeline", "/follows", "/me", "/bookmarks", "/muted", "/lists", "/moderation"]
+    commands += ["friend list", "audience", f"message list {friend}", "payments", "contacts list"]
+    paths += ["/friends", "/audiences", "/contacts", f"/contacts/{friend}/messages"]
+    paths += ["/payments", "/chains", "/discovery/book"]
     media = {}
     for item in cli("home", "timeline"):
         for attachment in item.get("attachments", []):
@@ -128,10 +163,14 @@ def main():
     first, theirs = write_posts()
     with Node("home") as node, Node("friend") as other:
         socialize(node, other, first, theirs)
-        expected = record(node, first)
+        befriend(node, other)
+        pay(node.said["account"], other.said["account"])
+        expected = record(node, other.said["account"], first)
     cli("home", "export", "site")
     cli("home", "backup", "backup")
     Path("expected.json").write_text(json.dumps(expected, indent=1))
+    # Random bytes that only reserve disk space.
+    Path("home/reserve").unlink(missing_ok=True)
     with tarfile.open(OUTPUT, "w:gz") as archive:
         for name in ("home", "backup", "site", "expected.json"):
             archive.add(name)
