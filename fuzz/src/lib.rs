@@ -15,6 +15,7 @@ pub mod media;
 pub mod mirror;
 pub mod network;
 pub mod payments;
+pub mod recovery;
 pub mod signed;
 pub mod web;
 
@@ -216,6 +217,14 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "tox",
         run: encryption::tox,
+    },
+    Target {
+        name: "claims",
+        run: recovery::claims,
+    },
+    Target {
+        name: "recovery",
+        run: recovery::secrets,
     },
 ];
 

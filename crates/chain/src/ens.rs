@@ -2,7 +2,7 @@
 //! through a plain registry (EIP-137) on chains without one.
 
 use alloy_ens::{ENS_ADDRESS, UNIVERSAL_RESOLVER_ADDRESS, namehash, try_dns_encode};
-use alloy_primitives::{Address, B256, Bytes, hex};
+use alloy_primitives::{Address, Bytes, U256, hex};
 use alloy_sol_types::{SolCall, SolError as _, SolValue as _, sol};
 use ourspace_protocol::{
     account::Account,
@@ -25,24 +25,65 @@ sol! {
     function addr(bytes32 node) returns (address);
     function resolve(bytes name, bytes data) returns (bytes result, address resolver);
     error OffchainLookup(address sender, string[] urls, bytes callData, bytes4 callback, bytes extraData);
+    error HttpError(uint16 status, string message);
+    interface Multicoin {
+        function addr(bytes32 node, uint256 coinType) returns (bytes);
+    }
+}
+
+/// The coin type of a chain is this plus its ID (ENSIP-11). On its own it stands for all chains
+/// (ENSIP-19).
+const EVM_COIN_TYPE: u64 = 1 << 31;
+
+/// The coin types whose records apply to a chain, the most specific first.
+pub(crate) fn coin_types(chain_id: u64) -> impl Iterator<Item = u64> {
+    let own = (chain_id < EVM_COIN_TYPE).then_some(EVM_COIN_TYPE | chain_id);
+    own.into_iter().chain([EVM_COIN_TYPE])
 }
 
 /// `None` if the chain has no ENS contracts, `Some(None)` if the name has no address.
 type Resolved = Result<Option<Option<Account>>, ChainError>;
 
-pub(crate) async fn resolve(rpc: &Rpc<'_>, registry: Option<Account>, name: &Name) -> Resolved {
+/// Without a coin type, the name's address on Ethereum.
+pub(crate) async fn resolve(
+    rpc: &Rpc<'_>,
+    registry: Option<Account>,
+    name: &Name,
+    coin_type: Option<u64>,
+) -> Resolved {
     check_normalized(name)?;
     let node = namehash(name.as_str());
-    if registry.is_none()
-        && let Some(found) = universal(rpc, name, node).await?
-    {
-        return Ok(Some(found));
-    }
-    let registry = registry.map_or(ENS_ADDRESS, address);
-    let Some(resolver) = call(rpc, registry, resolverCall { node }).await? else {
-        return Ok(None);
+    let query = match coin_type.map(U256::from) {
+        Some(coin_type) => Multicoin::addrCall::new((node, coin_type)).abi_encode(),
+        None => addrCall { node }.abi_encode(),
     };
-    Ok(Some(nonzero(call(rpc, resolver, addrCall { node }).await?)))
+    let result = match registry {
+        None => universal(rpc, name, query.clone()).await?,
+        Some(_) => None,
+    };
+    let result = match result {
+        Some(result) => result,
+        None => {
+            let registry = registry.map_or(ENS_ADDRESS, address);
+            let [reply] = rpc
+                .batch([view(registry, resolverCall { node }.abi_encode())])
+                .await?;
+            let Some(resolver) = rpc.returned::<resolverCall>(reply)? else {
+                return Ok(None);
+            };
+            match rpc.batch([view(resolver, query)]).await? {
+                [Err(fault)] if fault.revert().is_some() => Bytes::new(),
+                [reply] => rpc.value(reply)?,
+            }
+        }
+    };
+    let found = match coin_type {
+        Some(_) => Multicoin::addrCall::abi_decode_returns_validate(&result)
+            .ok()
+            .and_then(|bytes| Address::try_from(&bytes[..]).ok()),
+        None => addrCall::abi_decode_returns_validate(&result).ok(),
+    };
+    Ok(Some(found.filter(|found| !found.is_zero()).map(account)))
 }
 
 /// Refuses names that ENSIP-15 forbids or spells differently, such as mixed scripts. Its tables
@@ -60,37 +101,31 @@ fn check_normalized(name: &Name) -> Result<(), ChainError> {
     }
 }
 
-async fn call<C: SolCall>(
+/// The resolver's answer to a query, which is empty if the name has no resolver or no such record.
+/// `None` if the chain has no Universal Resolver.
+async fn universal(
     rpc: &Rpc<'_>,
-    to: Address,
-    call: C,
-) -> Result<Option<C::Return>, ChainError> {
-    let [reply] = rpc.batch([view(to, call.abi_encode())]).await?;
-    rpc.returned::<C>(reply)
-}
-
-fn nonzero(found: Option<Address>) -> Option<Account> {
-    found.filter(|found| !found.is_zero()).map(account)
-}
-
-async fn universal(rpc: &Rpc<'_>, name: &Name, node: B256) -> Resolved {
+    name: &Name,
+    query: Vec<u8>,
+) -> Result<Option<Bytes>, ChainError> {
     let name =
         try_dns_encode(name.as_str()).map_err(|error| ChainError::Other(error.to_string()))?;
-    let (name, data) = (name.into(), addrCall { node }.abi_encode().into());
+    let (name, data) = (name.into(), query.into());
     let mut input = resolveCall { name, data }.abi_encode();
     for _ in 0..=MAX_LOOKUPS {
         let [reply] = rpc.batch([view(UNIVERSAL_RESOLVER_ADDRESS, input)]).await?;
         let Some(revert) = reply.as_ref().err().and_then(|fault| fault.revert()) else {
-            let returned = rpc.returned::<resolveCall>(reply)?;
-            let found =
-                |result: Bytes| nonzero(addrCall::abi_decode_returns_validate(&result).ok());
-            return Ok(returned.map(|returned| found(returned.result)));
+            return Ok(rpc
+                .returned::<resolveCall>(reply)?
+                .map(|returned| returned.result));
         };
+        if revert.starts_with(&HttpError::SELECTOR) {
+            return Err(gateway_down());
+        }
         let revert = Some(revert).filter(|revert| revert.len() <= MAX_REVERT_BYTES);
-        // Every other error says that the name has no resolver or no address.
         let Some(lookup) = revert.and_then(|revert| OffchainLookup::abi_decode(&revert).ok())
         else {
-            return Ok(Some(None));
+            return Ok(Some(Bytes::new()));
         };
         if lookup.sender != UNIVERSAL_RESOLVER_ADDRESS {
             return Err(rpc.malformed());
@@ -131,7 +166,9 @@ async fn gateway(rpc: &Rpc<'_>, lookup: &OffchainLookup) -> Result<Bytes, ChainE
             return Ok(data);
         }
     }
-    Err(ChainError::Other(
-        "its ENS gateway did not answer".to_owned(),
-    ))
+    Err(gateway_down())
+}
+
+fn gateway_down() -> ChainError {
+    ChainError::Other("its ENS gateway did not answer".to_owned())
 }

@@ -1,5 +1,6 @@
 //! ERC-20 tokens.
 
+use alloy_primitives::B256;
 use alloy_sol_types::{SolCall as _, sol};
 use ourspace_protocol::{
     account::Account,
@@ -38,9 +39,20 @@ pub(crate) async fn describe(rpc: &Rpc<'_>, token: Account) -> Result<Option<Tok
         ])
         .await?;
     let decimals = rpc.returned::<decimalsCall>(decimals)?;
-    let symbol = rpc.returned::<symbolCall>(symbol)?.filter(|symbol| {
-        let plain = |b: u8| b.is_ascii_alphanumeric() || b".-+".contains(&b);
-        (1..=MAX_SYMBOL).contains(&symbol.len()) && symbol.bytes().all(plain)
+    // Older tokens, such as MKR, return a zero-padded `bytes32`.
+    let padded = symbol
+        .as_ref()
+        .ok()
+        .and_then(|hex| hex.as_str()?.parse::<B256>().ok());
+    let symbol = match padded {
+        Some(bytes) => String::from_utf8(bytes.to_vec()).ok(),
+        None => rpc.returned::<symbolCall>(symbol)?,
+    };
+    // Tether writes its T as a tugrik sign. Other look-alike letters stay refused.
+    let symbol = symbol.map(|symbol| symbol.trim_end_matches('\0').to_owned());
+    let symbol = symbol.filter(|symbol| {
+        let plain = |c: char| c.is_ascii_alphanumeric() || ".-+₮".contains(c);
+        (1..=MAX_SYMBOL).contains(&symbol.chars().count()) && symbol.chars().all(plain)
     });
     let decimals = decimals.filter(|decimals| *decimals <= MAX_DECIMALS);
     Ok(decimals.map(|decimals| Token {

@@ -29,6 +29,9 @@ use crate::rpc::{Rpc, address, units};
 
 type Call<'a, T> = BoxFuture<'a, Result<T, ChainError>>;
 
+/// The start of the code of an account that delegates to a contract (EIP-7702).
+const DELEGATION: [u8; 3] = [0xef, 0x01, 0x00];
+
 /// The [`Ethereum`] implementation.
 #[derive(Clone)]
 pub struct Client {
@@ -118,9 +121,37 @@ impl Ethereum for Client {
         name: &'a Name,
     ) -> Call<'a, Option<Account>> {
         Box::pin(async move {
-            let found = ens::resolve(&self.rpc(at), registry, name).await?;
+            let found = ens::resolve(&self.rpc(at), registry, name, None).await?;
             found.ok_or(ChainError::NoEns(at.chain_id))
         })
+    }
+
+    fn resolve_ens_for<'a>(
+        &'a self,
+        at: &'a Endpoint,
+        registry: Option<Account>,
+        (name, chain_id): (&'a Name, u64),
+    ) -> Call<'a, Option<Account>> {
+        Box::pin(async move {
+            for coin_type in ens::coin_types(chain_id) {
+                let found = ens::resolve(&self.rpc(at), registry, name, Some(coin_type)).await?;
+                if let Some(account) = found.flatten() {
+                    return Ok(Some(account));
+                }
+            }
+            Ok(None)
+        })
+    }
+
+    fn is_contract<'a>(&'a self, at: &'a Endpoint, account: Account) -> Call<'a, bool> {
+        Box::pin(async move {
+            let code = self.rpc(at).code(address(account)).await?;
+            Ok(!code.is_empty() && !code.starts_with(&DELEGATION))
+        })
+    }
+
+    fn runs_code<'a>(&'a self, at: &'a Endpoint, hash: TxHash) -> Call<'a, bool> {
+        Box::pin(async move { receipt::runs_code(&self.rpc(at), hash).await })
     }
 
     fn sign(&self, tx: &UnsignedTx, signer: &dyn Signer) -> Result<SignedTx, ChainError> {

@@ -56,6 +56,19 @@ pub(crate) async fn state(rpc: &Rpc<'_>, hash: TxHash) -> Result<TxState, ChainE
     })
 }
 
+pub(crate) async fn runs_code(rpc: &Rpc<'_>, hash: TxHash) -> Result<bool, ChainError> {
+    let [transaction] = rpc
+        .batch([("eth_getTransactionByHash", json!([hash]))])
+        .await?;
+    match rpc
+        .value::<Option<Transaction>>(transaction)?
+        .and_then(|found| found.to)
+    {
+        Some(to) => Ok(!rpc.code(to).await?.is_empty()),
+        None => Ok(false),
+    }
+}
+
 fn mined(transaction: &Transaction, receipt: &Receipt) -> Mined {
     let success = receipt.status == U64::ONE;
     let to = transaction.to.filter(|_| !transaction.value.is_zero());

@@ -1,5 +1,7 @@
 //! JSON-RPC 2.0 calls, in batches that also check the endpoint's chain.
 
+use std::time::Duration;
+
 use alloy_primitives::{Address, Bytes, U64, U256};
 use alloy_sol_types::SolCall;
 use ourspace_protocol::{
@@ -14,6 +16,15 @@ use serde_json::{Value, json};
 const MAX_BATCH: usize = 10;
 /// Characters of an endpoint's error message that are shown.
 const MAX_MESSAGE: usize = 200;
+
+/// The pauses before a rate-limited request is repeated.
+const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];
+const RATE_LIMITED: [&str; 4] = [
+    "rate limit",
+    "rate-limit",
+    "too many requests",
+    "limit exceeded",
+];
 
 /// A method and its parameters.
 pub(crate) type Request = (&'static str, Value);
@@ -144,14 +155,30 @@ impl<'a> Rpc<'a> {
         }
     }
 
+    /// The code at an address.
+    pub(crate) async fn code(&self, at: Address) -> Result<Bytes, ChainError> {
+        let [code] = self.batch([("eth_getCode", json!([at, "latest"]))]).await?;
+        self.value(code)
+    }
+
+    /// Sends a request, and repeats it after a pause while the endpoint reports a rate limit.
     async fn post(&self, body: &Value) -> Result<(u16, Vec<u8>), ChainError> {
-        let body = body.to_string();
-        let sent = self.http.send(JsonRequest {
-            url: self.url,
-            body: Some(body.as_bytes()),
-            private: true,
-        });
-        sent.await.map_err(|error| self.unavailable(error.text))
+        let (body, mut pauses) = (body.to_string(), RETRY_PAUSES.into_iter());
+        loop {
+            let sent = self.http.send(JsonRequest {
+                url: self.url,
+                body: Some(body.as_bytes()),
+                private: true,
+            });
+            let (status, bytes) = sent.await.map_err(|error| self.unavailable(error.text))?;
+            match (is_rate_limited(status, &bytes), pauses.next()) {
+                (true, Some(pause)) => futures_timer::Delay::new(pause).await,
+                (true, None) if status == 429 => {
+                    return Err(self.unavailable("HTTP status 429 (rate limit)".to_owned()));
+                }
+                _ => return Ok((status, bytes)),
+            }
+        }
     }
 
     /// The result of a call that is expected to succeed.
@@ -179,6 +206,14 @@ impl<'a> Rpc<'a> {
         let host = Endpoint::host(self.url).to_owned();
         ChainError::Unavailable { host, reason }
     }
+}
+
+/// Endpoints report a rate limit in the HTTP status, or as the error of one or all calls.
+fn is_rate_limited(status: u16, body: &[u8]) -> bool {
+    let all = serde_json::from_slice::<Vec<Response>>(body)
+        .or_else(|_| serde_json::from_slice(body).map(|one| vec![one]));
+    let mut faults = all.into_iter().flatten().filter_map(|one| one.error);
+    status == 429 || faults.any(|fault| fault.mentions(&RATE_LIMITED))
 }
 
 fn envelope(id: usize, (method, params): &Request) -> Value {

@@ -7,6 +7,8 @@
 //! audience key  sent in an envelope; encrypts posts                    `post`
 //! file key      sent in a post; encrypts one media file                `file`
 //! outbox        envelopes with direct messages (`spec/12-messages.md`)  `chat`
+//! vault key     a pair key's recipient that the account key derives       `vault`
+//! share         a guardian's part of the successor phrase               `share`
 //! contact key   a slow hash of identifiers (`spec/14-contacts.md`)   `contact`
 //! ```
 //!
@@ -23,6 +25,8 @@ mod key;
 pub mod message;
 pub mod pair;
 pub mod post;
+pub mod share;
+pub mod vault;
 
 pub use error::Invalid;
 pub use key::{Key, Rng};

@@ -10,7 +10,7 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Invalid, Key, chat::Batch, encoding};
+use crate::{Invalid, Key, chat::Batch, encoding, share::Note};
 
 /// The most devices that a membership lists.
 pub const MAX_DEVICES: usize = 16;
@@ -89,13 +89,53 @@ pub struct Membership {
 }
 
 impl Membership {
-    /// Whether this replaces another version: the later one wins, then a removal, then the one that
-    /// depends on fewer devices.
+    /// Whether this replaces another version. A removal beats every version of the membership that
+    /// it ended, whatever their clocks said. Otherwise the later one wins, then the one that depends
+    /// on fewer devices.
     #[must_use]
     pub fn supersedes(&self, old: &Self) -> bool {
-        (self.changed, !self.active, old.devices.len())
-            > (old.changed, !old.active, self.devices.len())
+        let rank = |one: &Self| {
+            (
+                if one.active { one.since } else { one.changed },
+                !one.active,
+                one.changed,
+            )
+        };
+        (rank(self), old.devices.len()) > (rank(old), self.devices.len())
     }
+}
+
+/// The most bytes of a preference's key, and of its value.
+pub const MAX_PREFERENCE: usize = 2_200;
+
+/// One quiet follow, mute or block, or the end of one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Preference {
+    /// Its kind and subject.
+    pub key: String,
+    /// Its options; `None` once it has ended.
+    pub value: Option<String>,
+    /// Greater than that of every version that its author had seen.
+    pub version: Millis,
+}
+
+impl Preference {
+    /// Whether this replaces another version.
+    #[must_use]
+    pub fn supersedes(&self, old: &Self) -> bool {
+        (self.version, &self.value) > (old.version, &old.value)
+    }
+}
+
+/// The user's decision whether one of their devices gets their history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Approval {
+    /// The device.
+    pub device: Account,
+    /// The epoch of its grant.
+    pub epoch: u64,
+    /// False for an objection.
+    pub approved: bool,
 }
 
 /// A named audience.
@@ -144,6 +184,15 @@ pub struct Message {
     /// Direct messages and acknowledgements, in an outbox.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub chat: Option<Batch>,
+    /// Quiet follows, mutes and blocks, between the user's devices.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub preferences: Vec<Preference>,
+    /// Approvals of devices, between the user's devices.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub approvals: Vec<Approval>,
+    /// What a guardian says about a share.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub guardian: Vec<Note>,
 }
 
 impl Message {
@@ -153,9 +202,15 @@ impl Message {
         let mut times = (keys.map(|key| key.created))
             .chain(statuses.flat_map(|one| [one.since, one.ack]))
             .chain(memberships.flat_map(|one| [one.since, one.changed, one.ended]))
-            .chain(groups.map(|group| group.changed));
+            .chain(groups.map(|group| group.changed))
+            .chain(self.preferences.iter().map(|one| one.version));
+        let mut texts = self
+            .preferences
+            .iter()
+            .flat_map(|one| one.value.iter().chain([&one.key]));
         let is_line = |text: &str, limit| forms::line("name", text, limit).is_ok();
         let is_valid = times.all(|time| time <= MAX_MILLIS)
+            && texts.all(|text| text.len() <= MAX_PREFERENCE)
             && (self.memberships.iter()).all(|one| one.devices.len() <= MAX_DEVICES)
             && (self.groups.iter()).all(|group| is_line(&group.name, MAX_GROUP_NAME))
             && self.chat.as_ref().is_none_or(Batch::is_valid)

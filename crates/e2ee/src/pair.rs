@@ -11,7 +11,7 @@ use ourspace_protocol::account::Account;
 use crate::{Invalid, Key, Rng, Type, device, key::TAG_BYTES};
 
 const LABEL: &[u8] = b"ourspace/pair-key/1";
-const ENC_BYTES: usize = 1120;
+pub(crate) const ENC_BYTES: usize = 1120;
 const ENTRY_BYTES: usize = ENC_BYTES + 32 + TAG_BYTES;
 const MIN_ENTRIES: usize = 4;
 /// The most entries of one block.
@@ -39,14 +39,24 @@ pub fn seal(
         )?);
         keys.push(key);
     }
+    Ok((keys, block(Type::PairKeys as u8, entries, &[0; 32], rng)?))
+}
+
+/// The payload with these entries, and decoys with the plaintext `blank`.
+pub(crate) fn block(
+    kind: u8,
+    mut entries: Vec<Vec<u8>>,
+    blank: &[u8],
+    rng: &mut Rng,
+) -> Result<Vec<u8>, Invalid> {
     // Random bytes could be told from an encapsulation, so a decoy is one to a discarded key.
     let decoy = device::public_key(&rng.key())?;
     while entries.len() < MIN_ENTRIES || !entries.len().is_power_of_two() {
-        entries.push(hpke_seal(&decoy, &[], &[], &[0; 32], rng)?);
+        entries.push(hpke_seal(&decoy, &[], &[], blank, rng)?);
     }
     entries.sort_unstable();
-    entries.insert(0, vec![Type::PairKeys as u8]);
-    Ok((keys, entries.concat()))
+    entries.insert(0, vec![kind]);
+    Ok(entries.concat())
 }
 
 /// The pair keys in a block that one of the reader's secret keys opens.
@@ -76,7 +86,7 @@ fn info(author: Account, recipient: Account) -> Vec<u8> {
     [LABEL, &author.0, &recipient.0].concat()
 }
 
-fn hpke_seal(
+pub(crate) fn hpke_seal(
     public: &[u8],
     info: &[u8],
     aad: &[u8],

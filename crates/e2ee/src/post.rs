@@ -223,6 +223,14 @@ pub fn open<'k>(
     is_valid.then_some(Some(opened)).ok_or(Invalid::Content)
 }
 
+/// The current key that a carrier was encrypted with, if it is among these.
+#[must_use]
+pub fn current_key<'k>(payload: &[u8], keys: &'k [AudienceKey]) -> Option<&'k Key> {
+    let (salt, rest) = Type::Post.strip(payload).ok()?.split_first_chunk::<16>()?;
+    let mut keys = keys.iter().map(|one| &one.key);
+    keys.find(|key| rest.starts_with(&tags(key, salt)[..8]))
+}
+
 /// The first post of an item's thread. `None` for an item that cannot be encrypted: a repost, a
 /// vote, or a reply to a web page.
 #[must_use]

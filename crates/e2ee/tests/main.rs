@@ -7,4 +7,5 @@ mod encryption_vectors;
 mod formats;
 mod judge;
 mod peers_hpke;
+mod recovery_vectors;
 mod samples;

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The chain that ENS is on.
-const ETHEREUM: u64 = 1;
+pub(crate) const ETHEREUM: u64 = 1;
 /// The decimals of every chain's native currency.
 pub const NATIVE_DECIMALS: u8 = 18;
 /// The most networks, and the most tokens of each.
@@ -200,7 +200,7 @@ impl Chain {
         let (text, address) = (text.trim(), text.parse().ok());
         self.tokens
             .iter()
-            .find(|token| token.symbol.eq_ignore_ascii_case(text) || Some(token.address) == address)
+            .find(|token| typed(&token.symbol) == typed(text) || Some(token.address) == address)
     }
 
     pub(crate) fn has_ens(&self) -> bool {
@@ -220,6 +220,11 @@ impl Chain {
             chain: self.name.clone(),
         }
     }
+}
+
+/// A symbol as it can be typed on any keyboard.
+fn typed(symbol: &str) -> String {
+    symbol.replace('₮', "T").to_ascii_uppercase()
 }
 
 /// The block explorer of a built-in chain.
@@ -256,6 +261,12 @@ fn built_in() -> Vec<Chain> {
 /// All networks. The first is the default.
 pub(crate) fn all(reader: &Reader<'_>) -> Result<Vec<Chain>, StoreError> {
     Ok(reader.setting(CHAINS)?.unwrap_or_else(built_in))
+}
+
+/// The network that ENS names are resolved on.
+pub(crate) fn with_ens(chains: &[Chain]) -> Option<&Chain> {
+    let custom = chains.iter().find(|chain| chain.ens_registry.is_some());
+    custom.or_else(|| chains.iter().find(|chain| chain.has_ens()))
 }
 
 /// Whether an address is a token's contract on any configured or built-in network.

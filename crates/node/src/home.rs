@@ -44,7 +44,7 @@ pub enum HomeError {
     /// The keys of a home without its database: the database is made before any key, so it
     /// was lost.
     #[error(
-        "the database {} is damaged or missing, but your keys are still there (nothing was changed); restore a backup into a new data directory (`ourspace --home NEW restore FILE`), or create one from your recovery phrase (`ourspace --home NEW init --mnemonic -`) and import your exported site into it; for a Tor-only account, add --tor-only to `init`",
+        "the database {} is damaged or missing, but your keys are still there (nothing was changed); run `ourspace repair`, restore a backup into a new data directory (`ourspace --home NEW restore FILE`), or create one from your recovery phrase (`ourspace --home NEW init --mnemonic -`) and import your exported site into it; for a Tor-only account, add --tor-only to `init`",
         .0.join(DATABASE).display()
     )]
     Lost(PathBuf),

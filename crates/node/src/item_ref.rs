@@ -2,11 +2,12 @@
 //! of the item's page.
 
 use data_encoding::BASE32_NOPAD;
+use ourspace_e2ee::Type;
 use ourspace_protocol::{
     account::Account,
     feed::{
         clean,
-        model::{ItemId, Target},
+        model::{Item, ItemId, Target},
         state::{FeedState as _, StateError},
     },
     time::{Millis, rfc3339},
@@ -155,7 +156,12 @@ fn own_or_named(
     Ok((account, id))
 }
 
-/// An item of the own feed.
+/// Whether a carrier holds a post, a reply or a like, rather than keys or messages.
+pub(crate) fn is_encrypted_post(item: &Item) -> bool {
+    carrier::Carrier::read(item).is_some_and(|one| Type::of(&one.payload) == Some(Type::Post))
+}
+
+/// An item of the user's feed. An encrypted post that this device cannot read needs its full ID.
 ///
 /// # Errors
 /// [`WhichError`], which says what to give.
@@ -165,6 +171,17 @@ pub fn own_item(home: &Home, text: &str) -> Result<ItemId, WhichError> {
         && account != own
     {
         return Err(WhichError::NotOwn(shown(text)));
+    }
+    if let Some(Name::Own(id) | Name::Item(_, id)) = named(text)
+        && home
+            .store()
+            .read()?
+            .private()?
+            .carrier((own, id))?
+            .as_ref()
+            .is_some_and(is_encrypted_post)
+    {
+        return Ok(id);
     }
     match item(home, text)? {
         (account, id) if account == own => Ok(id),

@@ -4,8 +4,9 @@
 //!
 //! | area | modules |
 //! |---|---|
-//! | data directory | `home`, `status`, `verify`, `backup`, `restore_guard` |
-//! | account | `account`, `identity`, `devices`, `recover`, `successors`, `orphaned_posts` |
+//! | data directory | `home`, `status`, `verify`, `backup`, `repair`, `redate`, `restore_guard`, `stale` |
+//! | account | `account`, `identity`, `devices`, `device_trust`, `orphaned_posts` |
+//! | recovery | `recover`, `successors`, `moves`, `vault`, `guardians`, `alerts` |
 //! | writing | `compose`, `attach`, `import`, `publish`, `site` |
 //! | reading | `read`, `view`, `item_ref`, `sources`, `moderation` |
 //! | following | `follows`, `mirror`, `reservation`, `webfeeds` |
@@ -24,6 +25,7 @@
 pub mod access;
 pub mod account;
 pub mod addresses;
+mod alerts;
 pub mod api;
 pub mod attach;
 mod autolink;
@@ -34,12 +36,14 @@ mod compat;
 pub mod compose;
 pub mod connectivity;
 pub mod contacts;
+mod device_trust;
 pub mod devices;
 pub mod discovery;
 pub mod disk;
 pub mod follows;
 pub mod friends;
 pub mod gittorrent;
+pub mod guardians;
 pub mod home;
 pub mod identity;
 pub mod import;
@@ -48,6 +52,7 @@ mod mailbox;
 pub mod messages;
 pub mod mirror;
 mod moderation;
+pub mod moves;
 pub mod names;
 pub mod network;
 pub mod notices;
@@ -57,6 +62,8 @@ pub mod preview;
 pub mod publish;
 pub mod read;
 pub mod recover;
+mod redate;
+pub mod repair;
 pub mod replication_status;
 mod reservation;
 pub mod restore_guard;
@@ -64,10 +71,12 @@ pub mod running;
 pub mod services;
 pub mod site;
 pub mod sources;
+mod stale;
 pub mod starter_pack;
 pub mod status;
 mod successors;
 pub mod tor;
+mod vault;
 pub mod verify;
 pub mod view;
 pub mod warning;

@@ -28,7 +28,7 @@ use ourspace_store::{Reader, StoreError};
 use crate::home::Home;
 
 /// How the names of the folders begin.
-const LEFT_OUT: &str = "left-out-";
+pub(crate) const LEFT_OUT: &str = "left-out-";
 /// How those begin that are not whole.
 const SCRATCH: &str = ".left-out-";
 

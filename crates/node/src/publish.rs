@@ -72,7 +72,7 @@ pub enum PublishError {
     },
     /// The device has signed under a clock that was ahead, or the clock is behind now.
     #[error(
-        "this device last signed on {}, which is ahead of this computer's clock ({}). If it is wrong now, correct the clock and try again. If it was wrong then, this device cannot publish until that time; to publish sooner, create another data directory with its own device key (`ourspace --home DIR device join`) and authorize it from here (`ourspace device add CODE`)",
+        "this device last signed on {}, which is ahead of this computer's clock ({}). If it is wrong now, correct the clock and try again. If it was wrong then, run `ourspace repair --clock`",
         rfc3339(*.last), rfc3339(*.now)
     )]
     SignedAhead {

@@ -23,6 +23,9 @@ use crate::home::Home;
 /// feed.
 const SUCCESSION: &str = "node.succession";
 
+/// The setting with the time after which the old account's posts are a thief's.
+pub(crate) const UNTIL: &str = "succession.until";
+
 /// Why an account cannot be recovered so.
 #[derive(Debug, thiserror::Error)]
 pub enum RecoverError {
@@ -168,6 +171,15 @@ pub fn keep(home: &Home, statement: &SignedSuccession) -> Result<(), StoreError>
     let hex = HEXLOWER.encode(&statement.to_bytes());
     home.store()
         .write(|writer| writer.put_setting(SUCCESSION, &hex))
+}
+
+/// Leaves out what the old account published after a time, when its posts are imported.
+///
+/// # Errors
+/// [`StoreError`] of the database.
+pub fn set_cutoff(home: &Home, until: Millis) -> Result<(), StoreError> {
+    home.store()
+        .write(|writer| writer.put_setting(UNTIL, &until))
 }
 
 /// The statement that a home keeps, if its account continues another one.

@@ -65,6 +65,14 @@ pub fn is_up_to_date(home: &Home) -> Result<(), IdentityError> {
     })?)
 }
 
+/// Records that a mirror has nothing newer of the user's feed, which lets restored friends count again.
+///
+/// # Errors
+/// [`StoreError`] of the database.
+pub fn note_synced(home: &Home) -> Result<(), StoreError> {
+    home.store().write(crate::stale::note_synced)
+}
+
 /// Of the last record of this device's key the feed may be nowhere to be had: then what it names is not here either, and
 /// the next record must not say so.
 fn note_unread(writer: &Writer<'_>, account: Account, device: Account) -> Result<(), StoreError> {
@@ -84,4 +92,21 @@ fn note_unread(writer: &Writer<'_>, account: Account, device: Account) -> Result
 /// The record of this device, by its digest, of which nothing but itself came here.
 pub(crate) fn unread(writer: &Writer<'_>) -> Result<Option<[u8; 32]>, StoreError> {
     writer.setting(UNREAD)
+}
+
+/// Present from a redating of the feed until the network has dropped this device's replaced record.
+const REDATED: &str = "node.redated";
+
+pub(crate) fn note_redated(writer: &Writer<'_>) -> Result<(), StoreError> {
+    writer.put_setting(REDATED, &true)
+}
+
+/// Whether the feed was redated since the last call.
+pub(crate) fn take_redated(home: &Home) -> Result<bool, StoreError> {
+    if home.store().read()?.setting::<bool>(REDATED)?.is_none() {
+        return Ok(false);
+    }
+    home.store()
+        .write(|writer| writer.remove_setting(REDATED))
+        .map(|()| true)
 }

@@ -13,6 +13,7 @@ use serde::Serialize;
 
 use crate::{
     account,
+    backup::automatic,
     home::Home,
     identity::{IdentityError, RENEW_AHEAD, device_key_of, grant_of},
     mirror::DiskProblem,
@@ -118,6 +119,8 @@ pub fn status(home: &Home, now: Millis) -> Result<Status, IdentityError> {
     warnings.extend(disk.map(|problem| problem.to_string()));
     let export = KeptExport::get(&reader)?.and_then(|kept| kept.problem);
     warnings.extend(export.map(|why| format!("the exported folder is out of date: {why}")));
+    let backup = automatic::schedule(&reader)?.problem;
+    warnings.extend(backup.map(|why| format!("the last automatic backup failed: {why}")));
     Ok(Status {
         account: own,
         version: env!("CARGO_PKG_VERSION"),

@@ -44,6 +44,13 @@ pub enum Warning {
         /// Its contract.
         token: Account,
     },
+    /// The ENS name has an address on Ethereum, but none for the paying network.
+    NoAddressOnChain {
+        /// The name.
+        name: Name,
+    },
+    /// The address is a contract on Ethereum, but not on the paying network.
+    ContractElsewhere,
 }
 
 impl Warning {
@@ -82,6 +89,15 @@ impl fmt::Display for Warning {
             Self::MaybePaid => f.write_str(
                 "you sent the same payment in the last day, and another transaction replaced it; \
                  check whether that one has paid it",
+            ),
+            Self::NoAddressOnChain { name } => write!(
+                f,
+                "{name} has no address for this network, and its owner may not control its \
+                 Ethereum address here"
+            ),
+            Self::ContractElsewhere => f.write_str(
+                "this address is a contract on Ethereum but not on this network, where nobody may \
+                 control it",
             ),
             Self::HighFee => f.write_str("the network fee is unusually high"),
             Self::UnverifiedName { name } => write!(

@@ -41,7 +41,7 @@ fn revoke(name: &str, owner: &User, lost: &User) {
 }
 
 /// Whether the keys of a device open a post, even if its node would no longer fetch the feed.
-fn can_open(thief: &User, author: &User, (account, id): crate::user::PostId) -> bool {
+pub(crate) fn can_open(thief: &User, author: &User, (account, id): crate::user::PostId) -> bool {
     use ourspace_e2ee::{envelope, pair, post};
     use ourspace_protocol::{
         carrier::Carrier,

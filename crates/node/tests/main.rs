@@ -19,6 +19,7 @@ mod devices;
 mod friends;
 mod friends_devices;
 mod friends_invalid;
+mod histories;
 mod home_checked;
 mod import;
 mod import_archives;

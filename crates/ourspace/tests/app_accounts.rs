@@ -11,7 +11,7 @@ use crate::support;
 use crate::support::Place;
 
 /// A program; it ends with the test, also where that fails.
-struct Running(Child);
+pub(crate) struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
@@ -21,7 +21,7 @@ impl Drop for Running {
 }
 
 /// A program that waits for a person to begin, and what it says.
-fn beginning(place: &Place) -> (Running, impl FnMut() -> serde_json::Value) {
+pub(crate) fn beginning(place: &Place) -> (Running, impl FnMut() -> serde_json::Value) {
     let words = "run --local --json --port 0 --feed-port 0".split(' ');
     let mut command = place.command(&words.collect::<Vec<_>>());
     let mut child = Running(command.stdout(Stdio::piped()).spawn().unwrap());

@@ -74,23 +74,6 @@ fn the_release_verifies_a_current_export() {
 }
 
 #[test]
-fn an_upgraded_home_is_indexed_again_and_updates_its_old_export() {
-    let (old, mut new) = (released(), Place::empty());
-    let id = old.json(&["post", "我们去公园散步"])["id"].clone();
-    assert_eq!(old.json(&["search", "公园"]), serde_json::json!([]));
-    let site = old.folder().join("site").display().to_string();
-    let export = ["export", &site, "--base-url", "https://a.example/"];
-    old.run(&export).ok();
-    new.env
-        .push(("OURSPACE_HOME", old.home().display().to_string()));
-    assert_eq!(new.json(&["search", "公园"])[0]["id"], id);
-    new.run(&["verify", &site]).ok();
-    new.run(&["post", "After the upgrade"]).ok();
-    new.run(&export).ok();
-    new.run(&["verify", &site]).ok();
-}
-
-#[test]
 fn a_released_node_mirrors_a_long_screenshot_and_a_large_file() {
     let (author, old) = (Node::new(), Node::of(released()));
     let image = image::RgbImage::new(400, 4_000);
@@ -110,80 +93,183 @@ fn a_released_node_mirrors_a_long_screenshot_and_a_large_file() {
     old.place.run(&["verify"]).ok();
 }
 
-#[test]
-fn a_released_node_carries_requests_and_encrypted_posts_and_learns_nothing() {
-    let released = env::var_os("OURSPACE_RELEASED").unwrap();
-    let current = env!("CARGO_BIN_EXE_ourspace");
-    observed::friends_and_followers(&[released.as_ref(), current.as_ref()]);
-}
+/// What only release 0.1.0 lacks.
+mod only_0_1 {
+    use super::*;
 
-#[test]
-fn an_upgraded_node_reads_the_request_and_the_posts_that_it_stored_before() {
-    let (ada, mut old, sound) = (Node::new(), Node::of(released()), crate::served::sound());
-    fs::write(ada.place.folder().join("a.wav"), &sound).unwrap();
-    let id = ada.post(&["--audience", "friends", "Encrypted", "--media", "a.wav"]);
-    ada.post(&["Public"]);
-    old.follow(&ada.account, &ada);
-    ada.place
-        .run(&["friend", "add", &old.account, "--history"])
-        .ok();
-    until("the hint to upgrade", || {
-        let is_hint = |one: &serde_json::Value| one.to_string().contains("Update OurSpace");
-        old.unread().iter().any(is_hint) && old.texts(&ada.account) == ["Public"]
-    });
+    #[test]
+    fn an_upgraded_home_is_indexed_again_and_updates_its_old_export() {
+        let (old, mut new) = (released(), Place::empty());
+        let id = old.json(&["post", "我们去公园散步"])["id"].clone();
+        assert_eq!(old.json(&["search", "公园"]), serde_json::json!([]));
+        let site = old.folder().join("site").display().to_string();
+        let export = ["export", &site, "--base-url", "https://a.example/"];
+        old.run(&export).ok();
+        new.env
+            .push(("OURSPACE_HOME", old.home().display().to_string()));
+        assert_eq!(new.json(&["search", "公园"])[0]["id"], id);
+        new.run(&["verify", &site]).ok();
+        new.run(&["post", "After the upgrade"]).ok();
+        new.run(&export).ok();
+        new.run(&["verify", &site]).ok();
+    }
 
-    // The new program reads a data directory that the released node is still using.
-    let mut place = Place::empty();
-    place
-        .env
-        .push(("OURSPACE_HOME", old.place.home().display().to_string()));
-    assert_eq!(place.json(&["timeline"])[0]["content_text"], "Public");
-    old.stop();
-    let new = Node::of(place);
-    new.dial(&ada);
-    observed::reaches(&new, &ada, "incoming");
-    new.place.run(&["friend", "add", &ada.account]).ok();
-    until("the post", || {
-        new.texts(&ada.account) == ["Public", "Encrypted"]
-    });
-    observed::seeks(&new, &format!("{}/{id}", ada.account), &sound);
-    until("its file", || {
-        new.followed(&ada.account)["media_bytes"].as_u64() > Some(0)
-    });
-}
+    #[test]
+    fn a_released_node_carries_requests_and_encrypted_posts_and_learns_nothing() {
+        let released = env::var_os("OURSPACE_RELEASED").unwrap();
+        let current = env!("CARGO_BIN_EXE_ourspace");
+        observed::friends_and_followers(&[released.as_ref(), current.as_ref()]);
+    }
 
-#[test]
-fn released_nodes_are_unaffected_by_contact_discovery_and_show_starter_packs() {
-    let hub = Node::of(released());
-    let (holder, old) = (contacts::joined(&hub), Node::of(released()));
-    hub.post(&["From the release"]);
-    old.follow(&hub.account, &hub);
-    let (ada, _) = contacts::find_each_other(&hub);
+    #[test]
+    fn an_upgraded_node_reads_the_request_and_the_posts_that_it_stored_before() {
+        let (ada, mut old, sound) = (Node::new(), Node::of(released()), crate::served::sound());
+        fs::write(ada.place.folder().join("a.wav"), &sound).unwrap();
+        let id = ada.post(&["--audience", "friends", "Encrypted", "--media", "a.wav"]);
+        ada.post(&["Public"]);
+        old.follow(&ada.account, &ada);
+        ada.place
+            .run(&["friend", "add", &old.account, "--history"])
+            .ok();
+        until("the hint to upgrade", || {
+            let is_hint = |one: &serde_json::Value| one.to_string().contains("Update OurSpace");
+            old.unread().iter().any(is_hint) && old.texts(&ada.account) == ["Public"]
+        });
 
-    let preview = ada.place.json(&["preview", &hub.account]);
-    assert_eq!(preview["items"][0]["content_text"], "From the release");
-    ada.place
-        .run(&["pack", "share", "Pack", &holder.account])
-        .ok();
-    old.follow(&ada.account, &ada);
-    hub.post(&["Afterwards"]);
-    until("the posts", || {
-        old.texts(&hub.account).len() == 2
-            && old.texts(&ada.account).concat().contains(&holder.account)
-    });
-    for node in [&hub, &old] {
-        let counts = node.place.json(&["status"])["counts"].clone();
-        for name in [
-            "rows_forged",
-            "rows_refused",
-            "peers_silenced",
-            "lines_faulty",
-        ] {
-            assert!(counts[name].is_null(), "{counts}");
+        // The new program reads a data directory that the released node is still using.
+        let mut place = Place::empty();
+        place
+            .env
+            .push(("OURSPACE_HOME", old.place.home().display().to_string()));
+        assert_eq!(place.json(&["timeline"])[0]["content_text"], "Public");
+        old.stop();
+        let new = Node::of(place);
+        new.dial(&ada);
+        observed::reaches(&new, &ada, "incoming");
+        new.place.run(&["friend", "add", &ada.account]).ok();
+        until("the post", || {
+            new.texts(&ada.account) == ["Public", "Encrypted"]
+        });
+        observed::seeks(&new, &format!("{}/{id}", ada.account), &sound);
+        until("its file", || {
+            new.followed(&ada.account)["media_bytes"].as_u64() > Some(0)
+        });
+    }
+
+    #[test]
+    fn released_nodes_are_unaffected_by_contact_discovery_and_show_starter_packs() {
+        let hub = Node::of(released());
+        let (holder, old) = (contacts::joined(&hub), Node::of(released()));
+        hub.post(&["From the release"]);
+        old.follow(&hub.account, &hub);
+        let (ada, _) = contacts::find_each_other(&hub);
+
+        let preview = ada.place.json(&["preview", &hub.account]);
+        assert_eq!(preview["items"][0]["content_text"], "From the release");
+        ada.place
+            .run(&["pack", "share", "Pack", &holder.account])
+            .ok();
+        old.follow(&ada.account, &ada);
+        hub.post(&["Afterwards"]);
+        until("the posts", || {
+            old.texts(&hub.account).len() == 2
+                && old.texts(&ada.account).concat().contains(&holder.account)
+        });
+        for node in [&hub, &old] {
+            let counts = node.place.json(&["status"])["counts"].clone();
+            for name in [
+                "rows_forged",
+                "rows_refused",
+                "peers_silenced",
+                "lines_faulty",
+            ] {
+                assert!(counts[name].is_null(), "{counts}");
+            }
+            assert_eq!(
+                fs::read_to_string(node.place.folder().join("node.log")).unwrap(),
+                ""
+            );
         }
-        assert_eq!(
-            fs::read_to_string(node.place.folder().join("node.log")).unwrap(),
-            ""
-        );
+    }
+}
+
+/// Friends and messages, which release 0.2.0 has.
+mod since_0_2 {
+    use super::*;
+    use crate::{
+        messages::without_tox,
+        owner::{self, Phrases, beside, follow_of, reaches_reader, reads},
+        tox::{conversation, send},
+    };
+
+    #[test]
+    fn a_released_friend_reads_posts_and_messages_and_follows_a_move_after_its_upgrade() {
+        let (phrases, place) = Phrases::create();
+        let (mut ada, mut old, other) =
+            (without_tox(place), without_tox(released()), owner::node());
+        old.follow(&ada.account, &ada);
+        observed::befriend(&ada, &old);
+        observed::befriend(&ada, &other);
+        let set = [
+            "guardians",
+            "set",
+            &old.account,
+            &other.account,
+            "--threshold",
+            "2",
+            "--mnemonic",
+            "-",
+        ];
+        ada.place.run_with(&set, &phrases.successor).ok();
+        ada.post(&["Public"]);
+        ada.post(&["--audience", "friends", "Encrypted"]);
+        send(&ada, &old.account, "Hello");
+        until("the post and the message", || {
+            reads(&old, &ada.account, "Encrypted")
+                && conversation(&old, &ada.account, "text") == ["Hello"]
+        });
+        assert!(reaches_reader(&old, &ada, "From the release"));
+        assert_eq!(old.place.json(&["friend", "stats"])["invalid"], 0);
+        ada.kill();
+
+        // The release mirrors the old feed for the successor, and can follow it by hand.
+        let heir = beside(phrases.recover().1, &old);
+        until("the old posts", || heir.texts(&heir.account) == ["Public"]);
+        let by_hand = Node::of(released());
+        by_hand.follow(&heir.account, &heir);
+        until("the successor's posts", || {
+            reads(&by_hand, &heir.account, "Public")
+        });
+
+        old.stop();
+        let mut place = Place::empty();
+        place
+            .env
+            .push(("OURSPACE_HOME", old.place.home().display().to_string()));
+        let new = beside(place, &heir);
+        until("the move", || !follow_of(&new, &heir.account).is_null());
+        until("the share", || {
+            new.place.json(&["guardians"])["guarding"][0]["account"] == ada.account
+        });
+        assert_eq!(new.place.json(&["vault"])["state"], "not_set_up");
+        assert_eq!(new.place.json(&["vault", "on"])["state"], "on");
+    }
+
+    #[test]
+    fn a_released_device_and_a_current_one_share_friends_and_messages() {
+        let (old, bea) = (without_tox(released()), owner::node());
+        observed::befriend(&old, &bea);
+        send(&old, &bea.account, "Earlier");
+        let new = crate::messages::second_device(&old);
+        observed::reaches(&new, &bea, "friends");
+        until("the history", || {
+            conversation(&new, &bea.account, "text") == ["Earlier"]
+        });
+        new.post(&["--audience", "friends", "From the new one"]);
+        for reader in [&old, &bea] {
+            until("the post", || {
+                reads(reader, &old.account, "From the new one")
+            });
+        }
     }
 }

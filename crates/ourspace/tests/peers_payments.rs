@@ -305,18 +305,17 @@ fn an_account_that_has_moved_warns_before_any_payment() {
     assert!(
         refused
             .refused(1)
-            .contains(&format!("moved to its successor {}", heir.account))
+            .contains(&format!("has moved to {}", heir.account))
     );
     let guest = Guest::enter(&bea.app);
-    let prepared = guest.send("/pay", &[("to", &ada.account), ("amount", "1")]);
-    let page = guest.page(&prepared.headers["location"]);
-    assert!(
-        page.contains(&heir.account)
-            && !page.contains("ethereum:")
-            && !page.contains("data-wallet")
-    );
+    let page = guest.send("/pay", &[("to", &ada.account), ("amount", "1")]);
+    assert!(page.status == 422 && page.text().contains(&heir.account));
+    bea.place
+        .run(&["pay", &ada.account, "1", "--yes", "--ignore-warnings"])
+        .refused(1);
     assert!(chain.received(&ada.account).is_empty());
-    // The warning redirects nothing.
+    bea.place.run(&["moves", "undo", &ada.account]).ok();
+    // After Undo it is only a warning, which redirects nothing.
     pay(&bea.place, &[&ada.account, "1", "--ignore-warnings"]);
     assert_eq!(chain.received(&ada.account), ["1 ETH"]);
 }

@@ -98,6 +98,7 @@ pub(crate) struct Reach {
     pub(crate) ranges: ranges::Behaviour,
     pub(crate) gittorrent: gittorrent::Behaviour,
     pub(crate) contacts: dht::contacts::Behaviour,
+    pub(crate) successions: crate::successions::Behaviour,
 }
 
 impl Behaviour {
@@ -182,6 +183,7 @@ impl Reach {
             dcutr: (!tor_only).then(|| dcutr::Behaviour::new(own)).into(),
             ranges: ranges::behaviour(),
             gittorrent: gittorrent::behaviour(),
+            successions: crate::successions::behaviour(),
             contacts: dht::contacts::behaviour(own, config.clock.clone(), tor_only),
         }
     }

@@ -16,6 +16,7 @@ use ourspace_protocol::{
         BoxFuture, Candidate, ContactLookup, Mailer, Member, Presence, Push, Session, Stream,
         Transport,
     },
+    time::Millis,
     verify::Verified,
 };
 use tokio::{
@@ -81,6 +82,8 @@ pub(crate) enum Command {
     Tor(TorCommand),
     GitTorrent(GitTorrentCommand),
     Contact(ContactCommand),
+    Successions(Vec<Vec<u8>>, oneshot::Sender<Vec<Vec<u8>>>),
+    Time(oneshot::Sender<Option<Millis>>),
 }
 
 /// A query of the contact DHT.
@@ -247,6 +250,19 @@ impl Node {
     pub async fn connect_onion(&self, onion: Onion) -> bool {
         let connected = self.call(|tell| Command::Tor(TorCommand::Connect(onion, Some(tell))));
         connected.await.unwrap_or(false)
+    }
+
+    /// Sets the succession claims that peers are told, and returns the unverified ones that connected
+    /// peers have told.
+    pub async fn exchange_successions(&self, own: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
+        self.call(|tell| Command::Successions(own, tell))
+            .await
+            .unwrap_or_default()
+    }
+
+    /// The time according to the connected peers, if there are any.
+    pub async fn peer_time(&self) -> Option<Millis> {
+        self.call(Command::Time).await.ok().flatten()
     }
 
     /// Ends the connections to a peer. Nothing is held against it: it may come back.

@@ -9,7 +9,7 @@
 //! |---|---|
 //! | interface | `config`, `handle`, `resolvers`, `contact_dht`, `status`, `internet`, `error` |
 //! | event loop (bootstrap, gossip, providers, reconnect backoff) | `task`, `behaviour` |
-//! | protocols | `dht`, `peer_protocol`, `bitswap`, `ranges`, `range_session`, `gittorrent` |
+//! | protocols | `dht`, `peer_protocol`, `bitswap`, `ranges`, `range_session`, `gittorrent`, `successions` |
 //! | transports | `transport`, `tor_transport`, `dns`, `lingering`, `latency`, `metering` |
 //! | addresses | `address`, `address_book`, `dial_filter`, `identify_filter` |
 //! | NAT traversal | `autonat`, `relay_client`, `relay_server`, `circuits` |
@@ -44,6 +44,7 @@ mod relay_server;
 mod request_rate_limit;
 mod resolvers;
 mod status;
+mod successions;
 mod task;
 mod token_bucket;
 mod tor_transport;

@@ -11,6 +11,7 @@ use crate::{
     account::Account,
     cbor::{CborError, Reader, Writer},
     eip712::{TypedData, Value},
+    grant::SignedGrant,
     hash::keccak256,
     signature::{Scheme, Signature},
     time::Millis,
@@ -108,4 +109,54 @@ impl SignedSuccession {
             signature,
         })
     }
+}
+
+/// The most claims in one list, and the longest claim: a statement followed by a grant (spec 6.4).
+pub const MAX_CLAIMS: usize = 64;
+const MAX_CLAIM_BYTES: usize = 640;
+
+/// The longest list of claims.
+pub const MAX_LIST_BYTES: usize = MAX_CLAIMS * (2 + MAX_CLAIM_BYTES);
+
+/// A claim: the statement and, if it is known, a grant with the commitment that it opens.
+#[must_use]
+pub fn claim(statement: &SignedSuccession, grant: Option<&SignedGrant>) -> Vec<u8> {
+    let mut writer = Writer::new();
+    writer.array(2);
+    writer.bytes(&statement.to_bytes());
+    writer.bytes(&grant.map(SignedGrant::to_bytes).unwrap_or_default());
+    writer.finish()
+}
+
+/// The statement and the grant of a claim, both unverified.
+///
+/// # Errors
+/// [`CborError`] if it is malformed.
+pub fn read_claim(bytes: &[u8]) -> Result<(SignedSuccession, Option<SignedGrant>), CborError> {
+    let mut reader = Reader::new(bytes);
+    reader.array_of(2)?;
+    let (statement, grant) = (reader.bytes()?, reader.bytes()?);
+    reader.end()?;
+    let grant = (!grant.is_empty()).then(|| SignedGrant::from_bytes(grant));
+    Ok((SignedSuccession::from_bytes(statement)?, grant.transpose()?))
+}
+
+/// A list of claims, each after its length.
+#[must_use]
+pub fn pack(claims: &[Vec<u8>]) -> Vec<u8> {
+    let framed = claims.iter().take(MAX_CLAIMS).filter_map(|claim| {
+        Some([&u16::try_from(claim.len()).ok()?.to_be_bytes()[..], claim].concat())
+    });
+    framed.flatten().collect()
+}
+
+/// The claims of a list, up to the first that is truncated or too long.
+pub fn unpack(mut list: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let claims = std::iter::from_fn(move || {
+        let (length, rest) = list.split_first_chunk()?;
+        let (claim, rest) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;
+        list = rest;
+        (claim.len() <= MAX_CLAIM_BYTES).then_some(claim)
+    });
+    claims.take(MAX_CLAIMS)
 }

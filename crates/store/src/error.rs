@@ -44,7 +44,7 @@ pub enum StoreError {
     )]
     Full,
     /// The database is no database, or its pages contradict each other.
-    #[error("the database {path} is damaged ({what}); restore the data directory from a backup (nothing was changed)", path = .path.display())]
+    #[error("the database {path} is damaged ({what}); run `ourspace repair`, or restore the data directory from a backup (nothing was changed)", path = .path.display())]
     Corrupt {
         /// The database.
         path: PathBuf,
@@ -75,7 +75,9 @@ pub enum StoreError {
         known: i64,
     },
     /// A stored value is not what was stored.
-    #[error("the store contains a damaged {what}; restore the data directory from a backup")]
+    #[error(
+        "the store contains a damaged {what}; run `ourspace repair`, or restore the data directory from a backup"
+    )]
     Damaged {
         /// What it was.
         what: String,

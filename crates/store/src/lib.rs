@@ -16,6 +16,7 @@ mod error;
 mod feeds;
 mod net;
 mod private;
+mod salvage;
 mod snapshot;
 mod social;
 pub mod steps;
@@ -50,6 +51,7 @@ pub use private::{
     messages::{Delivery, Pending, StoredMessage},
     notices::PrivateNotice,
 };
+pub use salvage::Salvage;
 pub use snapshot::SnapshotFile;
 pub use social::{
     circle::Circle,
@@ -63,6 +65,7 @@ pub use social::{
 pub use store::Store;
 pub use tables::{
     carriers::CarrierState,
+    commitments::{Commitment, CommitmentOrigin},
     feed::Feed,
     fold::fold,
     listing::{Branch, Place},

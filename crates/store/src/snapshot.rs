@@ -32,18 +32,33 @@ impl Store {
     /// # Errors
     /// [`StoreError`] of the database and the disk.
     pub fn snapshot(&self, into: &Path, media: bool) -> Result<Vec<SnapshotFile>, StoreError> {
+        self.snapshot_without(into, media, &[])
+    }
+
+    /// Like [`snapshot`](Self::snapshot), and leaves out these settings.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database and the disk.
+    pub fn snapshot_without(
+        &self,
+        into: &Path,
+        media: bool,
+        settings: &[&str],
+    ) -> Result<Vec<SnapshotFile>, StoreError> {
         let copy = |conn: &Connection| {
             let name = into.to_str().ok_or_else(|| {
                 StoreError::file("write", into)(std::io::ErrorKind::InvalidFilename.into())
             })?;
             conn.execute("VACUUM INTO ?", [name])?;
-            if media {
-                return files(conn, &folder(self.home()));
-            }
             let copy = Connection::open(into)?;
-            copy.execute_batch(
-                "PRAGMA journal_mode = DELETE; DELETE FROM block; DELETE FROM volume;",
-            )?;
+            copy.execute_batch("PRAGMA journal_mode = DELETE; PRAGMA secure_delete = ON;")?;
+            for name in settings {
+                copy.execute("DELETE FROM setting WHERE name = ?", [name])?;
+            }
+            if media {
+                return files(&copy, &folder(self.home()));
+            }
+            copy.execute_batch("DELETE FROM block; DELETE FROM volume;")?;
             Ok(Vec::new())
         };
         if self.is_writable() {

@@ -233,7 +233,7 @@ impl Store {
             Err(StoreError::Older { found, .. }) => {
                 match Self::open_waiting(home, UPDATE) {
                     // The disk may be read-only, or in use by a node of the released version.
-                    Err(_) if found == schema::RELEASED => oldest = found,
+                    Err(_) if schema::RELEASED.contains(&found) => oldest = found,
                     migrated => drop(migrated?),
                 }
                 schema::open_reader_since(&database, oldest)?

@@ -12,8 +12,13 @@
 //! is noticed at once, and chunks that were changed, swapped, left out, added or cut off
 //! are noticed where it happened. The last chunk is empty only when there is no content.
 //!
+//! An automatic backup has the version byte 0x81 and a second salt after the first. Its key is
+//! SHA-256 of the scrypt key and that salt, so a [`BackupKey`] can seal many without the password.
+//!
 //! The parameters belong to the version and are not in the file: nothing that a stranger
 //! writes makes opening more expensive.
+
+mod stored_key;
 
 use std::io::{self, Read, Write};
 
@@ -25,10 +30,15 @@ use crate::{
     random::{self, RandomError},
 };
 
+pub use stored_key::BackupKey;
+
 /// How a backup begins.
 const MAGIC: &[u8; 16] = b"OurSpace backup\n";
 /// The only version.
 const VERSION: u8 = 1;
+
+/// The version byte of a backup that was sealed with a [`BackupKey`].
+const STORED_KEY: u8 = 0x81;
 /// Bytes of magic, version and salt.
 const HEADER_BYTES: usize = 16 + 1 + 32;
 /// Content of a chunk in bytes.
@@ -121,14 +131,21 @@ pub fn open(
     if !header[..found].starts_with(MAGIC) {
         return Err(BackupError::NotABackup);
     }
-    if found > 16 && header[16] != VERSION {
+    if found > 16 && ![VERSION, STORED_KEY].contains(&header[16]) {
         return Err(BackupError::Newer(header[16]));
     }
     let mut check = [0; TAG_BYTES];
-    if found < HEADER_BYTES || fill(sealed, &mut check)? < TAG_BYTES {
+    let mut salt = vec![0; if header[16] == STORED_KEY { 32 } else { 0 }];
+    if found < HEADER_BYTES
+        || fill(sealed, &mut salt)? < salt.len()
+        || fill(sealed, &mut check)? < TAG_BYTES
+    {
         return Err(BackupError::Truncated { at: 0 });
     }
-    let sealer = Sealer::new(header, password, Kdf::NEW)?;
+    let sealer = match header[16] {
+        STORED_KEY => BackupKey::with_salt(&header[17..], password)?.sealer(&salt),
+        _ => Sealer::new(header, password, Kdf::NEW)?,
+    };
     if !sealer.opens(CHECK_NONCE, &mut check.to_vec()) {
         return Err(BackupError::WrongPassword);
     }
@@ -191,7 +208,7 @@ fn open_chunks(
 /// The cipher under the password's key, and the header it vouches for.
 struct Sealer {
     cipher: ChaCha20Poly1305,
-    header: [u8; HEADER_BYTES],
+    header: Vec<u8>,
 }
 
 impl Sealer {
@@ -199,7 +216,7 @@ impl Sealer {
         let key = kdf.derive(password, &header[17..])?;
         Ok(Self {
             cipher: ChaCha20Poly1305::new((&*key).into()),
-            header,
+            header: header.to_vec(),
         })
     }
 

@@ -157,6 +157,18 @@ impl Mnemonic {
         Ok(Self { entropy })
     }
 
+    /// The phrase for 16, 20, 24, 28 or 32 bytes of entropy.
+    #[must_use]
+    pub fn from_entropy(entropy: Zeroizing<Vec<u8>>) -> Option<Self> {
+        matches!(entropy.len(), 16 | 20 | 24 | 28 | 32).then_some(Self { entropy })
+    }
+
+    /// The secret that the words encode.
+    #[must_use]
+    pub fn entropy(&self) -> &[u8] {
+        &self.entropy
+    }
+
     /// The words, in order.
     #[must_use]
     pub fn words(&self) -> Vec<&'static str> {

@@ -153,6 +153,11 @@ impl Locale {
         LANGUAGES.iter().map(|(tag, name, ..)| (*tag, *name))
     }
 
+    /// Whether it writes a thousand as `1.000`.
+    pub(crate) fn has_decimal_comma(self) -> bool {
+        matches!(self.tag(), "de" | "es")
+    }
+
     /// Its tag (BCP 47).
     pub(crate) fn tag(self) -> &'static str {
         self.0.tag

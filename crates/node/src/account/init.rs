@@ -12,6 +12,8 @@
 //! aside by [`set_aside`], and never removed. And as the database is there before the first
 //! key, keys beside none are what is left of a damaged home: nothing is made there.
 
+use crate::{device_trust, friends::preferences, vault};
+use ourspace_store::{StoreError, Writer};
 use std::{
     fs,
     os::unix::fs::PermissionsExt as _,
@@ -184,7 +186,7 @@ pub fn finish(
         successor.save(&home.successor_path())?;
     }
     keystore::create(&home.keystore_path(), wallet, password)?;
-    establish(home, &prepared.identity, Origin::Here, now)
+    establish(home, &prepared.identity, (Origin::Here, Some(wallet)), now)
 }
 
 /// Creates an account for the demo. Its account key is not stored, which saves the time of
@@ -194,7 +196,7 @@ pub fn finish(
 /// [`InitError`].
 pub fn disposable(home: &Home, wallet: &SecretKey, now: Millis) -> Result<Made, InitError> {
     let prepared = prepare(home, wallet, None, now)?;
-    establish(home, &prepared.identity, Origin::Elsewhere, now)
+    establish(home, &prepared.identity, (Origin::Elsewhere, None), now)
 }
 
 /// Goes on where an earlier try was interrupted after the account key was kept.
@@ -209,7 +211,7 @@ pub fn resume(home: &Home, password: &str, now: Millis) -> Result<Made, InitErro
         Err(error) => return Err(error.into()),
     };
     let prepared = prepare(home, &wallet, successor, now)?;
-    establish(home, &prepared.identity, Origin::Here, now)
+    establish(home, &prepared.identity, (Origin::Here, Some(&wallet)), now)
 }
 
 /// Makes the device key and the grant that a wallet elsewhere is asked to sign.
@@ -267,7 +269,7 @@ pub fn finish_elsewhere(home: &Home, signature: &str, now: Millis) -> Result<Mad
     let waiting = waiting.ok_or(InitError::NothingPending)?;
     let grant = check_grant(&elsewhere::sign_grant(waiting, signature)?)?;
     let identity = identity(device, grant);
-    establish(home, &identity, Origin::Elsewhere, now)
+    establish(home, &identity, (Origin::Elsewhere, None), now)
 }
 
 /// What the grants of an account commit to.
@@ -291,7 +293,7 @@ pub(super) fn identity(device: SecretKey, grant: Verified<SignedGrant>) -> Ident
 fn establish(
     home: &Home,
     identity: &Identity,
-    origin: Origin,
+    (origin, wallet): (Origin, Option<&SecretKey>),
     now: Millis,
 ) -> Result<Made, InitError> {
     let published = home.store().write(|writer| {
@@ -300,6 +302,10 @@ fn establish(
         crate::tor::ensure_secret(writer)?;
         writer.put_grant(&identity.grant)?;
         forget(writer, identity.device.address())?;
+        begin_device(writer, &identity.grant.get().grant)?;
+        if let Some(wallet) = wallet {
+            vault::unlock(writer, wallet, identity.grant.get().grant.epoch)?;
+        }
         publish_as(writer, identity, When::at(now), None, |_| {
             Ok(Changes::default())
         })
@@ -309,6 +315,33 @@ fn establish(
         root: published.root,
         timestamp: published.timestamp,
     })
+}
+
+/// The setting that [`note_existing`] leaves: whether the successor was given too.
+const EXISTING: &str = "node.existing";
+
+/// Notes, before the account is finished, that its key was given and so may have been used before.
+/// A successor that was not given too counts only if the account turns out to have none.
+///
+/// # Errors
+/// [`InitError`] of the store.
+pub fn note_existing(home: &Home, has_successor: bool) -> Result<(), InitError> {
+    Ok(home
+        .store()
+        .write(|writer| writer.put_setting(EXISTING, &has_successor))?)
+}
+
+/// Starts the records of a data directory that has just got its first grant.
+pub(crate) fn begin_device(writer: &Writer<'_>, grant: &Grant) -> Result<(), StoreError> {
+    device_trust::begin(writer, grant.account, grant.device)?;
+    preferences::begin(writer)?;
+    let Some(has_successor) = writer.setting::<bool>(EXISTING)? else {
+        return Ok(());
+    };
+    if !has_successor {
+        writer.private().set_commitment_provisional(grant.account)?;
+    }
+    device_trust::note_joined(writer, grant.issued_at)
 }
 
 /// The device key of this home; a new one if it has none.

@@ -22,17 +22,18 @@ use ourspace_store::{Reader, StoreError};
 use ourspace_wallet::{SecretKey, encryption_key};
 
 pub use error::InitError;
-pub(crate) use init::device_key;
 pub use init::{
     Leftover, Made, Prepared, begin, disposable, draft_elsewhere, finish, finish_elsewhere,
-    leftover, prepare, resume, set_aside, wait_elsewhere, wait_no_more,
+    leftover, note_existing, prepare, resume, set_aside, wait_elsewhere, wait_no_more,
 };
+pub(crate) use init::{begin_device, device_key};
 pub(crate) use origin::put_origin;
 pub use origin::{Origin, origin, way_to_renew};
 pub(crate) use pending::{JOINING, forget, remember};
 pub use pending::{pending, waiting};
 pub(crate) use place::worth_keeping;
 pub use place::{Place, Unfinished, place, unfinished};
+pub(crate) use view::signed_ahead;
 pub use view::{GrantView, WalletPlace, Whoami, warnings, whoami};
 
 /// How long a new grant lasts: 365 days.
@@ -87,4 +88,13 @@ pub fn epoch(reader: &Reader<'_>, account: Account) -> Result<u64, StoreError> {
     let grants = reader.grants(account)?;
     let granted = grants.iter().map(|grant| grant.get().grant.epoch).max();
     Ok(heads.max(granted.unwrap_or(0)))
+}
+
+/// The commitment that the account's next grant repeats: its first, whatever this device's grant has.
+pub(crate) fn commitment(reader: &Reader<'_>, account: Account) -> Result<[u8; 32], StoreError> {
+    Ok(reader
+        .private()?
+        .commitment(account)?
+        .map(|one| one.hash)
+        .unwrap_or_default())
 }

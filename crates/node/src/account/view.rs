@@ -1,10 +1,16 @@
 //! What a person is told about their account.
 
+use crate::{
+    device_trust::{self, DeviceApproval, OwnDevices},
+    successors,
+};
+use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::{
     account::Account,
     grant::Grant,
     time::{Millis, rfc3339},
 };
+use ourspace_protocol::{heads::Heads, limits::CLOCK_SKEW};
 use ourspace_wallet::fingerprint::fingerprint;
 use serde::Serialize;
 
@@ -144,6 +150,7 @@ pub fn warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityError> 
                 .to_owned(),
         );
     }
+    warnings.extend(security_warnings(home, grant, now)?);
     for folder in left_out(home) {
         let folder = folder.display();
         warnings.push(format!(
@@ -153,6 +160,61 @@ pub fn warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityError> 
         ));
     }
     Ok(warnings)
+}
+
+/// The warnings about the clock, unapproved devices and successors.
+fn security_warnings(
+    home: &Home,
+    grant: &Grant,
+    now: Millis,
+) -> Result<Vec<String>, IdentityError> {
+    let (reader, own, mut warnings) = (home.store().read()?, grant.account, Vec::new());
+    let private = reader.private()?;
+    if let Some(last) = signed_ahead(&private.heads(own)?, grant.device, now) {
+        warnings.push(format!("this device last signed on {}, which is ahead of the clock, so it publishes nothing. If the clock is right now, run `ourspace repair --clock`", rfc3339(last)));
+    }
+    let devices = OwnDevices::load(private, own)?;
+    for device in device_trust::devices(private, own, devices.epoch)?.into_keys() {
+        match devices.entry(device).map(|one| one.state) {
+Some(DeviceApproval::Pending) => warnings.push(format!("a new device has joined your account. If it is yours, run `ourspace device approve {device}`. If not, run `ourspace device deny {device}` and `ourspace recover`: someone has your recovery phrase")),
+Some(DeviceApproval::Denied) => warnings.push(format!("the denied device {device} can still publish and read new messages; revoke it, and see `ourspace recover`")),
+_ => {}
+}
+    }
+    let pinned = private.commitment(own)?.map(|one| one.hash);
+    if grant.successor_hash != [0; 32] && pinned.is_some_and(|hash| hash != grant.successor_hash) {
+        warnings.push("this account already had a successor phrase, and only that one can recover it; ignore the one that this device showed, and run `ourspace device renew`".to_owned());
+    }
+    for moved in successors::all(private)?
+        .into_iter()
+        .filter(|one| one.is_suspended())
+    {
+        let account = moved.account;
+        if moved.is_own {
+            if !moved.is_proven() && reader.root(account)?.is_some() {
+                warnings.push(format!("no known record of {account} names this account as its successor; check the address and the successor phrase that you recovered with"));
+            }
+        } else if account == own {
+            warnings.push("this account was recovered with a successor phrase, and its followers have moved on; see `ourspace moves`".to_owned());
+        } else if moved.was_contact
+            || private
+                .membership(account, AudienceId::FRIENDS)?
+                .is_some_and(|one| one.active)
+        {
+            warnings.push(format!("{account} has moved, and gets no friends-only posts or messages; see `ourspace moves`"));
+        }
+    }
+    Ok(warnings)
+}
+
+/// The time of a device's last record, if that is too far ahead for it to sign another.
+pub(crate) fn signed_ahead(heads: &Heads, device: Account, now: Millis) -> Option<Millis> {
+    let last = heads
+        .iter()
+        .find(|head| head.signer() == device)?
+        .record()
+        .timestamp;
+    (last > now.saturating_add(CLOCK_SKEW)).then_some(last)
 }
 
 /// How long something still lasts, for people: in days, on the last of them in hours, in the

@@ -186,7 +186,9 @@ impl Node {
         })?;
         // Two changes at once would share the keystore's temporary file.
         let _lock = State::lock(self.home().path())?;
-        Ok(keystore::replace(&self.home().keystore_path(), &key, new)?)
+        keystore::replace(&self.home().keystore_path(), &key, new)?;
+        crate::backup::automatic::change_password(self.home(), new);
+        Ok(())
     }
 
     /// Decrypts the account key, within the rate limit of the channel that the password came by.

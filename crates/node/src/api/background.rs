@@ -11,13 +11,12 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use super::{daemon::Wake, node::Node};
+use super::node::Node;
 use crate::{
     chains,
     names::{LookupError, check},
     network::NodeEvent,
     payments::{PayError, Status, ledger, tips, track::PROPAGATION},
-    successors,
 };
 
 /// How often payments are looked at. Commands do not report theirs.
@@ -33,7 +32,7 @@ const RECENT: Millis = 600_000;
 const SLOW_ROUNDS: u64 = 30;
 
 impl Node {
-    /// Tracks pending payments, checks received tips, verifies names, syncs friends, updates the exported folder and announces a recovery,
+    /// Tracks pending payments, checks received tips, verifies names, syncs friends, follows moves, updates the exported folder and makes backups,
     /// until `stop`. It calls no RPC endpoint before the user has used a payment feature.
     pub async fn run_background_checks(self, stop: CancellationToken) {
         let Some(events) = self.daemon().events().cloned() else {
@@ -45,7 +44,9 @@ impl Node {
                 node.watch_payments(events.hear()),
                 node.watch_names(events.hear()),
                 node.watch_friends(events.hear()),
-                node.watch_export(&stop)
+                node.watch_export(&stop),
+                node.watch_account(),
+                node.watch_backups()
             )
         };
         stop.run_until_cancelled(work).await;
@@ -79,13 +80,6 @@ impl Node {
     }
 
     async fn watch_names(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {
-        self.run_job(|node| {
-            if successors::announce(node.home(), node.account(), node.now())? {
-                node.daemon().wake(Wake::Changed);
-            }
-            Ok::<_, crate::publish::PublishError>(())
-        })
-        .await;
         loop {
             self.run_job(|node| node.check_names(node.known_accounts()?))
                 .await;

@@ -37,6 +37,16 @@ pub trait Daemon: Send + Sync + 'static {
     /// The current time.
     fn now(&self) -> Millis;
 
+    /// The time according to connected peers, if there are any. This method blocks briefly.
+    fn peer_time(&self) -> Option<Millis> {
+        None
+    }
+
+    /// Sets the succession claims that peers are told, and returns theirs. This method blocks briefly.
+    fn exchange_successions(&self, _own: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
+        Vec::new()
+    }
+
     /// Reports a change in the store.
     fn wake(&self, _why: Wake) {}
 

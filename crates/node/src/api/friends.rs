@@ -5,8 +5,8 @@ use ourspace_protocol::account::Account;
 use super::{FollowTarget, FollowsError, LookError, Node, Snapshot, Wake};
 use crate::{
     friends::{
-        AudienceView, FriendError, FriendState, FriendStats, FriendView, GroupEdit, manage,
-        receive, relay, roster, share, view,
+        AudienceView, FriendError, FriendState, FriendStats, FriendView, GroupEdit, UnreadablePost,
+        manage, receive, relay, roster, share, view,
     },
     network::NodeEvent,
     read::ReadError,
@@ -25,6 +25,7 @@ impl Node {
     /// Sends friend requests, or accepts them. The accounts are followed quietly unless they are
     /// followed already. With `history` they may read the user's earlier posts for friends.
     pub fn add_friends(&self, accounts: &[Account], history: bool) -> Result<(), FriendError> {
+        self.accept_moves_to(accounts)?;
         self.changed(manage::add(self.home(), self.now(), accounts, history))?;
         for account in accounts {
             self.daemon().find(*account, Vec::new());
@@ -37,9 +38,13 @@ impl Node {
         self.changed(manage::remove(self.home(), self.now(), accounts))
     }
 
-    /// Confirms some or all of the friends and group members that a revoked device added.
+    /// Confirms some or all of the friends and group members that a revoked device added, or that
+    /// a restored list has. Naming a friend who has moved confirms their successor.
     pub fn confirm_friends(&self, only: Option<&[Account]>) -> Result<(), FriendError> {
-        self.changed(manage::confirm(self.home(), self.now(), only))
+        let only = only
+            .map(|accounts| self.accept_moves_of(accounts))
+            .transpose()?;
+        self.changed(manage::confirm(self.home(), self.now(), only.as_deref()))
     }
 
     /// Creates a group or changes its members.
@@ -59,10 +64,10 @@ impl Node {
         while receive::requests(self.home(), self.now())? {
             self.refresh_clients();
         }
-        if share::publish_due(self.home(), self.now())? {
+        if share::publish_due(self.home(), self.now(), || self.safe_time())? {
             self.daemon().wake(Wake::Changed);
         }
-        if relay::publish_due(self.home(), self.now())? {
+        if relay::publish_due(self.home(), || self.safe_time())? {
             self.daemon().wake(Wake::Changed);
         }
         Ok(())
@@ -87,7 +92,7 @@ impl Node {
         }
     }
 
-    fn changed(&self, result: Result<(), FriendError>) -> Result<(), FriendError> {
+    pub(super) fn changed(&self, result: Result<(), FriendError>) -> Result<(), FriendError> {
         result.inspect(|()| {
             self.daemon().wake(Wake::Changed);
             self.refresh_clients();
@@ -119,6 +124,16 @@ impl Snapshot<'_> {
     /// Whether this device has yet to get the friend list and the keys from another one.
     pub fn lacks_friend_keys(&self) -> Result<bool, ReadError> {
         Ok(view::lacks_keys(self.reader.private()?, self.own)?)
+    }
+
+    /// The user's encrypted posts that this device cannot read, newest first. They can be deleted.
+    pub fn unreadable_posts(&self) -> Result<Vec<UnreadablePost>, ReadError> {
+        Ok(view::unreadable(self.reader.private()?, self.own)?)
+    }
+
+    /// Whether the friend list may lack removals, as after a restore.
+    pub fn has_stale_friends(&self) -> Result<bool, ReadError> {
+        Ok(crate::stale::get(self.reader.private()?)?.is_some())
     }
 
     /// The audience of all friends, then the user's groups.

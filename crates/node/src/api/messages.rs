@@ -40,6 +40,10 @@ impl service::Host for Node {
         self.daemon().now()
     }
 
+    fn signing_time(&self) -> Millis {
+        self.safe_time()
+    }
+
     fn published(&self) {
         self.daemon().wake(Wake::Changed);
     }
@@ -137,7 +141,7 @@ impl Node {
         let message = history::send(private, (own, peer), content, self.now())?;
         Ok(MessageView::new(
             private,
-            own,
+            (own, self.now()),
             message,
             &ChatStatus::default(),
         )?)
@@ -165,7 +169,7 @@ impl Node {
             }
             Ok(MessageView::new(
                 private,
-                self.account(),
+                (self.account(), self.now()),
                 find()?,
                 &ChatStatus::default(),
             )?)
@@ -275,7 +279,7 @@ impl Snapshot<'_> {
     pub fn contacts(&self, status: &ChatStatus) -> Result<Vec<ContactView>, ReadError> {
         let mut all = Vec::new();
         for one in self.reader.private()?.contacts()? {
-            let view = view::contact(&self.reader, self.own, one, status)?;
+            let view = view::contact(&self.reader, (self.own, self.now), one, status)?;
             let is_listed = view.state.is_active()
                 || view.state == ContactState::Incoming
                 || view.last.is_some();
@@ -296,7 +300,7 @@ impl Snapshot<'_> {
         let contact = self.reader.private()?.contact(peer)?;
         view::contact(
             &self.reader,
-            self.own,
+            (self.own, self.now),
             contact.unwrap_or(Contact::new(peer, 0)),
             status,
         )
@@ -328,7 +332,14 @@ impl Snapshot<'_> {
     ) -> Result<Vec<MessageView>, ReadError> {
         let private = self.reader.private()?;
         all.into_iter()
-            .map(|one| Ok(MessageView::new(private, self.own, one, status)?))
+            .map(|one| {
+                Ok(MessageView::new(
+                    private,
+                    (self.own, self.now),
+                    one,
+                    status,
+                )?)
+            })
             .collect()
     }
 

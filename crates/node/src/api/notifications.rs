@@ -17,6 +17,7 @@ use super::{
     settings::{DEMO_ACCOUNTS, HIDDEN_NOTIFICATIONS},
 };
 use crate::{
+    alerts,
     contacts::{NOTICE_ID, NOTICE_REASON},
     notices::{self, NotificationView},
     payments::{PaymentView, tips::Received},
@@ -29,7 +30,8 @@ const MAX_EXAMINED: usize = 1_000;
 /// A notification. That of a tip has the reason `like`, which is how older clients show it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Notification {
-    /// The sender and the reason, which can also be `friend_request`, `friend_accept` or `contact`.
+    /// The sender and the reason, which can also be `friend_request`, `friend_accept`, `contact` or
+    /// that of a security alert.
     #[serde(flatten)]
     pub view: NotificationView,
     /// The sender's item.
@@ -142,9 +144,9 @@ impl Snapshot<'_> {
             let exists = has_no_item(notice.key.1)
                 || self.private_item(notice.key)?.is_some()
                 || self.is_demo_item(notice.key)?;
-            if exists
-                && !self.reader.denies_account(notice.key.0)?
-                && notifies(&notice.reason, notice.key)?
+            let is_alert = alerts::REASONS.contains(&notice.reason.as_str());
+            if !self.reader.denies_account(notice.key.0)?
+                && (is_alert || exists && notifies(&notice.reason, notice.key)?)
             {
                 shown.push(notice);
             }
@@ -158,7 +160,10 @@ impl Snapshot<'_> {
 
     fn private_notification(&self, notice: &PrivateNotice) -> Result<Notification, ReadError> {
         let ((account, id), date) = (notice.key, notice.date);
-        let reason = REASONS.into_iter().find(|reason| *reason == notice.reason);
+        let reason = REASONS
+            .into_iter()
+            .chain(alerts::REASONS)
+            .find(|reason| *reason == notice.reason);
         let view = NotificationView {
             reason: reason.unwrap_or("mention"),
             account,

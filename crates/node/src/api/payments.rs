@@ -3,6 +3,7 @@
 //! All of this works on a data directory that is open for reading only: the write lock is taken for
 //! each change, and never held while waiting for a chain.
 
+use ourspace_wallet::SecretKey;
 use std::time::{Duration, Instant};
 
 use ourspace_protocol::{
@@ -16,7 +17,7 @@ use super::{
     public::PublicFiles,
     settings::DEMO_ACCOUNTS,
     snapshot::Snapshot,
-    target::{TargetError, Who},
+    target::{Who, payment_link},
 };
 use crate::{
     chains::{self, Chain, ChainEdit, ChainsError},
@@ -24,11 +25,10 @@ use crate::{
         Approval, Asset, PayError, PayRequest, Payment, PaymentView, RequestView, Status, Wallet,
         balances, external, ledger,
         quote::{self, Payee},
+        replace::{self, Replacement},
         send, tips, track, view,
     },
     read::ReadError,
-    successors,
-    warning::Warning,
 };
 
 /// The first and the longest pause between two checks of a pending payment.
@@ -44,19 +44,22 @@ impl Node {
     /// # Errors
     /// [`PayError`].
     pub fn quote_payment(&self, request: &PayRequest) -> Result<Payment, PayError> {
-        let who = request.to.parse();
-        let payee =
-            match who.map_err(|error: TargetError| PayError::Recipient(error.to_string()))? {
-                Who::Account(account) if DEMO_ACCOUNTS.get(self.home())?.contains(&account) => {
-                    let why = "that is a demo account: money sent to it is lost";
-                    return Err(PayError::Recipient(why.to_owned()));
-                }
-                Who::Account(account) => request
-                    .to
-                    .parse()
-                    .map_or(Payee::Account(account), Payee::Request),
-                Who::Name(name) => Payee::Name(name),
-            };
+        let payee = match payment_link(&request.to).map_err(PayError::Recipient)? {
+            Some(link) => Payee::Request(link),
+            None => match request.to.parse::<Who>() {
+                Ok(Who::Account(account)) => Payee::Account(account),
+                Ok(Who::Name(name)) => Payee::Name(name),
+                Err(error) => return Err(PayError::Recipient(error.to_string())),
+            },
+        };
+        let demo = DEMO_ACCOUNTS.get(self.home())?;
+        if payee
+            .account()
+            .is_some_and(|account| demo.contains(&account))
+        {
+            let why = "that is a demo account: money sent to it is lost";
+            return Err(PayError::Recipient(why.to_owned()));
+        }
         quote::prepare(self.online()?, &payee, request)
     }
 
@@ -104,6 +107,28 @@ impl Node {
         approval: Approval<'_>,
     ) -> Result<Payment, PayError> {
         send::send(self.online()?, payment, approval)
+    }
+
+    /// The highest fee for canceling or speeding up a pending payment that was signed here.
+    ///
+    /// # Errors
+    /// [`PayError`].
+    pub fn quote_replacement(&self, id: &str, kind: Replacement) -> Result<Units, PayError> {
+        replace::fee_limit(self.online()?, id, kind)
+    }
+
+    /// Signs a transaction that takes the place of a pending payment's, for a fee of at most
+    /// `limit`. Whichever of them is mined first decides the outcome.
+    ///
+    /// # Errors
+    /// [`PayError`]; the payment is still pending then.
+    pub fn replace_payment(
+        &self,
+        id: &str,
+        (kind, limit): (Replacement, Units),
+        key: &SecretKey,
+    ) -> Result<Payment, PayError> {
+        replace::replace(self.online()?, id, (kind, limit), key)
     }
 
     /// Polls a payment until it is no longer pending, or until the timeout. If the endpoint fails,
@@ -301,9 +326,7 @@ impl PublicFiles {
             .to
             .parse::<Account>()
             .map_err(|error| PayError::Recipient(error.to_string()))?;
-        if let Some(account) = successors::known(&self.home().store().read()?, to)? {
-            return Err(PayError::Unaccepted(Warning::Successor { account }));
-        }
+        quote::check_not_moved(&self.home().store().read()?, to)?;
         let chain = chains::find(self.chains()?, request.chain.as_deref())?;
         let symbol = request.token.as_deref().unwrap_or_default();
         let asset = Asset::listed(&chain, symbol).ok_or_else(|| chain.unknown_token(symbol))?;
@@ -324,5 +347,20 @@ impl Snapshot<'_> {
     /// Payments made here and tips received, newest first.
     pub fn payments(&self, limit: usize) -> Result<Vec<PaymentView>, ReadError> {
         view::history(&self.reader, self.own, limit)
+    }
+}
+
+impl PayRequest {
+    /// Drops the network and the asset if the recipient is a link that names them. This is for a
+    /// form, whose fields always have a value.
+    #[must_use]
+    pub fn preferring_link(mut self) -> Self {
+        if let Ok(Some(link)) = payment_link(&self.to) {
+            self.chain = self.chain.filter(|_| link.chain_id.is_none());
+            self.token = self
+                .token
+                .filter(|_| link.token.is_none() && link.amount.is_none());
+        }
+        self
     }
 }

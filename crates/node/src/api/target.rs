@@ -13,6 +13,9 @@ use ourspace_protocol::{
 
 use crate::{contacts::Identifier, webfeeds::handles};
 
+/// The EIP-3770 prefixes of the built-in networks.
+const SHORT_NAMES: [(&str, u64); 4] = [("eth", 1), ("base", 8453), ("oeth", 10), ("arb1", 42161)];
+
 /// Something that can be followed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FollowTarget {
@@ -145,7 +148,7 @@ fn is_blank(c: char) -> bool {
 
 /// An `ethereum:` URI without `//`, and in lower case if a QR code had it in capitals.
 fn payment_uri(text: &str) -> String {
-    let uri = text.replacen("://0x", ":0x", 1);
+    let uri = text.replacen("://", ":", 1);
     match uri.contains(char::is_lowercase) {
         true => uri,
         false => uri.to_lowercase(),
@@ -163,6 +166,39 @@ fn without_chain(text: &str) -> Option<&str> {
     let (address, suffix) = rest.split_once('@').unwrap_or((rest, ""));
     let is_address = address.len() == 42 && address.starts_with("0x");
     (is_address && address != text && is_name(prefix) && is_name(suffix)).then_some(address)
+}
+
+/// The payment that a text asks for, if it is an `ethereum:` link or an address with a network.
+pub(super) fn payment_link(text: &str) -> Result<Option<PaymentRequest>, String> {
+    let text = text.trim_matches(is_blank);
+    if PaymentRequest::is_meant(text) {
+        return payment_uri(text)
+            .parse()
+            .map(Some)
+            .map_err(|error: RequestError| error.to_string());
+    }
+    // An account's own DID names Ethereum, but stands for it on every network.
+    let is_did = text.starts_with("did:") && text.parse::<Account>().is_ok();
+    let Some(address) = without_chain(text).filter(|_| !is_did) else {
+        return Ok(None);
+    };
+    let network = text.replacen(address, "", 1).to_ascii_lowercase();
+    let network = network.trim_matches([':', '@']);
+    let id = network
+        .trim_start_matches("did:pkh:")
+        .trim_start_matches("eip155:");
+    let short = SHORT_NAMES.iter().find(|(name, _)| *name == network);
+    let chain_id = short.map(|(_, id)| *id).or_else(|| id.parse().ok()).ok_or_else(|| {
+        format!("the address names the unknown network {network:?}; remove that part and choose the network yourself")
+    })?;
+    Ok(Some(PaymentRequest {
+        to: address
+            .parse()
+            .map_err(|error: AccountError| error.to_string())?,
+        chain_id: Some(chain_id),
+        token: None,
+        amount: None,
+    }))
 }
 
 /// Whether a text starts with an IPv4 address, which has the characters of a phone number.

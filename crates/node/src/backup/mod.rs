@@ -11,8 +11,9 @@
 //! complete and synced; a restore goes to a staging directory, which is moved into place once it is
 //! fully verified.
 
+pub(crate) mod automatic;
 mod pipe;
-mod republish;
+pub(crate) mod republish;
 mod restore;
 
 use std::{
@@ -39,6 +40,7 @@ use crate::{
     home::{Home, HomeError},
 };
 
+pub use automatic::{BackupSchedule, ScheduleError, ScheduleOptions};
 pub use restore::{Restored, restore, restore_from};
 
 /// The only version of the archive.
@@ -53,6 +55,9 @@ const ENTRIES: usize = 1_000_000;
 const MANIFEST_BYTES: u64 = 128 << 20;
 /// The keys of a home.
 const KEYS: [&str; 3] = ["account.json", "device.json", "successor.json"];
+/// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
+const LEFT_OUT: [&str; 3] = ["web.tokens", "web.key", automatic::SCHEDULE];
+
 /// Bytes of a file of keys, at most.
 const KEY_BYTES: u64 = 64 * 1024;
 
@@ -180,31 +185,46 @@ pub fn backup(
     options: Options<'_>,
     progress: &mut (dyn FnMut(u64, u64) + Send),
 ) -> Result<BackedUp, BackupError> {
-    let account = home.account()?;
     if file.exists() {
         return Err(BackupError::Exists(file.to_owned()));
     }
     check_password(home, options.password)?;
+    let seal = |mut reader: &mut dyn io::Read, file: &mut File| {
+        sealed::seal(&mut reader, file, options.password)
+    };
+    let made = write(home, file, (options.media, options.now), &seal, progress)?;
+    // A full disk or a read-only data directory must not fail the backup.
+    if home.store().is_writable() {
+        automatic::note_backup(home, options.now).unwrap_or(());
+    }
+    Ok(made)
+}
+
+/// Encrypts an archive into a file, and returns its size.
+type Seal<'s> = dyn Fn(&mut dyn io::Read, &mut File) -> Result<u64, SealError> + Sync + 's;
+
+fn write(
+    home: &Home,
+    file: &Path,
+    (media, now): (bool, Millis),
+    seal: &Seal<'_>,
+    progress: &mut (dyn FnMut(u64, u64) + Send),
+) -> Result<BackedUp, BackupError> {
+    let account = home.account()?;
     let above = file.parent().filter(|above| !above.as_os_str().is_empty());
     let above = above.unwrap_or(Path::new("."));
     let mut target = unfinished(file, above)?;
-    let sources = Sources::collect(home, above, options.media)?;
+    let sources = Sources::collect(home, above, media)?;
     let manifest = Manifest {
         version: VERSION,
         account,
-        created: rfc3339(options.now),
-        media: options.media,
+        created: rfc3339(now),
+        media,
         entries: sources.entries(),
     };
     let bytes = pipe::through(
         |writer| sources.write(&manifest, writer, progress),
-        |mut reader| {
-            Ok(sealed::seal(
-                &mut reader,
-                target.as_file_mut(),
-                options.password,
-            )?)
-        },
+        |mut reader| Ok(seal(&mut reader, target.as_file_mut())?),
     )?;
     let failed = || BackupError::file("write", file);
     target.as_file().sync_all().map_err(failed())?;
@@ -218,7 +238,7 @@ pub fn backup(
     Ok(BackedUp {
         account,
         bytes,
-        media: options.media,
+        media,
     })
 }
 
@@ -301,7 +321,7 @@ impl Sources {
         clear_scratch(home.path());
         let scratch = scratch(home.path(), beside)?;
         let copy = scratch.path().join("store.db");
-        let kept = home.store().snapshot(&copy, media)?;
+        let kept = home.store().snapshot_without(&copy, media, &LEFT_OUT)?;
         let database = File::open(&copy).map_err(BackupError::file("open", &copy))?;
         let mut files = vec![(entry("store.db", size(&copy)?), copy)];
         for name in KEYS {

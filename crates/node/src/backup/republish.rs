@@ -6,6 +6,8 @@
 //! feeds are then shown, and merged when they meet. Otherwise it keeps the old key and is marked as
 //! behind until it has searched for what that key signed.
 
+use crate::{device_trust, identity::grant_of, messages::KNOWN_DEVICES, stale, vault};
+use ourspace_protocol::account::Account;
 use std::fs;
 
 use ourspace_protocol::{limits, time::Millis};
@@ -20,15 +22,45 @@ use crate::{
     restore_guard::Behind,
 };
 
-/// Lets a home that was just restored publish again.
-pub(super) fn begin(home: &Home, password: &str, now: Millis) -> Result<(), BackupError> {
-    let behind = match allow_anew(home, password, now)? {
+/// Lets a data directory that was just restored publish again. Its friends stay unconfirmed until it
+/// has read the later changes, which it can only if it `has_keys`.
+pub(crate) fn begin(
+    home: &Home,
+    password: Option<&str>,
+    (now, has_keys): (Millis, bool),
+) -> Result<(), BackupError> {
+    let address = || {
+        device::load(&home.device_path())
+            .map(|key| key.address())
+            .map_err(|error| BackupError::Archive(error.to_string()))
+    };
+    let (own, before) = (home.account()?, address()?);
+    let grant = grant_of(home, own, before)?.map(|one| one.get().grant.clone());
+    let behind = match password.map_or(Ok(false), |password| allow_anew(home, password, now))? {
         true => Behind::Others,
         false => Behind::Own,
     };
-    Ok(home
-        .store()
-        .write(|writer| restore_guard::note(writer, behind))?)
+    let this = address()?;
+    Ok(home.store().write(|writer| {
+        device_trust::begin(writer, own, this)?;
+        let mut others: Vec<Account> = writer
+            .private()
+            .grants(own)?
+            .iter()
+            .map(|one| one.get().grant.device)
+            .collect();
+        others.retain(|device| *device != this);
+        // They have the messages of the backup.
+        writer.put_setting(KNOWN_DEVICES, &others)?;
+        others.push(own);
+        let readable = grant
+            .filter(|grant| has_keys && grant.expires_at >= now)
+            .map(|grant| grant.epoch);
+        stale::mark_restored(writer, readable, &others)?;
+        // Backups of earlier releases have it, and browsers may have been signed out since.
+        writer.remove_setting("web.key")?;
+        restore_guard::note(writer, behind)
+    })?)
 }
 
 /// Makes a device key of its own for a home, where the account's key is here to allow it and there is room among the
@@ -51,14 +83,16 @@ fn allow_anew(home: &Home, password: &str, now: Millis) -> Result<bool, BackupEr
     if valid.count() >= limits::SIGNERS {
         return Ok(false);
     }
-    // All grants of an account repeat the same commitment to a successor.
-    let successor = grants.first().map(|grant| grant.get().grant.successor_hash);
+    let successor = account::commitment(&home.store().read()?, account)?;
     let device = home.device_path();
     fs::remove_file(&device).map_err(BackupError::file("remove", &device))?;
     let device = device::create(&device).map_err(|error| wrong(&error))?;
-    let successor = successor.unwrap_or_default();
+
     let draft = draft_grant(account, device.address(), successor, epoch, now);
     let grant = sign_grant(draft, &wallet).map_err(|error| wrong(&error))?;
-    home.store().write(|writer| writer.put_grant(&grant))?;
+    home.store().write(|writer| {
+        writer.put_grant(&grant)?;
+        vault::unlock(writer, &wallet, epoch)
+    })?;
     Ok(true)
 }

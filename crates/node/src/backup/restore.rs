@@ -81,7 +81,7 @@ pub fn restore_from(
         |reader| unpack(reader, &place),
     )?;
     let restored = check(&place, &manifest)?;
-    republish::begin(&restored, password, now)?;
+    republish::begin(&restored, Some(password), (now, true))?;
     drop(restored);
     sync_all(&place)?;
     move_in(&place, home, staging.path())?;

@@ -49,9 +49,10 @@ const LAST: ItemKey = ItemKey {
 pub fn post(
     home: &Home,
     now: Millis,
-    draft: Draft,
+    mut draft: Draft,
     stage: Option<Stage<'_>>,
 ) -> Result<Posted, PublishError> {
+    hide_web_feed(home, &mut draft)?;
     let identity = Identity::load(home)?;
     let account = identity.account;
     let key = draft.key;
@@ -86,6 +87,31 @@ pub fn post(
             published,
         })
     })
+}
+
+/// Makes a draft about a web feed's post refer to that post's page. The feed's placeholder account is
+/// a hash of its URL, so it would reveal that the user follows the feed.
+fn hide_web_feed(home: &Home, draft: &mut Draft) -> Result<(), PublishError> {
+    let reader = home.store().read()?;
+    let mut mentions = Vec::new();
+    for account in draft.labels.mentions.drain(..) {
+        mentions.extend(reader.web_feed(account)?.is_none().then_some(account));
+    }
+    draft.labels.mentions = mentions;
+    let (Relation::Reply(target)
+    | Relation::Quote(target)
+    | Relation::Repost(target)
+    | Relation::Like(target, _)) = &mut draft.relation
+    else {
+        return Ok(());
+    };
+    if let Target::Item(account, id) = *target
+        && reader.web_feed(account)?.is_some()
+    {
+        let page = reader.item(account, id)?.and_then(|item| item.origin);
+        *target = Target::Url(page.ok_or_else(|| options("this post has no web page to link to, and naming its feed would reveal that you follow it"))?);
+    }
+    Ok(())
 }
 
 /// What was published under a key lately, if anything was.

@@ -8,6 +8,7 @@ use ourspace_protocol::{
         set::Changes,
         state::FeedState,
     },
+    payment::handle::Service,
     time::Millis,
 };
 use ourspace_store::Stage;
@@ -92,6 +93,10 @@ fn apply(mut profile: Profile, edit: ProfileEdit, now: Millis) -> Result<Profile
         stamp(&mut profile.email, given(&email), now);
     }
     if let Some(payments) = edit.payments {
+        let mut added = payments
+            .iter()
+            .filter(|one| !profile.payments.value.contains(one));
+        added.try_for_each(check_handle)?;
         stamp(&mut profile.payments, payments, now);
     }
     if let Some(names) = edit.names {
@@ -102,6 +107,20 @@ fn apply(mut profile: Profile, edit: ProfileEdit, now: Millis) -> Result<Profile
         stamp(&mut profile.language, given(&language), now);
     }
     Ok(profile)
+}
+
+/// Refuses a handle of a known service that would send money nowhere, or to somebody else.
+fn check_handle(payment: &Payment) -> Result<(), PublishError> {
+    match Service::of(&payment.kind).filter(|one| one.handle(&payment.address).is_none()) {
+        Some(service) if service.kind == "bitcoin" => Err(fit::options(
+            "that is not a Bitcoin address, or its checksum does not match; copy it again",
+        )),
+        Some(service) => Err(fit::options(format!(
+            "that is not a {} user name; enter the name itself, not the link from a QR code",
+            service.label
+        ))),
+        None => Ok(()),
+    }
 }
 
 fn given(value: &str) -> Option<String> {

@@ -10,6 +10,7 @@ use ourspace_wallet::{
 use super::DevicesError;
 use crate::{
     account::{self, InitError, JOINING, Leftover, Origin, device_key, forget, put_origin},
+    device_trust,
     home::{Home, HomeError, put_account},
     tor,
 };
@@ -141,6 +142,10 @@ pub fn join(
             writer.outdate_feed(granted.account, granted.epoch)?;
         }
         writer.put_grant(&grant)?;
+        if new {
+            account::begin_device(writer, &granted)?;
+            device_trust::note_joined(writer, granted.issued_at)?;
+        }
         forget(writer, granted.device)?;
         writer.remove_setting(JOINING)
     })?;

@@ -6,6 +6,7 @@
 mod join;
 mod revoke;
 
+use ourspace_e2ee::message::Approval;
 use ourspace_protocol::{
     account::Account,
     grant::{Grant, SignedGrant},
@@ -24,10 +25,13 @@ use serde::Serialize;
 
 use crate::{
     account::{self, InitError, check_grant, draft_grant, forget, pending, remember, sign_grant},
+    device_trust::{self, OwnDevices},
     home::{Home, HomeError},
-    identity::{Identity, IdentityError},
+    identity::{Identity, IdentityError, device_key_of},
+    vault,
 };
 
+pub use crate::device_trust::DeviceApproval;
 pub use join::{Joined, ask_no_more, ask_to_join, confirmation_code, join};
 pub use revoke::{Keep, Revocation, draft_revocation, may_revoke, revoke};
 
@@ -176,6 +180,12 @@ pub struct DeviceView {
     pub expires: String,
     /// The epoch of its grant.
     pub epoch: u64,
+    /// Whether this device sends it messages; absent once it is revoked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub approval: Option<DeviceApproval>,
+    /// When a pending device is approved without the user (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub approved_after: Option<String>,
 }
 
 /// All devices whose grants are known here, the newest grant first.
@@ -191,9 +201,15 @@ pub fn list(home: &Home, now: Millis) -> Result<Vec<DeviceView>, DevicesError> {
         let grant = &grant.get().grant;
         std::cmp::Reverse((grant.epoch, grant.issued_at, grant.device))
     });
+    let own = OwnDevices::load(reader.private()?, identity.account)?;
     let view = |grant: &Verified<SignedGrant>| {
         let grant = &grant.get().grant;
+        let approval = (grant.epoch == epoch).then(|| own.approval(grant.device));
+        let seen = own.entry(grant.device).map_or(now, |one| one.seen);
         DeviceView {
+            approval,
+            approved_after: (approval == Some(DeviceApproval::Pending))
+                .then(|| rfc3339(seen + device_trust::DELAY)),
             device: grant.device,
             fingerprint: fingerprint(&grant.device),
             this: grant.device == identity.device.address(),
@@ -270,8 +286,7 @@ pub fn propose(
         return Err(DevicesError::TooMany);
     }
     let begin = begin(&reader, &identity, device, now)?;
-    // All grants of an account repeat the same commitment to a successor.
-    let successor = identity.grant.get().grant.successor_hash;
+    let successor = account::commitment(&reader, identity.account)?;
     Ok(draft_grant(
         identity.account,
         device,
@@ -323,7 +338,7 @@ pub fn grant(
     grant: Grant,
     consent: Consent<'_>,
 ) -> Result<Verified<SignedGrant>, DevicesError> {
-    let device = grant.device;
+    let (device, this) = (grant.device, device_key_of(home)?.address());
     let signed = match consent {
         Consent::Key(key) => sign_grant(grant, key)?,
         Consent::Signatures(texts) => {
@@ -334,10 +349,53 @@ pub fn grant(
         }
     };
     home.store().write(|writer| -> Result<(), StoreError> {
+        let Grant { account, epoch, .. } = signed.get().grant;
+        if !device_trust::has_begun(writer.private())? {
+            device_trust::begin(writer, account, this)?;
+        }
         writer.put_grant(&signed)?;
+        device_trust::decide(
+            writer,
+            Approval {
+                device,
+                epoch,
+                approved: true,
+            },
+        )?;
+        if let Consent::Key(key) = consent {
+            vault::unlock(writer, key, epoch)?;
+        }
         forget(writer, device)
     })?;
     Ok(signed)
+}
+
+/// Approves a device, so that it gets the user's messages, or objects to it.
+pub(crate) fn set_approval(
+    home: &Home,
+    device: Account,
+    approved: bool,
+) -> Result<(), DevicesError> {
+    let (own, this) = (home.account()?, device_key_of(home)?.address());
+    home.write(|writer| {
+        let epoch = device_trust::epoch(writer.private(), own)?;
+        if device == this
+            || !device_trust::devices(writer.private(), own, epoch)?.contains_key(&device)
+        {
+            return Err(DevicesError::Unknown(device));
+        }
+        if !device_trust::has_begun(writer.private())? {
+            device_trust::begin(writer, own, this)?;
+        }
+        Ok(device_trust::decide(
+            writer,
+            Approval {
+                device,
+                epoch,
+                approved,
+            },
+        )?)
+    })
 }
 
 /// Whether a grant waits here for a signature that was asked for.

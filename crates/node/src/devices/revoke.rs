@@ -1,7 +1,12 @@
 //! Taking a device's permission away: the wallet itself signs a record of the next epoch,
 //! with the feed that is to be kept, and grants the staying devices anew.
 
+use crate::{
+    device_trust::{self, DeviceApproval, OwnDevices},
+    vault,
+};
 use data_encoding::HEXLOWER;
+use ourspace_e2ee::message::Approval;
 use ourspace_protocol::{
     account::Account,
     eip712::TypedData,
@@ -141,11 +146,16 @@ fn draft(
         locations: (heads.newest()).map_or_else(Vec::new, |head| head.record().locations.clone()),
         grant: [0; 32],
     };
-    let successor = identity.grant.get().grant.successor_hash;
+    let (successor, own) = (
+        account::commitment(&reader, account)?,
+        OwnDevices::load(reader.private()?, account)?,
+    );
     let again = |device| draft_grant(account, device, successor, epoch + 1, timestamp);
     let staying = granted.by_ref().filter(|grant| {
         let others = grant.device != this && grant.device != device;
-        others && state(grant, epoch, now) == DeviceState::Valid
+        others
+            && state(grant, epoch, now) == DeviceState::Valid
+            && own.approval(grant.device) != DeviceApproval::Denied
     });
     let staying = staying.map(|grant| again(grant.device));
     let grants = std::iter::once(again(this)).chain(staying).collect();
@@ -220,8 +230,23 @@ pub fn revoke(
     if grants.first().map(|grant| grant.get().grant.device) != this {
         return Err(DevicesError::Missing("authorization of this device"));
     }
-    home.store()
-        .write(|writer| keep(writer, &record, &grants, revocation.device))?;
+    home.store().write(|writer| {
+        keep(writer, &record, &grants, revocation.device)?;
+        // The account key could grant it again, dated like the devices that stay.
+        let (device, epoch) = (revocation.device, revocation.record.epoch);
+        device_trust::decide(
+            writer,
+            Approval {
+                device,
+                epoch,
+                approved: false,
+            },
+        )?;
+        match consent {
+            Consent::Key(key) => vault::unlock(writer, key, epoch),
+            Consent::Signatures(_) => Ok(()),
+        }
+    })?;
     Ok(grants)
 }
 

@@ -10,7 +10,7 @@ use ourspace_store::{ContactState, Follow};
 use super::{FriendError, pending, session::Session};
 
 /// The prefix of the settings that list the follows made for a friendship.
-const AUTOMATIC: &str = "friends.follow/";
+pub(crate) const AUTOMATIC: &str = "friends.follow/";
 
 /// Follows friends quietly, and serves their feeds. Such a follow ends with the friendship, unless
 /// it holds encrypted posts that the user already has.

@@ -4,22 +4,23 @@ use std::collections::BTreeSet;
 
 use ourspace_e2ee::message::{AudienceId, Group, Membership, Message};
 use ourspace_protocol::{account::Account, carrier::REQUEST, feed::clean, time::Millis};
+use ourspace_store::Writer;
 
 use super::{
     FriendError, FriendState,
     error::{MAX_FRIENDS, MAX_GROUPS, MAX_NAME},
-    pending,
+    pending, receive,
     roster::{self, Roster},
     session::{self, Session},
     share,
 };
-use crate::home::Home;
+use crate::{home::Home, identity::device_key_of, publish::PublishError, stale, successors};
 
 /// The most memberships of one message.
 const MESSAGE_ENTRIES: usize = 64;
 
 /// Runs a change, and then sends what it makes due.
-fn change(
+pub(crate) fn change(
     home: &Home,
     now: Millis,
     job: impl FnOnce(&mut Session<'_>) -> Result<(), FriendError>,
@@ -30,6 +31,24 @@ fn change(
         share::everything(session)
     });
     changed.map(drop)
+}
+
+/// Stores a removal, and then tries to publish it. It takes effect on this device even while nothing
+/// can be signed, and stays queued until then.
+fn remove_locally(
+    home: &Home,
+    now: Millis,
+    job: impl FnOnce(&Writer<'_>, Account) -> Result<(), FriendError>,
+) -> Result<(), FriendError> {
+    let (own, device) = (home.account()?, device_key_of(home)?.address());
+    home.write(|writer| {
+        receive::all(writer, own, now)?;
+        job(writer, device)
+    })?;
+    if let Err(error) = change(home, now, |_| Ok(())) {
+        tracing::debug!(%error, "a removal is queued");
+    }
+    Ok(())
 }
 
 /// Sends a request, accepts one, or confirms a friend. `history` gives access to earlier posts.
@@ -49,6 +68,11 @@ pub(crate) fn add(
         for &account in accounts {
             if session.writer.denies_account(account)? {
                 return Err(FriendError::Blocked(account));
+            }
+            if let Some(moved) = successors::suspension(session.private, account)? {
+                return Err(
+                    PublishError::AccountOptions(moved.refusal("no request was sent")).into(),
+                );
             }
             let is_new = roster.membership(account, AudienceId::FRIENDS).is_none();
             if admit(session, &roster, (account, AudienceId::FRIENDS), history)?.is_some() {
@@ -107,15 +131,16 @@ fn admit(
         }
     };
     session.private.put_membership(&new)?;
+    stale::confirm(session.writer, (account, audience))?;
     Ok(Some(new))
 }
 
 /// Removes friends, cancels requests or declines them.
 pub(crate) fn remove(home: &Home, now: Millis, accounts: &[Account]) -> Result<(), FriendError> {
-    change(home, now, |session| {
+    remove_locally(home, now, |writer, device| {
         for &account in accounts.iter().collect::<BTreeSet<_>>() {
-            roster::state_of(session.private, account)?.ok_or(FriendError::NotAFriend(account))?;
-            let old = session.private.membership(account, AudienceId::FRIENDS)?;
+            roster::state_of(writer.private(), account)?.ok_or(FriendError::NotAFriend(account))?;
+            let old = writer.private().membership(account, AudienceId::FRIENDS)?;
             let old = old.unwrap_or(Membership {
                 audience: AudienceId::FRIENDS,
                 account,
@@ -126,13 +151,55 @@ pub(crate) fn remove(home: &Home, now: Millis, accounts: &[Account]) -> Result<(
                 ended: 0,
                 devices: Vec::new(),
             });
-            pending::end(session.writer, &old, (session.device(), now))?;
+            pending::end(writer, &old, (device, now))?;
         }
         Ok(())
     })
 }
 
-/// Confirms the memberships that depend on a revoked device: those of some accounts, or all.
+/// Gives a friend's memberships to their successor, with a friend request, and ends the old ones.
+pub(crate) fn transfer(
+    home: &Home,
+    now: Millis,
+    old: Account,
+    new: Account,
+) -> Result<(), FriendError> {
+    change(home, now, |session| {
+        let (roster, mut groups) = (Roster::load(session.private, session.own)?, Vec::new());
+        let Some(friendship) = roster.membership(old, AudienceId::FRIENDS) else {
+            return Ok(());
+        };
+        let is_first = session
+            .private
+            .membership(new, AudienceId::FRIENDS)?
+            .is_none();
+        for one in roster
+            .memberships_of(old)
+            .filter(|one| one == &friendship || roster.is_confirmed(one))
+        {
+            let Some(mut admitted) = admit(session, &roster, (new, one.audience), one.history)?
+            else {
+                continue;
+            };
+            // The successor may read what the old account could.
+            if is_first {
+                admitted.since = one.since;
+                session.private.put_membership(&admitted)?;
+            }
+            groups.extend((one != friendship).then_some(admitted));
+        }
+        pending::push(
+            session.writer,
+            new,
+            roster.membership(new, AudienceId::FRIENDS).is_none(),
+        )?;
+        session.private.delete_notice((new, REQUEST))?;
+        pending::end(session.writer, friendship, (session.device(), now))?;
+        tell_devices(session, None, &groups)
+    })
+}
+
+/// Confirms the memberships that are stale or depend on a revoked device: those of some accounts, or all.
 pub(crate) fn confirm(
     home: &Home,
     now: Millis,
@@ -142,6 +209,9 @@ pub(crate) fn confirm(
         let roster = Roster::load(session.private, session.own)?;
         let all: Vec<Account> = roster.accounts().into_keys().collect();
         let mut changed = Vec::new();
+        if only.is_none() {
+            stale::clear(session.writer)?;
+        }
         for &account in only.unwrap_or(&all) {
             if only.is_some() && roster.membership(account, AudienceId::FRIENDS).is_none() {
                 return Err(FriendError::NotAFriend(account));
@@ -174,6 +244,12 @@ pub(crate) fn edit_group(
     name: &str,
     edit: &GroupEdit,
 ) -> Result<(), FriendError> {
+    let known = roster::group(home.store().read()?.private()?, name)?;
+    if let Some(group) = known.filter(|_| edit.add.is_empty()) {
+        return remove_locally(home, now, |writer, device| {
+            remove_members(writer, (group.id, &edit.remove), (device, now))
+        });
+    }
     change(home, now, |session| {
         let (id, created) = match roster::group(session.private, name)? {
             Some(group) => (group.id, None),
@@ -189,25 +265,33 @@ pub(crate) fn edit_group(
                 .ok_or(FriendError::NotAFriend(account))?;
             changed.extend(admit(session, &roster, (account, id), edit.history)?);
         }
-        for &account in &edit.remove {
-            if let Some(old) = session
-                .private
-                .membership(account, id)?
-                .filter(|old| old.active)
-            {
-                let (at, devices) = (now.max(old.changed + 1), vec![session.device()]);
-                let new = Membership {
-                    active: false,
-                    changed: at,
-                    devices,
-                    ..old
-                };
-                session.private.put_membership(&new)?;
-                changed.push(new);
-            }
-        }
+        remove_members(session.writer, (id, &edit.remove), (session.device(), now))?;
         tell_devices(session, created, &changed)
     })
+}
+
+fn remove_members(
+    writer: &Writer<'_>,
+    (group, accounts): (AudienceId, &[Account]),
+    (device, now): (Account, Millis),
+) -> Result<(), FriendError> {
+    for &account in accounts {
+        if let Some(old) = writer
+            .private()
+            .membership(account, group)?
+            .filter(|old| old.active)
+        {
+            let changed = now.max(old.changed + 1);
+            writer.private().put_membership(&Membership {
+                active: false,
+                changed,
+                devices: vec![device],
+                ..old
+            })?;
+            pending::push(writer, account, false)?;
+        }
+    }
+    Ok(())
 }
 
 fn create_group(session: &mut Session<'_>, name: &str) -> Result<Group, FriendError> {

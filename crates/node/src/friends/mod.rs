@@ -6,7 +6,10 @@
 //! requests  the format of friend requests, which travel through mailboxes
 //! receive   decrypts new carriers into the private tables; `items` stores the posts among them
 //! relay     republishes friends' replies and likes to the audience of a thread
-//! share     sends keys and state to the devices that lack them
+//! share     sends keys to the devices that lack them; `own_state` sends the user's devices the rest
+//! devices   reports the new devices of friends and contacts
+//! guarded   the shares that friends have given the user as their guardian
+//! preferences  the versions of quiet follows, mutes and blocks that the user's devices exchange
 //! outbox    reports each decision to the friend and to the user's other devices; `pending` is its queue
 //! follows   follows friends quietly
 //! roster    the state of each friendship, and the members of each audience
@@ -16,14 +19,18 @@
 //! Each device creates its own audience keys when it posts, so devices never coordinate. A key is
 //! published in the same transaction as the first post that it encrypts.
 
+pub(crate) mod devices;
 mod error;
-mod follows;
+pub(crate) mod follows;
+pub(crate) mod guarded;
 mod items;
 pub(crate) mod manage;
 mod media;
 mod outbox;
+pub(crate) mod own_state;
 mod pending;
 pub(crate) mod posts;
+pub(crate) mod preferences;
 pub(crate) mod receive;
 pub(crate) mod relay;
 mod requests;
@@ -37,4 +44,4 @@ pub use manage::GroupEdit;
 pub use media::DecryptingStream;
 pub use ourspace_e2ee::file::{Cipher, Decryptor};
 pub use roster::FriendState;
-pub use view::{Audience, AudienceView, FriendStats, FriendView};
+pub use view::{Audience, AudienceView, FriendStats, FriendView, UnreadablePost};

@@ -51,11 +51,21 @@ fn can_tell_friend(private: Private<'_>, entry: &Pending, now: Millis) -> Result
 pub(super) fn send(session: &mut Session<'_>) -> Result<(), FriendError> {
     for mut entry in pending::all(session.private)? {
         if std::mem::take(&mut entry.tell_devices) {
-            let mine = session
-                .private
-                .membership(entry.account, AudienceId::FRIENDS)?;
+            let mut memberships = Vec::from_iter(
+                session
+                    .private
+                    .membership(entry.account, AudienceId::FRIENDS)?,
+            );
+            for group in session.private.groups()? {
+                memberships.extend(
+                    session
+                        .private
+                        .membership(entry.account, group.id)?
+                        .filter(|one| !one.active),
+                );
+            }
             session.send_to_self(&Message {
-                memberships: mine.into_iter().collect(),
+                memberships,
                 statuses: session.private.status(entry.account)?.into_iter().collect(),
                 ..Message::default()
             })?;

@@ -7,9 +7,10 @@ use ourspace_e2ee::{
     Invalid, Type,
     device::DeviceKey,
     envelope,
-    message::{AudienceId, MAX_DEVICES, Membership, Message, Status},
+    message::{Approval, AudienceId, MAX_DEVICES, Membership, Message, Status},
     pair,
     post::PostId,
+    share::{self, Note},
 };
 use ourspace_protocol::{
     account::Account,
@@ -21,11 +22,16 @@ use ourspace_protocol::{
 use ourspace_store::{CarrierState, PrivateNotice, StoreError, Writer};
 
 use super::{
-    FriendError, FriendState, items, pending,
+    FriendError, FriendState, guarded, items, pending, preferences,
     requests::{self, Request},
     roster,
 };
-use crate::{home::Home, identity::device_key_of};
+use crate::{
+    device_trust::{self, OwnDevices},
+    home::Home,
+    identity::device_key_of,
+    stale, successors, vault,
+};
 
 /// The most carriers, or requests, of one transaction.
 const BATCH: usize = 64;
@@ -35,6 +41,9 @@ const MAX_INCOMING: u64 = 100;
 const REQUESTS_READ: &str = "friends.requests_read";
 /// The setting that counts dropped requests.
 pub(super) const REQUESTS_DROPPED: &str = "friends.requests_dropped";
+
+/// The address under which the vault's pair keys are stored, apart from this device's.
+const VAULT: Account = Account([0; 20]);
 
 /// Processes one batch of carriers, and returns the feeds that they were in.
 pub(crate) fn carriers(home: &Home, now: Millis) -> Result<BTreeSet<Account>, FriendError> {
@@ -52,7 +61,7 @@ pub(crate) fn carriers(home: &Home, now: Millis) -> Result<BTreeSet<Account>, Fr
 }
 
 /// Processes all carriers as part of a transaction.
-pub(super) fn all(writer: &Writer<'_>, own: Account, now: Millis) -> Result<(), StoreError> {
+pub(crate) fn all(writer: &Writer<'_>, own: Account, now: Millis) -> Result<(), StoreError> {
     while !Receiver::new(writer, own, now).batch()?.is_empty() {}
     Ok(())
 }
@@ -146,27 +155,134 @@ impl<'a> Receiver<'a> {
                 Ok(key) => private.put_device_key(&key)?,
                 Err(error) => return Ok(Err(error)),
             },
-            Some(Type::PairKeys) => {
-                match pair::open(&payload, account, self.own, &private.secret_keys()?) {
-                    Ok(keys) => {
-                        for key in keys {
-                            self.unlocked
-                                .extend(private.put_pair_key(account, &key)?.then_some(account));
-                        }
-                    }
-                    Err(error) => return Ok(Err(error)),
-                }
-            }
-            Some(Type::Envelope) => {
-                match envelope::open(&payload, &private.pair_keys(account)?, (account, id)) {
-                    Ok(Some((message, signer))) => self.message(account, message, signer)?,
-                    other => return Ok(other.map(|_| CarrierState::Locked)),
-                }
-            }
+            Some(Type::PairKeys) => return self.pair_keys(account, &payload),
+            Some(Type::Envelope) => return self.envelope((account, id), &payload),
             Some(Type::Post) => {
                 return items::receive(self.writer, (self.own, self.now), account, item);
             }
+            None if payload.first() == Some(&share::TYPE) => return self.shares(account, &payload),
+            None if id == vault::carrier_id() && account == self.own => {
+                return self.vault(&payload);
+            }
+            None if id == vault::carrier_id() => {}
             None => return Ok(Ok(CarrierState::Locked)),
+        }
+        Ok(Ok(CarrierState::Done))
+    }
+
+    /// An account that has had no vault does not get one from a device that is not approved.
+    fn vault(&self, payload: &[u8]) -> Outcome {
+        let (writer, private) = (self.writer, self.writer.private());
+        device_trust::review(writer, self.own, (self.now, None))?;
+        if vault::is_unknown(private)? && OwnDevices::load(private, self.own)?.has_unapproved() {
+            vault::set(writer, false)?;
+        }
+        Ok(vault::receive(writer, (self.own, self.now), payload)?.map(|()| CarrierState::Done))
+    }
+
+    fn pair_keys(&mut self, account: Account, payload: &[u8]) -> Outcome {
+        let private = self.writer.private();
+        let vault = private.vault_secret()?.filter(|_| account == self.own);
+        for (address, secrets) in [
+            (account, private.secret_keys()?),
+            (VAULT, Vec::from_iter(vault.map(|(_, key)| key))),
+        ] {
+            let keys = match pair::open(payload, account, self.own, &secrets) {
+                Ok(keys) => keys,
+                Err(error) => return Ok(Err(error)),
+            };
+            for key in keys {
+                self.unlocked
+                    .extend(private.put_pair_key(address, &key)?.then_some(account));
+            }
+        }
+        Ok(Ok(CarrierState::Done))
+    }
+
+    fn envelope(&mut self, id: PostId, payload: &[u8]) -> Outcome {
+        let (private, account) = (self.writer.private(), id.0);
+        let mut opened = envelope::open(payload, &private.pair_keys(account)?, id);
+        let from_vault = account == self.own && matches!(opened, Ok(None));
+        if from_vault {
+            opened = envelope::open(payload, &private.pair_keys(VAULT)?, id);
+        }
+        let Ok(Some((message, signer))) = opened else {
+            return Ok(opened.map(|_| CarrierState::Locked));
+        };
+        if account == self.own {
+            self.own_state(&message, signer, from_vault)?;
+        } else {
+            for note in &message.guardian {
+                guarded::receive(self.writer, (self.own, self.now), account, note)?;
+            }
+        }
+        self.message(account, message, signer)?;
+        Ok(Ok(CarrierState::Done))
+    }
+
+    /// Applies the parts of a message that only the user's approved devices may send.
+    fn own_state(
+        &self,
+        message: &Message,
+        signer: Account,
+        from_vault: bool,
+    ) -> Result<(), StoreError> {
+        let (writer, here) = (self.writer, (self.own, self.now));
+        for one in &message.preferences {
+            preferences::receive(writer, signer, one)?;
+        }
+        let has_members = from_vault && !message.memberships.is_empty();
+        if !has_members && message.approvals.is_empty() && message.guardian.is_empty() {
+            return Ok(());
+        }
+        device_trust::review(writer, self.own, (self.now, None))?;
+        let devices = OwnDevices::load(writer.private(), self.own)?;
+        let secret = writer.private().vault_secret()?;
+        let is_current = !from_vault
+            || devices.has_vault && secret.is_some_and(|(epoch, _)| epoch == devices.epoch);
+        if has_members && !is_current {
+            stale::mark(writer, devices.epoch)?;
+        }
+        if !devices.is_approved(signer) {
+            return Ok(());
+        }
+        let (own, others): (Vec<_>, Vec<_>) = message
+            .approvals
+            .iter()
+            .partition(|one: &&Approval| one.device == signer);
+        if is_current && own.iter().any(|one: &Approval| one.epoch == devices.epoch) {
+            stale::note_complete(writer, devices.epoch)?;
+        }
+        device_trust::merge(writer, here, &others)?;
+        for note in &message.guardian {
+            if let Note::Copy { share } = note {
+                guarded::store(writer, here, share.clone())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores the shares that a friend has sealed to this device, if they are of their pinned successor.
+    fn shares(&self, account: Account, payload: &[u8]) -> Outcome {
+        let private = self.writer.private();
+        if account == self.own {
+            return Ok(Ok(CarrierState::Done));
+        }
+        if roster::state_of(private, account)?.is_none() {
+            return Ok(Ok(CarrierState::Ignored));
+        }
+        let shares = match share::open(payload, (account, self.own), &private.secret_keys()?) {
+            Ok(shares) => shares,
+            Err(error) => return Ok(Err(error)),
+        };
+        let pinned = private.commitment(account)?;
+        for share in shares {
+            if pinned
+                .as_ref()
+                .is_some_and(|pinned| share.set.is_for(&pinned.hash))
+            {
+                guarded::store(self.writer, (self.own, self.now), share)?;
+            }
         }
         Ok(Ok(CarrierState::Done))
     }
@@ -301,6 +417,7 @@ impl<'a> Receiver<'a> {
             .epoch()
             .max(epochs.max().unwrap_or(0));
         if writer.denies_account(account)?
+            || successors::suspension(private, account)?.is_some()
             || key.expires < self.now
             || key.epoch < epoch
             || !is_known && private.count_strangers()? >= MAX_INCOMING

@@ -20,7 +20,10 @@ use super::{
 use crate::{attach, home::Home};
 
 /// Publishes the relays that are due, each as a change of its own. True if there were any.
-pub(crate) fn publish_due(home: &Home, now: Millis) -> Result<bool, FriendError> {
+pub(crate) fn publish_due(
+    home: &Home,
+    signing_time: impl Fn() -> Millis,
+) -> Result<bool, FriendError> {
     let due = home.store().read()?.private()?.relays_due()?;
     let mut published = false;
     for row in due {
@@ -39,7 +42,7 @@ pub(crate) fn publish_due(home: &Home, now: Millis) -> Result<bool, FriendError>
             files.extend(encrypt_again(&reader, &file, &mut stage)?.map(|key| (file.path, key)));
         }
         drop(reader);
-        let relayed = session::run(home, now, Some(stage), |session| {
+        let relayed = session::run(home, signing_time(), Some(stage), |session| {
             relay(session, &row, files)
         })?;
         published |= relayed.1.is_some();

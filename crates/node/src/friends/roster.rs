@@ -1,5 +1,9 @@
 //! The state of each friendship, and the members of each audience.
 
+use crate::{
+    device_trust::{self, DeviceApproval, OwnDevices},
+    stale, successors, vault,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::message::{AudienceId, AudienceKey, Group, Membership, Status};
@@ -75,8 +79,12 @@ pub(crate) fn group(private: Private<'_>, name: &str) -> Result<Option<Group>, S
 pub(crate) struct Roster {
     memberships: BTreeMap<(Account, AudienceId), Membership>,
     statuses: BTreeMap<Account, Status>,
-    /// The user's devices that are not revoked; `None` if none ever was.
+    /// The user's devices whose decisions count; `None` if those of all do.
     trusted: Option<BTreeSet<Account>>,
+    /// The only memberships that count, while the list is stale.
+    confirmed: Option<stale::Confirmed>,
+    /// The accounts that have moved.
+    suspended: BTreeSet<Account>,
 }
 
 /// A member's right to the keys of an audience that were created from `since` on.
@@ -104,6 +112,12 @@ impl Roster {
                 .collect(),
             statuses: statuses.map(|one| (one.account, one)).collect(),
             trusted: trusted_devices(private, own)?,
+            confirmed: stale::get(private)?,
+            suspended: successors::all(private)?
+                .into_iter()
+                .filter(successors::Move::is_suspended)
+                .map(|one| one.account)
+                .collect(),
         })
     }
 
@@ -146,10 +160,14 @@ impl Roster {
         listed.filter_map(move |(account, _)| self.membership(*account, audience))
     }
 
-    /// Whether no revoked device has written or passed on a membership.
+    /// Whether a membership is current, and no revoked device has written or passed it on.
     pub(crate) fn is_confirmed(&self, one: &Membership) -> bool {
         let trusted = self.trusted.as_ref();
         trusted.is_none_or(|trusted| one.devices.iter().all(|device| trusted.contains(device)))
+            && self
+                .confirmed
+                .as_ref()
+                .is_none_or(|all| all.contains(&(one.account, one.audience)))
     }
 
     /// Whether one of an account's memberships is not confirmed.
@@ -158,11 +176,12 @@ impl Roster {
             .any(|one| !self.is_confirmed(one))
     }
 
-    /// The audiences whose keys an account gets: none unless it is a confirmed friend.
+    /// The audiences whose keys an account gets: none unless it is a confirmed friend and has not moved.
     pub(super) fn access(&self, account: Account) -> Vec<Access> {
         let friendship = self.membership(account, AudienceId::FRIENDS);
         if self.state(account) != Some(FriendState::Friends)
             || !friendship.is_some_and(|one| self.is_confirmed(one))
+            || self.suspended.contains(&account)
         {
             return Vec::new();
         }
@@ -178,7 +197,7 @@ impl Roster {
     }
 
     /// Whether an account gets the current key of an audience.
-    pub(super) fn reads(&self, account: Account, audience: AudienceId) -> bool {
+    pub(crate) fn reads(&self, account: Account, audience: AudienceId) -> bool {
         self.access(account)
             .iter()
             .any(|one| one.audience == audience)
@@ -187,7 +206,7 @@ impl Roster {
 
 /// The number of accounts with a membership that the user has yet to confirm.
 pub(crate) fn unconfirmed(private: Private<'_>, own: Account) -> Result<usize, StoreError> {
-    if trusted_devices(private, own)?.is_none() {
+    if stale::get(private)?.is_none() && trusted_devices(private, own)?.is_none() {
         return Ok(0);
     }
     let roster = Roster::load(private, own)?;
@@ -202,15 +221,25 @@ fn trusted_devices(
     private: Private<'_>,
     own: Account,
 ) -> Result<Option<BTreeSet<Account>>, StoreError> {
-    let grants = private.grants(own)?;
-    let grants = grants.iter().map(|grant| &grant.get().grant);
-    let keys = private.recipients_of(own)?;
-    let devices: Vec<(u64, Account)> = grants
-        .map(|grant| (grant.epoch, grant.device))
-        .chain(keys.iter().map(|key| (key.epoch, key.device)))
-        .collect();
-    let granted = devices.iter().map(|(epoch, _)| *epoch).max();
-    let epoch = private.heads(own)?.epoch().max(granted.unwrap_or(0));
-    let current = devices.iter().filter(|(of, _)| *of == epoch);
-    Ok((epoch > 0).then(|| current.map(|(_, device)| *device).collect()))
+    let (devices, needs_approval) = (OwnDevices::load(private, own)?, vault::is_off(private)?);
+    if devices.epoch == 0 && !needs_approval && !devices.has_unapproved() {
+        return Ok(None);
+    }
+    // Without a vault, the recovery phrase must not gain access by adding a friend.
+    let current = device_trust::devices(private, own, devices.epoch)?.into_keys();
+    let counts = |device: &Account| match devices.approval(*device) {
+        DeviceApproval::Approved => true,
+        DeviceApproval::Pending => !needs_approval,
+        DeviceApproval::Denied => false,
+    };
+    Ok(Some(current.filter(counts).collect()))
+}
+
+/// Whether a stale list can be accepted: the feed has synced, and all changes were decrypted or
+/// there is nothing to confirm.
+pub(super) fn is_complete(private: Private<'_>, own: Account) -> Result<bool, StoreError> {
+    Ok(stale::get(private)?.is_some()
+        && stale::unsynced(private)?.is_none()
+        && (stale::complete_epoch(private)? == Some(device_trust::epoch(private, own)?)
+            || unconfirmed(private, own)? == 0))
 }

@@ -1,5 +1,9 @@
 //! One transaction that collects carriers and publishes them as a single change.
 
+use crate::{
+    device_trust::{self, OwnDevices},
+    stale,
+};
 use ourspace_e2ee::{Invalid, Key, Rng, device::DeviceKey, envelope, message::Message, pair};
 use ourspace_protocol::{
     account::Account,
@@ -9,7 +13,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{CarrierState, Private, Recipient, Stage, Writer};
 
-use super::{FriendError, receive};
+use super::{FriendError, receive, roster};
 use crate::{
     attach::rng,
     home::Home,
@@ -47,7 +51,14 @@ pub(crate) fn run<T>(
         if restore_guard::behind_in(writer)?.is_some() {
             return Err(PublishError::Behind.into());
         }
+        if !device_trust::has_begun(writer.private())? {
+            device_trust::begin(writer, own, identity.device.address())?;
+        }
         receive::all(writer, own, now)?;
+        device_trust::review(writer, own, (now, None))?;
+        if roster::is_complete(writer.private(), own)? {
+            stale::clear(writer)?;
+        }
         let mut session = Session {
             writer,
             private: writer.private(),
@@ -75,6 +86,11 @@ pub(crate) fn run<T>(
     })
 }
 
+/// The ID of a carrier that a device overwrites.
+pub(crate) fn fixed_id(name: &str, device: Account) -> ItemId {
+    ItemId::of_import(&format!("{name}/{device}"))
+}
+
 impl Session<'_> {
     pub(crate) fn device(&self) -> Account {
         self.identity.device.address()
@@ -96,6 +112,12 @@ impl Session<'_> {
             Some(_) if old.is_some_and(|old| old.expires == grant.expires_at) => return Ok(()),
             Some(secret) => secret,
             None => {
+                // It could not read the removals that were made while it was revoked.
+                let was_away =
+                    grant.epoch > 0 && !device_trust::stayed(&self.private.heads(self.own)?, grant);
+                if was_away && self.has_older_key(grant.epoch)? {
+                    stale::mark(self.writer, grant.epoch)?;
+                }
                 let secret = self.rng.key();
                 self.private.put_secret_key(device, grant.epoch, &secret)?;
                 secret
@@ -106,6 +128,13 @@ impl Session<'_> {
         self.private.put_device_key(&DeviceKey::verify(&payload)?)?;
         let id = self.new_id(false);
         self.add(id, payload)
+    }
+
+    fn has_older_key(&self, epoch: u64) -> Result<bool, FriendError> {
+        Ok(self
+            .private
+            .first_key_epoch(self.device())?
+            .is_some_and(|first| first < epoch))
     }
 
     /// The payload of this device's published key.
@@ -148,7 +177,7 @@ impl Session<'_> {
 
     /// The ID of a carrier that this device overwrites, so that it leaves no tombstones.
     pub(crate) fn fixed_id(&self, name: &str) -> ItemId {
-        ItemId::of_import(&format!("{name}/{}", self.device()))
+        fixed_id(name, self.device())
     }
 
     /// Publishes a new version of such a carrier.
@@ -157,6 +186,16 @@ impl Session<'_> {
             Some(old) => (old.date, self.now.max(old.written() + 1)),
             None => (self.now, self.now),
         };
+        self.put(id, carrier, (date, written))
+    }
+
+    /// Publishes a carrier with these dates.
+    pub(super) fn put(
+        &mut self,
+        id: ItemId,
+        carrier: &Carrier,
+        (date, written): (Millis, Millis),
+    ) -> Result<(), FriendError> {
         let item = carrier.to_item(id, date, written);
         self.changes.items.push(item.ok_or(Invalid::Format)?);
         self.known.push(id);
@@ -164,8 +203,30 @@ impl Session<'_> {
     }
 
     /// Sends a message to the user's devices. That includes this one, for a restored backup of it.
+    /// Those that may not read the friend list still get its removals.
     pub(crate) fn send_to_self(&mut self, message: &Message) -> Result<(), FriendError> {
-        self.send(message, &mut self.devices_of(self.own)?)
+        let own = OwnDevices::load(self.private, self.own)?;
+        let (mut readers, mut others): (Vec<_>, Vec<_>) = self
+            .devices_of(self.own)?
+            .into_iter()
+            .partition(|one| own.reads_friends(one.device));
+        self.send(message, &mut readers)?;
+        let memberships: Vec<_> = message
+            .memberships
+            .iter()
+            .filter(|one| !one.active)
+            .cloned()
+            .collect();
+        match memberships.is_empty() {
+            true => Ok(()),
+            false => self.send(
+                &Message {
+                    memberships,
+                    ..Message::default()
+                },
+                &mut others,
+            ),
+        }
     }
 
     fn send_pair_keys(&mut self, to: &mut [&mut Recipient]) -> Result<(), FriendError> {
@@ -194,12 +255,9 @@ impl Session<'_> {
         }
     }
 
-    fn add(&mut self, id: ItemId, payload: Vec<u8>) -> Result<(), FriendError> {
+    pub(crate) fn add(&mut self, id: ItemId, payload: Vec<u8>) -> Result<(), FriendError> {
         // Keys come before the post of the same change.
         let date = self.now.saturating_sub(1);
-        let item = Carrier::new(payload).to_item(id, date, date);
-        self.changes.items.push(item.ok_or(Invalid::Format)?);
-        self.known.push(id);
-        Ok(())
+        self.put(id, &Carrier::new(payload), (date, date))
     }
 }

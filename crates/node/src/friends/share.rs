@@ -10,17 +10,20 @@ use ourspace_protocol::{account::Account, feed::model::Tombstone, hash::sha256, 
 use ourspace_store::{CarrierState, Private, Recipient, SendingKey, StoreError};
 
 use super::{
-    FriendError, follows, outbox,
-    roster::Roster,
+    FriendError, follows, guarded, outbox,
+    own_state::{self, MESSAGE_KEYS, split},
+    preferences,
+    roster::{self, Roster},
     session::{self, Session},
 };
-use crate::home::Home;
+use crate::{
+    device_trust::OwnDevices,
+    home::Home,
+    vault::{self, VaultState},
+};
 
 /// The setting with the generation for which everything has been sent.
 const SENT: &str = "friends.generation";
-/// The most entries of one message, so that it fits beside the largest block of slots.
-const MESSAGE_KEYS: usize = 64;
-const MESSAGE_ENTRIES: usize = 32;
 /// The most relays that one change deletes.
 const MAX_DELETIONS: usize = 100;
 
@@ -33,12 +36,16 @@ pub(super) enum To {
 }
 
 /// Publishes whatever is due, and returns whether anything was. An account that has never had
-/// friends or contacts publishes nothing.
-pub(crate) fn publish_due(home: &Home, now: Millis) -> Result<bool, FriendError> {
+/// friends, contacts or preferences for its vault publishes nothing.
+pub(crate) fn publish_due(
+    home: &Home,
+    now: Millis,
+    signing_time: impl FnOnce() -> Millis,
+) -> Result<bool, FriendError> {
     if !is_due(home.store().read()?.private()?, home.account()?, now)? {
         return Ok(false);
     }
-    session::run(home, now, None, everything)?;
+    session::run(home, signing_time(), None, everything)?;
     Ok(true)
 }
 
@@ -51,6 +58,10 @@ fn is_due(private: Private<'_>, own: Account, now: Millis) -> Result<bool, Store
         )
     };
     Ok(has_changed(private)? && in_use()?
+        || preferences::has_unsent(private)?
+            && (vault::state(private, own)? == VaultState::On
+                || !private.secret_keys()?.is_empty())
+        || roster::is_complete(private, own)?
         || !private.carriers(CarrierState::Obsolete, 1)?.is_empty()
         || outbox::is_due(private, now)?)
 }
@@ -62,8 +73,11 @@ fn has_changed(private: Private<'_>) -> Result<bool, StoreError> {
 /// Brings the user's and their friends' devices up to date.
 pub(super) fn everything(session: &mut Session<'_>) -> Result<(), FriendError> {
     session.publish_device_key()?;
+    own_state::publish_vault(session)?;
     follows::end_blocked(session)?;
     outbox::send(session)?;
+    guarded::send(session)?;
+    own_state::send(session)?;
     let roster = Roster::load(session.private, session.own)?;
     follows::sync(session, &roster)?;
     backfill(session, &roster)?;
@@ -78,13 +92,17 @@ pub(super) fn everything(session: &mut Session<'_>) -> Result<(), FriendError> {
     Ok(session.writer.put_setting(SENT, &generation)?)
 }
 
-/// Sends each device the earlier keys that it may have, when it is new or its access has changed.
+/// Sends each friend's device the earlier keys that it may have, when it is new or its access has changed.
 fn backfill(session: &mut Session<'_>, roster: &Roster) -> Result<(), FriendError> {
     let (private, own) = (session.private, session.own);
     let keys = private.audience_keys(own)?;
     let mut by_keys: BTreeMap<Vec<usize>, Vec<Recipient>> = BTreeMap::new();
-    let mut own_devices = Vec::new();
-    for mut device in private.recipients()? {
+
+    for mut device in private
+        .recipients()?
+        .into_iter()
+        .filter(|one| one.account != own)
+    {
         let access = roster.access(device.account);
         let bytes = access
             .iter()
@@ -95,16 +113,14 @@ fn backfill(session: &mut Session<'_>, roster: &Roster) -> Result<(), FriendErro
         }
         device.shared = shared;
         private.update_recipient(&device)?;
-        if device.account != own {
-            let numbered = keys.iter().enumerate();
-            let covered = numbered.filter(|(_, key)| access.iter().any(|one| one.covers(key)));
-            by_keys
-                .entry(covered.map(|(at, _)| at).collect())
-                .or_default()
-                .push(device);
-        } else if device.device != session.device() {
-            own_devices.push(device);
-        }
+        let covered = keys
+            .iter()
+            .enumerate()
+            .filter(|(_, key)| access.iter().any(|one| one.covers(key)));
+        by_keys
+            .entry(covered.map(|(at, _)| at).collect())
+            .or_default()
+            .push(device);
     }
     for (numbers, mut devices) in by_keys {
         let keys: Vec<AudienceKey> = numbers
@@ -116,38 +132,7 @@ fn backfill(session: &mut Session<'_>, roster: &Roster) -> Result<(), FriendErro
             session.send(&message, &mut devices)?;
         }
     }
-    if !own_devices.is_empty() {
-        for message in state(private)? {
-            session.send(&message, &mut own_devices)?;
-        }
-    }
     Ok(())
-}
-
-/// Everything that a new device of the user needs.
-fn state(private: Private<'_>) -> Result<Vec<Message>, StoreError> {
-    let (keys, memberships) = (private.all_audience_keys()?, private.memberships()?);
-    let mut messages = split(&keys, MESSAGE_KEYS, |message| &mut message.keys);
-    messages.extend(split(&memberships, MESSAGE_ENTRIES, |message| {
-        &mut message.memberships
-    }));
-    messages.extend(split(&private.statuses()?, MESSAGE_KEYS, |message| {
-        &mut message.statuses
-    }));
-    messages.extend(split(&private.groups()?, MESSAGE_ENTRIES, |message| {
-        &mut message.groups
-    }));
-    Ok(messages)
-}
-
-/// Splits a list into messages.
-fn split<T: Clone>(all: &[T], size: usize, field: fn(&mut Message) -> &mut Vec<T>) -> Vec<Message> {
-    let message = |some: &[T]| {
-        let mut message = Message::default();
-        *field(&mut message) = some.to_vec();
-        message
-    };
-    all.chunks(size).map(message).collect()
 }
 
 /// The key to encrypt with now: the last one if its recipients are unchanged, else a new one. This
@@ -169,10 +154,7 @@ pub(super) fn current_key(session: &mut Session<'_>, to: To) -> Result<Key, Frie
         return Ok(last.key.clone());
     }
     let roster = Roster::load(private, owner)?;
-    let mut devices = private.recipients()?;
-    devices.retain(|one| {
-        one.expires >= session.now && (one.account == owner || roster.reads(one.account, audience))
-    });
+    let mut devices = readers(session, &roster, audience)?;
     let recipients = fingerprint(&roster, audience, &devices);
     let created = roster
         .members(audience)
@@ -209,6 +191,30 @@ pub(super) fn current_key(session: &mut Session<'_>, to: To) -> Result<Key, Frie
     };
     private.put_sending_key(audience, &sending)?;
     Ok(sending.key)
+}
+
+/// The devices that get the next key of an audience.
+fn readers(
+    session: &Session<'_>,
+    roster: &Roster,
+    audience: AudienceId,
+) -> Result<Vec<Recipient>, FriendError> {
+    let (own, mut readers) = (OwnDevices::load(session.private, session.own)?, Vec::new());
+    for one in session.private.recipients()? {
+        if one.expires < session.now {
+            // It misses this key, so it needs the earlier ones again once it is renewed.
+            session.private.update_recipient(&Recipient {
+                shared: None,
+                ..one
+            })?;
+        } else if match one.account == session.own {
+            true => own.reads_friends(one.device),
+            false => roster.reads(one.account, audience),
+        } {
+            readers.push(one);
+        }
+    }
+    Ok(readers)
 }
 
 /// A hash of an audience's members and of the devices that read it. Members who have yet to accept

@@ -1,6 +1,8 @@
 //! Friends and audiences as the CLI and the API show them (`spec/schemas`).
 
+use crate::item_ref;
 use ourspace_e2ee::message::AudienceId;
+use ourspace_protocol::feed::model::ItemId;
 use ourspace_protocol::{account::Account, time::rfc3339};
 use ourspace_store::{CarrierState, Private, PrivateItem, Reader, StoreError};
 use serde::Serialize;
@@ -10,7 +12,10 @@ use super::{
     receive::REQUESTS_DROPPED,
     roster::{self, Roster},
 };
-use crate::read::{self, ReadError};
+use crate::{
+    read::{self, ReadError},
+    stale, successors,
+};
 
 /// A friend, or a request in either direction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -28,9 +33,12 @@ pub struct FriendView {
     pub history: bool,
     /// Whether no other node has taken the user's request yet.
     pub waiting: bool,
-    /// Whether a revoked device added them, to friends or to a group. They get no new keys for that
-    /// audience until the user confirms them.
+    /// Whether a revoked device added them, to friends or to a group, or a restored list has them. They
+    /// get no new keys for that audience until the user confirms them.
     pub unconfirmed: bool,
+    /// Whether the account has moved, and so gets no new keys.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub moved: bool,
 }
 
 /// An audience that the user can post to.
@@ -115,6 +123,7 @@ pub(crate) fn friends(
             history: mine.is_some_and(|mine| mine.history),
             waiting: state == FriendState::Requested && is_waiting(private, account)?,
             unconfirmed: roster.is_unconfirmed(account),
+            moved: successors::suspension(private, account)?.is_some(),
         });
     }
     all.sort_by_cached_key(|one| (one.state, one.display_name.to_lowercase()));
@@ -163,6 +172,7 @@ pub(crate) fn stats(private: Private<'_>) -> Result<FriendStats, StoreError> {
 pub(crate) fn lacks_keys(private: Private<'_>, own: Account) -> Result<bool, StoreError> {
     Ok(private.has_carrier(own, CarrierState::Locked)?
         && private.memberships()?.is_empty()
+        && stale::complete_epoch(private)?.is_none()
         && private.count_posts(own)? == 0)
 }
 
@@ -176,6 +186,13 @@ pub(crate) fn warning(private: Private<'_>, own: Account) -> Result<Option<Strin
         ));
     }
     let count = roster::unconfirmed(private, own)?;
+    if count > 0 && stale::get(private)?.is_some() {
+        return Ok(Some(format!(
+            "your friend list may lack recent removals, so {count} of your friends cannot read your new \
+                 friends-only posts yet; leave your node running until it has synced, or review \
+                 `ourspace friend list` and run `ourspace friend confirm`"
+        )));
+    }
     Ok((count > 0).then(|| {
         format!(
             "a revoked device added {count} of your friends or group members, who cannot read your \
@@ -183,4 +200,32 @@ pub(crate) fn warning(private: Private<'_>, own: Account) -> Result<Option<Strin
              `ourspace friend confirm`"
         )
     }))
+}
+
+/// An encrypted post of the user's that this device cannot read.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct UnreadablePost {
+    /// Its ID, by which it can be deleted.
+    pub id: ItemId,
+    /// When it was published (RFC 3339).
+    pub date: String,
+}
+
+/// The user's encrypted posts, replies and likes that this device has no key for, newest first.
+pub(crate) fn unreadable(
+    private: Private<'_>,
+    own: Account,
+) -> Result<Vec<UnreadablePost>, StoreError> {
+    let mut all = Vec::new();
+    for id in private.carriers_of(own, CarrierState::Locked)? {
+        let item = private
+            .carrier((own, id))?
+            .filter(item_ref::is_encrypted_post);
+        all.extend(item.map(|item| UnreadablePost {
+            id,
+            date: rfc3339(item.date),
+        }));
+    }
+    Ok(all)
 }

@@ -67,6 +67,7 @@ pub use self::{
 pub(crate) use self::{
     chapters::{of_file as chapters_of, written as written_chapters},
     plain::words,
+    site::foreign as as_own,
 };
 use crate::{
     home::Home,

@@ -185,7 +185,7 @@ fn take(
 
 /// A post of somebody else as one of this account. A date after now is a mistake, here as
 /// in any other source: no record may hold it.
-fn foreign(mut item: Item, own: Account, (author, now): (Account, Millis)) -> Item {
+pub(crate) fn foreign(mut item: Item, own: Account, (author, now): (Account, Millis)) -> Item {
     if item.date > now {
         (item.date, item.written) = (UNDATED, None);
     }

@@ -1,6 +1,7 @@
 //! Taking notices in: the own ones when they are published, those of others when they are
 //! handed over.
 
+use crate::successors;
 use std::collections::BTreeSet;
 
 use ourspace_protocol::{
@@ -168,6 +169,7 @@ pub(crate) fn take(
     if sender == target
         || demo.contains(&sender)
         || writer.denies_account(sender)?
+        || sender != own && successors::is_frozen(writer.private(), sender)?
         || is_revoked(writer, memory, &notice)?
     {
         return Ok(Taken::answered(Answer::Passed));

@@ -17,6 +17,7 @@ use super::MessageError;
 use crate::{
     friends::{FriendState, roster::Roster},
     home::Home,
+    successors,
 };
 
 /// Starts the text of a request from an OurSpace device. Its signed Tox ID and a name follow.
@@ -29,10 +30,17 @@ const MAX_NAME: usize = 128;
 fn mutual(private: Private<'_>, own: Account) -> Result<BTreeSet<Account>, StoreError> {
     let friends = Roster::load(private, own)?.accounts().into_iter();
     let friends = friends.filter(|(_, state)| *state == FriendState::Friends);
-    Ok(friends
+    let mut all: BTreeSet<Account> = friends
         .map(|(account, _)| account)
         .chain(private.mutual_follows(own)?)
-        .collect())
+        .collect();
+    for moved in successors::all(private)?
+        .iter()
+        .filter(|one| one.is_suspended())
+    {
+        all.remove(&moved.account);
+    }
+    Ok(all)
 }
 
 /// Brings the contacts in line with follows, friends and blocks. True if any has changed.
@@ -96,6 +104,9 @@ pub(crate) fn add(
         Peer::Account(account) if writer.denies_account(account)? => {
             return Err(MessageError::Blocked(account));
         }
+        Peer::Account(account) if let Some(moved) = successors::suspension(private, account)? => {
+            return Err(MessageError::Target(moved.refusal("nothing was sent")));
+        }
         Peer::Account(account) if writer.follow(account)?.is_none() => {
             writer.put_follow(&Follow {
                 quiet: true,
@@ -158,7 +169,10 @@ pub(super) fn request(
         .into_iter()
         .filter(|one| one.id.key() == key);
     for account in claims.map(|one| one.account).chain(peer.account()) {
-        if account == own || writer.denies_account(account)? {
+        if account == own
+            || writer.denies_account(account)?
+            || successors::suspension(private, account)?.is_some()
+        {
             return Ok(None);
         }
     }

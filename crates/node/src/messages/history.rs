@@ -4,7 +4,7 @@ use ourspace_e2ee::chat::{Batch, DirectMessage, MAX_TEXT, MessageId, SharedFile}
 use ourspace_protocol::{
     account::Account,
     feed::clean,
-    time::Millis,
+    time::{MAX_MILLIS, Millis},
     tox::{Peer, ToxKey},
 };
 use ourspace_store::{
@@ -12,10 +12,17 @@ use ourspace_store::{
 };
 
 use super::{MessageError, contacts, files};
-use crate::attach::rng;
+use crate::{
+    attach::rng,
+    device_trust::{DeviceApproval, OwnDevices},
+    successors,
+};
 
-/// How far a message may be dated ahead of this device's clock.
+/// A date is only a place in the conversation, and is never changed. One that is further ahead of
+/// this device's clock is shown with the time of its arrival.
 const MAX_AHEAD: Millis = 5 * 60 * 1000;
+/// The last date that is accepted. It leaves room for the answers.
+const MAX_DATE: Millis = MAX_MILLIS - (1 << 32);
 
 /// An account and one of its devices.
 pub(super) type Device = (Account, Account);
@@ -42,6 +49,19 @@ pub(super) fn next(
     })
 }
 
+/// Stores a message and returns its number, unless it is known.
+pub(super) fn store(
+    private: Private<'_>,
+    message: &StoredMessage,
+    now: Millis,
+) -> Result<Option<i64>, StoreError> {
+    let number = private.put_message(message)?;
+    if let Some(number) = number.filter(|_| message.date > now + MAX_AHEAD) {
+        private.put_message_time(number, now)?;
+    }
+    Ok(number)
+}
+
 /// The text as it is sent, or the reason that it cannot be.
 pub(crate) fn checked(text: &str) -> Result<String, MessageError> {
     match clean::text(text).trim() {
@@ -59,7 +79,7 @@ pub(crate) fn send(
     now: Millis,
 ) -> Result<StoredMessage, StoreError> {
     let message = next(private, peer, content, now)?;
-    if let Some(number) = private.put_message(&message)? {
+    if let Some(number) = store(private, &message, now)? {
         private.queue_message(peer, number, now)?;
         if peer.account().is_some() && private.chat_devices(own, now)?.len() > 1 {
             private.queue_message(Peer::Account(own), number, now)?;
@@ -82,13 +102,16 @@ pub(super) fn receive_text(
         next(private, Peer::Tox(key), (text, MessageBody::Text), now)?,
         Delivery::Delivered,
     );
-    private
-        .put_message(&StoredMessage {
+    store(
+        private,
+        &StoredMessage {
             outgoing: false,
             status,
             ..message
-        })
-        .map(drop)
+        },
+        now,
+    )
+    .map(drop)
 }
 
 /// A stored message as it is sent; `None` in a conversation with another Tox client.
@@ -123,17 +146,24 @@ pub(super) fn receive(
     via_tox: bool,
 ) -> Result<Vec<MessageId>, MessageError> {
     let private = writer.private();
+    // A device that is not approved may not put words into a contact's mouth.
+    let own_device = (sender.0 == own)
+        .then(|| OwnDevices::load(private, own).map(|all| all.approval(sender.1)))
+        .transpose()?;
     for one in &batch.messages {
         let outgoing = one.from == own;
         let peer = if outgoing { one.to } else { one.from };
-        let is_allowed = (one.to == own) != outgoing && (sender.0 == own || sender.0 == one.from);
+        let is_allowed = (one.to == own) != outgoing
+            && (own_device == Some(DeviceApproval::Approved)
+                || sender.0 == one.from && own_device != Some(DeviceApproval::Denied));
         let Some(text) = checked(&one.text).ok().filter(|_| is_allowed) else {
             continue;
         };
-        if writer.denies_account(peer)? {
+        let has_moved = successors::suspension(private, peer)?.is_some();
+        if writer.denies_account(peer)? || has_moved && sender.0 != own {
             continue;
         }
-        let (peer, date) = (Peer::Account(peer), one.date.min(now + MAX_AHEAD));
+        let (peer, date) = (Peer::Account(peer), one.date.min(MAX_DATE));
         let status = if outgoing {
             Delivery::Sent
         } else {
@@ -160,7 +190,8 @@ pub(super) fn receive(
             .contact(peer)?
             .is_some_and(|one| one.state == ContactState::Removed);
         // Another of the user's devices has a conversation with this account.
-        if private.put_message(&message)?.is_some() && sender.0 == own && !is_removed {
+        if store(private, &message, now)?.is_some() && sender.0 == own && !is_removed && !has_moved
+        {
             contacts::add(writer, (peer, None), now)?;
         }
     }

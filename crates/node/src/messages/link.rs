@@ -25,7 +25,7 @@ use super::{
     messenger::{ChatStatus, ToxState, ToxStatus},
     outbox::Here,
 };
-use crate::{friends::FriendError, identity::Identity, read};
+use crate::{device_trust::OwnDevices, friends::FriendError, identity::Identity, read};
 
 /// The most unacknowledged messages on one connection. Relays drop larger bursts.
 const WINDOW: usize = 16;
@@ -126,6 +126,7 @@ impl Link {
             .map_err(FriendError::from)?;
         let introduction = format!("{REQUEST_PREFIX}{} {name}", BASE64_NOPAD.encode(&signed));
         let mut wanted: BTreeMap<ToxKey, Option<(ToxId, String)>> = BTreeMap::new();
+        let own_devices = OwnDevices::load(private, here.own)?;
         self.routes.clear();
         for contact in active_contacts(private, here.own)? {
             let asks = contact.state == ContactState::Added && !contact.confirmed;
@@ -149,7 +150,9 @@ impl Link {
                 Peer::Account(account) if reader.denies_account(account)? => {}
                 Peer::Account(account) => {
                     for one in private.tox_devices_of(account)? {
-                        if one.expires >= here.now && one.id.key() != id.key() {
+                        let is_allowed =
+                            account != here.own || own_devices.reads_messages(one.device);
+                        if is_allowed && one.expires >= here.now && one.id.key() != id.key() {
                             add(
                                 one.id.key(),
                                 Some(one.device),

@@ -4,6 +4,7 @@
 //! contacts   the peers that messages are exchanged with, and their requests
 //! history    stores new messages and acknowledgements, from any source
 //! outbox     writes the outbox carriers, and publishes this device's Tox ID
+//! retired    removes the Tox IDs and outboxes that revoked and expired devices have left
 //! inbox      reads the outbox carriers and Tox IDs of others
 //! link       the Tox client's friend list, presence and sending window
 //! files      puts the files of messages into the store, and reads them
@@ -28,6 +29,7 @@ mod inbox;
 mod link;
 mod messenger;
 mod outbox;
+mod retired;
 pub(crate) mod service;
 mod uploads;
 pub(crate) mod view;
@@ -38,4 +40,6 @@ pub use files::OpenFile;
 pub use messenger::{ChatStatus, Inputs, Messenger, ToxState, ToxStatus, tox_secret};
 pub use ourspace_e2ee::chat::{MAX_FILE, MAX_TEXT, MessageId};
 pub use ourspace_store::{CallOutcome, CallRecord, ContactState, Delivery};
-pub use view::{ContactView, Download, FileView, MessageView, parse_id};
+pub(crate) use outbox::DEVICES as KNOWN_DEVICES;
+pub(crate) use retired::tidy as tidy_retired_devices;
+pub use view::{AccountChanges, ContactView, Download, FileView, MessageView, parse_id};

@@ -1,7 +1,10 @@
 //! Writes this device's carriers: its Tox ID, and the outbox with the messages and acknowledgements
 //! that Tox could not deliver.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    iter::Peekable,
+};
 
 use ourspace_e2ee::{
     chat::{self, Batch, MAX_OUTBOX, SMALL_FILE},
@@ -25,6 +28,7 @@ use ourspace_store::{Delivery, MessageBody, Pending, Private, Recipient, StoreEr
 
 use super::{MessageError, history};
 use crate::{
+    device_trust::{self, OwnDevices},
     friends::{
         FriendError,
         session::{self, Session},
@@ -33,7 +37,7 @@ use crate::{
 };
 
 /// The number of outbox carriers of a device.
-const CARRIERS: usize = 4;
+pub(super) const CARRIERS: usize = 4;
 /// The most JSON of an envelope, after its first message.
 const ENVELOPE_BYTES: usize = 16 * 1024;
 const ENVELOPE_ACKS: usize = 512;
@@ -45,14 +49,17 @@ const RETENTION: Millis = 30 * 24 * 3_600 * 1_000;
 const BACKFILL: usize = 1_000;
 /// The settings with the fingerprint of the published outbox, and with the user's known devices.
 const PUBLISHED: &str = "messages.outbox";
-const DEVICES: &str = "messages.devices";
+pub(crate) const DEVICES: &str = "messages.devices";
+
+/// The setting with the time at which a revoked device's Tox ID was taken out of the profile.
+pub(super) const REPLACE_TOX_ID: &str = "messages.tox_id_removed";
 
 /// The content of one envelope.
 struct Planned {
     to: Account,
     batch: Batch,
-    /// The messages in it that have not left this device yet.
-    waiting: Vec<i64>,
+    /// The numbers of its messages.
+    numbers: Vec<i64>,
 }
 
 impl Planned {
@@ -90,6 +97,10 @@ impl Here {
         }
         let mut devices = private.recipients_of(account)?;
         devices.retain(|one| one.expires >= self.now && one.device != self.device);
+        if account == self.own {
+            let own = OwnDevices::load(private, account)?;
+            devices.retain(|one| own.reads_messages(one.device));
+        }
         Ok(devices)
     }
 }
@@ -121,7 +132,7 @@ fn plan(
                 .iter()
                 .filter(|reader| !one.receipts.contains(&reader.device));
             lacking.any(|reader| {
-                !connected.contains(&reader.device) || one.queued + TOX_TIMEOUT <= here.now
+                !connected.contains(&reader.device) || one.queued.abs_diff(here.now) >= TOX_TIMEOUT
             })
         });
         if readers.is_empty() || due.is_empty() && acks.is_empty() {
@@ -163,7 +174,7 @@ fn split(own: Account, to: Account, acks: &[chat::MessageId], due: &[Pending]) -
             messages: Vec::new(),
             acks: acks.to_vec(),
         },
-        waiting: Vec::new(),
+        numbers: Vec::new(),
     };
     let mut all: Vec<Planned> = acks.chunks(ENVELOPE_ACKS).map(new).collect();
     let mut size = all
@@ -181,9 +192,7 @@ fn split(own: Account, to: Account, acks: &[chat::MessageId], due: &[Pending]) -
         }
         if let Some(last) = all.last_mut() {
             last.batch.messages.push(direct);
-            last.waiting.extend(
-                (to != own && message.status == Delivery::Waiting).then_some(message.number),
-            );
+            last.numbers.extend((to != own).then_some(message.number));
         }
     }
     all
@@ -204,38 +213,82 @@ pub(super) fn publish(
         session.publish_device_key()?;
         let (planned, fingerprint) = plan(session.private, here, connected)?;
         session.writer.put_setting(PUBLISHED, &fingerprint)?;
-        let mut planned = planned.into_iter().peekable();
+        let (mut planned, mut sent) = (planned.into_iter().peekable(), BTreeSet::new());
         for number in 0..CARRIERS {
-            let (id, mut envelopes) = (session.fixed_id(&format!("outbox/{number}")), Vec::new());
-            let mut files = Vec::new();
-            while let Some(one) = planned.peek() {
-                let listed = one.files(session.private, here.own)?;
-                envelopes.push(seal(session, here, one, id)?);
-                if chat::pack(&envelopes).len() > MAX_OUTBOX
-                    || files.len() + listed.len() > MAX_FILES
-                {
-                    envelopes.pop();
-                    break;
-                }
-                files.extend(listed);
-                for number in planned.next().into_iter().flat_map(|one| one.waiting) {
-                    session
-                        .private
-                        .advance_message(number, Delivery::Sent, false)?;
-                }
+            sent.extend(fill(session, here, number, &mut planned)?);
+        }
+        for recipient in session.private.outbox_recipients()? {
+            if recipient
+                .account()
+                .is_none_or(|account| account == here.own)
+            {
+                continue;
             }
-            let (payload, old) = (
-                chat::pack(&envelopes),
-                session.private.carrier((here.own, id))?,
-            );
-            let old = old.as_ref().and_then(Carrier::read);
-            if old.map_or(!envelopes.is_empty(), |old| old.payload != payload) {
-                session.overwrite(id, &Carrier { payload, files })?;
+            for Pending { message, .. } in session.private.pending_messages(recipient, None)? {
+                match (sent.contains(&message.number), message.status) {
+                    (true, Delivery::Waiting) => {
+                        session
+                            .private
+                            .advance_message(message.number, Delivery::Sent, false)?
+                    }
+                    (false, Delivery::Sent) => session.private.retract_message(message.number)?,
+                    _ => {}
+                }
             }
         }
         Ok(())
     })?;
     Ok(true)
+}
+
+/// Fills one carrier with the next envelopes, and returns the numbers of their messages. A carrier
+/// whose content and readers are unchanged is not published again.
+fn fill(
+    session: &mut Session<'_>,
+    here: Here,
+    number: usize,
+    planned: &mut Peekable<impl Iterator<Item = Planned>>,
+) -> Result<Vec<i64>, FriendError> {
+    let (private, id) = (
+        session.private,
+        session.fixed_id(&format!("outbox/{number}")),
+    );
+    let (mut envelopes, mut files, mut numbers, mut content) =
+        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    while let Some(one) = planned.peek() {
+        let listed = one.files(private, here.own)?;
+        envelopes.push(seal(session, here, one, id)?);
+        if chat::pack(&envelopes).len() > MAX_OUTBOX || files.len() + listed.len() > MAX_FILES {
+            envelopes.pop();
+            break;
+        }
+        files.extend(listed);
+        content.extend(serde_json::to_vec(&one.batch).unwrap_or_default());
+        let pairs = here
+            .readers(private, one.to)?
+            .into_iter()
+            .filter_map(|one| one.pair);
+        content.extend(pairs.flat_map(|key| key.0));
+        numbers.extend(planned.next().into_iter().flat_map(|one| one.numbers));
+    }
+    let (name, old) = (
+        format!("{PUBLISHED}/{number}"),
+        private.carrier((here.own, id))?,
+    );
+    let fingerprint = |payload: &[u8]| sha256(&[&content, payload].concat());
+    let is_current = match old.as_ref().and_then(Carrier::read) {
+        Some(old) if envelopes.is_empty() => old.payload == chat::pack(&[]),
+        Some(old) => {
+            old.files == files && private.setting(&name)? == Some(fingerprint(&old.payload))
+        }
+        None => envelopes.is_empty(),
+    };
+    if !is_current {
+        let payload = chat::pack(&envelopes);
+        session.writer.put_setting(&name, &fingerprint(&payload))?;
+        session.overwrite(id, &Carrier { payload, files })?;
+    }
+    Ok(numbers)
 }
 
 fn seal(
@@ -283,10 +336,13 @@ pub(super) fn publish_tox_id(home: &Home, id: ToxId, now: Millis) -> Result<bool
             .private
             .put_tox_device(&ToxDevice::verify(&payload)?)?;
         let mut profile = session.writer.feed(session.own)?.profile()?;
-        if profile.tox.written == 0 {
+        if profile.tox.written == 0
+            || profile.tox.value.is_none()
+                && session.private.setting(REPLACE_TOX_ID)? == Some(profile.tox.written)
+        {
             profile.tox = Stamped {
                 value: Some(id.to_string()),
-                written: now,
+                written: now.max(profile.tox.written + 1),
             };
             session.changes.profile = Some(profile);
         }
@@ -299,7 +355,10 @@ pub(super) fn publish_tox_id(home: &Home, id: ToxId, now: Millis) -> Result<bool
 pub(super) fn backfill(home: &Home, here: Here) -> Result<(), StoreError> {
     let reader = home.store().read()?;
     let mut devices = reader.private()?.chat_devices(here.own, here.now)?;
-    devices.retain(|device| *device != here.device);
+    let own = OwnDevices::load(reader.private()?, here.own)?;
+    devices.retain(|device| {
+        *device != here.device && own.approval(*device) == device_trust::DeviceApproval::Approved
+    });
     let known: Vec<Account> = reader.setting(DEVICES)?.unwrap_or_default();
     drop(reader);
     if devices.iter().all(|device| known.contains(device)) {

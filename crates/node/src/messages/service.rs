@@ -36,10 +36,15 @@ const BATCH: usize = 64;
 const MIN_INTERVAL: Millis = 1_000;
 /// How often grants and queued messages are checked for expiry.
 const EXPIRY_INTERVAL: Millis = 3_600_000;
+/// How long the outbox is checked after an input, and how often without one.
+const ACTIVE: Millis = 5_000;
+const IDLE_INTERVAL: Millis = 30_000;
 
 /// The rest of the daemon.
 pub(crate) trait Host {
     fn now(&self) -> Millis;
+    /// The time for what is signed without the user.
+    fn signing_time(&self) -> Millis;
     /// Reports that the feed or the follows have changed.
     fn published(&self);
     /// Reports a change to the number of unread conversations.
@@ -69,6 +74,8 @@ struct Schedule {
     next_expiry: Millis,
     next_files: Millis,
     next_progress: Millis,
+    /// The last input, and the store's generation then.
+    last_input: (Millis, u64),
 }
 
 /// Runs until the messenger is stopped.
@@ -111,7 +118,7 @@ pub(crate) fn run(
     while service.round(&inputs) {}
     // The client's last events must not block on the channel while it is shut down.
     drop(inputs);
-    (service.here.now, service.due.next_publish) = (host.now(), 0);
+    (service.here.now, service.due) = (host.now(), Schedule::default());
     service.disconnect(|_| false);
     *messenger.media() = None;
     log(service
@@ -150,8 +157,13 @@ impl Service<'_> {
             Err(RecvTimeoutError::Timeout) => None,
             Err(RecvTimeoutError::Disconnected) => return false,
         };
-        self.here.now = self.host.now();
+        let before = std::mem::replace(&mut self.here.now, self.host.now());
+        if self.here.now + MIN_INTERVAL < before {
+            // The clock was set back.
+            self.due = Schedule::default();
+        }
         for input in first.into_iter().chain(inputs.try_iter()).take(BATCH) {
+            self.due.last_input.0 = self.here.now;
             match input {
                 Input::Stop => return false,
                 Input::Changed => self.due.next_files = 0,
@@ -182,7 +194,13 @@ impl Service<'_> {
         self.link.expire_typing(here.now);
         if here.now >= self.due.next_expiry {
             (self.due.next_expiry, self.due.configured) = (here.now + EXPIRY_INTERVAL, None);
-            outbox::expire(home, here)?;
+            outbox::expire(
+                home,
+                Here {
+                    now: self.host.signing_time(),
+                    ..here
+                },
+            )?;
         }
         if here.now >= self.due.next_refresh {
             self.due.next_refresh = here.now + MIN_INTERVAL;
@@ -192,7 +210,7 @@ impl Service<'_> {
             outbox::backfill(home, here)?;
         }
         if inbox::read(home, here.own, here.now)? {
-            self.due.next_files = 0;
+            (self.due.next_files, self.due.last_input.0) = (0, here.now);
             self.changed();
         }
         let (Some(id), reader) = (self.link.status.tox_id, home.store().read()?) else {
@@ -214,7 +232,7 @@ impl Service<'_> {
         }
         drop(reader);
         if self.link.status.state == ToxState::Online && self.due.announced != generation {
-            if outbox::publish_tox_id(home, id, here.now)? {
+            if outbox::publish_tox_id(home, id, self.host.signing_time())? {
                 self.host.published();
             }
             self.due.announced = generation;
@@ -278,10 +296,34 @@ impl Service<'_> {
     }
 
     fn publish(&mut self) -> Result<(), MessageError> {
-        if self.here.now >= self.due.next_publish
-            && outbox::publish(self.home, self.here, &self.link.connected_devices())?
-        {
-            self.due.next_publish = self.here.now + MIN_INTERVAL;
+        let (now, reader) = (self.here.now, self.home.store().read()?);
+        let (generation, was_blocked) = (
+            reader.private()?.generation()?,
+            reader.setting(view::BLOCKED)?.unwrap_or(false),
+        );
+        drop(reader);
+        if self.due.last_input.1 != generation || self.due.last_input.0 + IDLE_INTERVAL <= now {
+            self.due.last_input = (now, generation);
+        }
+        if now < self.due.next_publish || self.due.last_input.0 + ACTIVE < now && !was_blocked {
+            return Ok(());
+        }
+        let here = Here {
+            now: self.host.signing_time(),
+            ..self.here
+        };
+        let result = outbox::publish(self.home, here, &self.link.connected_devices());
+        if result.is_err() != was_blocked {
+            if let Err(error) = &result {
+                tracing::warn!(%error, "could not publish messages");
+            }
+            self.home
+                .store()
+                .write(|writer| writer.put_setting(view::BLOCKED, &result.is_err()))?;
+            self.messenger.notify();
+        }
+        if result? {
+            self.due.next_publish = now + MIN_INTERVAL;
             self.host.published();
             self.messenger.notify();
         }

@@ -2,7 +2,11 @@
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use ourspace_e2ee::chat::MessageId;
-use ourspace_protocol::{account::Account, time::rfc3339, tox::Peer};
+use ourspace_protocol::{
+    account::Account,
+    time::{Millis, rfc3339},
+    tox::Peer,
+};
 use ourspace_store::{
     CallRecord, Contact, ContactState, Delivery, FileState, MessageBody, Private, Reader,
     StoreError, StoredMessage,
@@ -10,7 +14,14 @@ use ourspace_store::{
 use serde::Serialize;
 
 use super::{ChatStatus, files};
-use crate::read::{self, ReadError};
+use crate::{
+    friends::devices,
+    read::{self, ReadError},
+    successors,
+};
+
+/// The setting that is true while the outbox cannot be published.
+pub(super) const BLOCKED: &str = "messages.blocked";
 
 /// A message.
 #[derive(Clone, PartialEq, Eq, Serialize)]
@@ -35,6 +46,10 @@ pub struct MessageView {
     /// The call that it records.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub call: Option<CallRecord>,
+    /// Why it is still on this device, if that is known: `moved` (the recipient's account), `expired`
+    /// (all of their devices), or `paused` (this device cannot publish).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<&'static str>,
 }
 
 /// The file of a message.
@@ -71,7 +86,7 @@ impl std::fmt::Debug for MessageView {
 impl MessageView {
     pub(crate) fn new(
         private: Private<'_>,
-        own: Account,
+        (own, now): (Account, Millis),
         message: StoredMessage,
         status: &ChatStatus,
     ) -> Result<Self, StoreError> {
@@ -103,12 +118,38 @@ impl MessageView {
             } else {
                 message.peer
             },
-            date: rfc3339(message.date),
+            date: rfc3339(private.message_time(&message)?),
+            waiting: waiting(private, &message, now)?,
             via: if message.via_tox { "tox" } else { "feed" },
             status: message.status,
             text: message.text,
         })
     }
+}
+
+fn waiting(
+    private: Private<'_>,
+    message: &StoredMessage,
+    now: Millis,
+) -> Result<Option<&'static str>, StoreError> {
+    let Some(account) = message
+        .peer
+        .account()
+        .filter(|_| message.status == Delivery::Waiting)
+    else {
+        return Ok(None);
+    };
+    let has_devices = |at| private.chat_devices(account, at).map(|all| !all.is_empty());
+    Ok(if successors::suspension(private, account)?.is_some() {
+        Some("moved")
+    } else if has_devices(0)? && !has_devices(now)? {
+        Some("expired")
+    } else {
+        private
+            .setting(BLOCKED)?
+            .unwrap_or(false)
+            .then_some("paused")
+    })
 }
 
 pub(super) fn id_text(id: MessageId) -> String {
@@ -160,17 +201,40 @@ pub struct ContactView {
     /// The last message.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last: Option<MessageView>,
+    /// Changes to their account.
+    #[serde(flatten)]
+    pub changes: AccountChanges,
+}
+
+/// Changes to a contact's account.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct AccountChanges {
+    /// Whether it has moved, so that nothing is sent to it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub moved: bool,
+    /// When it last added a device (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub device_added: Option<String>,
 }
 
 pub(crate) fn contact(
     reader: &Reader<'_>,
-    own: Account,
+    (own, now): (Account, Millis),
     one: Contact,
     status: &ChatStatus,
 ) -> Result<ContactView, ReadError> {
     let (private, id) = (reader.private()?, one.peer);
+    let changes = match id.account() {
+        Some(account) => AccountChanges {
+            moved: successors::suspension(private, account)?.is_some(),
+            device_added: devices::last_added(private, account)?.map(rfc3339),
+        },
+        None => AccountChanges::default(),
+    };
     Ok(ContactView {
         id,
+        changes,
         account: id.account(),
         display_name: name(reader, id)?,
         state: one.state,
@@ -181,7 +245,7 @@ pub(crate) fn contact(
         last: private
             .messages(id, None, 1)?
             .pop()
-            .map(|last| MessageView::new(private, own, last, status))
+            .map(|last| MessageView::new(private, (own, now), last, status))
             .transpose()?,
     })
 }

@@ -173,12 +173,11 @@ impl<'h> MediaFetcher<'h, '_> {
                 .private()?
                 .detached_files(self.account, before, POSTS)?;
             for (key, detached) in &carriers {
+                // An outbox keeps its first date, but its files are as new as its last version.
+                let carrier = reader.private()?.carrier((self.account, key.id))?;
+                let date = carrier.map_or(key.date, |item| item.written());
                 for file in detached {
-                    self.want(
-                        &reader,
-                        (pathless(file.size), file.cid, key.date),
-                        &mut files,
-                    )?;
+                    self.want(&reader, (pathless(file.size), file.cid, date), &mut files)?;
                 }
             }
             return Ok((files, carriers.last().map(|(key, _)| *key)));

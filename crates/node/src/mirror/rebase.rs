@@ -6,6 +6,7 @@
 //! reauthorized later may be the lost one, recovered: its posts, and all others that are not
 //! retained, are set [aside](crate::orphaned_posts).
 
+use crate::device_trust;
 use std::collections::BTreeMap;
 
 use ourspace_protocol::{
@@ -98,7 +99,5 @@ fn posts(
 fn may_add(writer: &Writer<'_>, identity: &Identity) -> Result<bool, StoreError> {
     let heads = writer.heads(identity.account)?;
     let grant = &identity.grant.get().grant;
-    let mut by_wallet = heads.iter().filter(|head| head.get().grant.is_none());
-    Ok(grant.epoch < heads.epoch()
-        || by_wallet.any(|head| head.record().timestamp == grant.issued_at))
+    Ok(grant.epoch < heads.epoch() || device_trust::stayed(&heads, grant))
 }

@@ -10,7 +10,7 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, StoreError, Tree, TreeState, Writer};
 
 use super::error::MirrorError;
-use crate::home::Home;
+use crate::{home::Home, successors};
 
 /// What became of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub enum Taken {
     Among(Insert),
     /// Nobody here follows the account: it was left alone.
     NotFollowed,
-    /// The account is on the deny-list: it was left alone.
+    /// The account is blocked, or has moved: it was left alone.
     Denied,
 }
 
@@ -51,7 +51,9 @@ pub(super) fn take_one(
     record: &Verified<SignedRecord>,
 ) -> Result<Taken, MirrorError> {
     let account = record.record().account;
-    if writer.denies_account(account)? {
+    if writer.denies_account(account)?
+        || account != own && successors::is_frozen(writer.private(), account)?
+    {
         return Ok(Taken::Denied);
     }
     if account != own && writer.follow(account)?.is_none() {

@@ -11,13 +11,15 @@ use super::{
     block_lists::{self, BlockLists, Cache, Listing, Subject},
     words,
 };
-use crate::{notices, read::ReadError};
+use crate::{notices, read::ReadError, successors};
 
 /// The mutes and block lists of one snapshot. They never hide the user's own posts.
 #[derive(Debug)]
 pub(crate) struct Filter {
     own: Account,
     muted: Vec<Muted>,
+    /// The accounts whose public posts their successors have republished.
+    moved: Vec<Account>,
     pub(crate) block_lists: BlockLists,
     /// Whether posts that are block list entries count as muted, even the user's own.
     pub(crate) hides_entries: bool,
@@ -34,6 +36,11 @@ impl Filter {
         Ok(Self {
             own,
             muted: muted.map(|(muted, _)| muted).collect(),
+            moved: successors::all(reader.private()?)?
+                .into_iter()
+                .filter(|one| one.successor.is_some() && one.account != own)
+                .map(|one| one.account)
+                .collect(),
             block_lists: cache.load(reader)?,
             hides_entries: false,
         })
@@ -55,7 +62,13 @@ impl Filter {
             self.mutes(account, item) || self.listing(Subject::Item(account, item.id)).is_some()
         };
         let original = reposted(reader, item)?;
-        Ok(hides(account, item) || original.is_some_and(|(by, item)| hides(by, &item)))
+        let has_moved =
+            self.moved.contains(&account) && !reader.private()?.is_private((account, item.id))?;
+        Ok(
+            has_moved
+                || hides(account, item)
+                || original.is_some_and(|(by, item)| hides(by, &item)),
+        )
     }
 
     /// Whether its author's profile leaves out a post: the post or its thread is muted, it reposts

@@ -157,10 +157,13 @@ async fn fetch(online: Online<'_>, name: &Name, path: &str) -> Result<Option<Vec
     }
 }
 
-fn ens(online: Online<'_>, name: &Name, via: Option<&Chain>) -> Result<Step, LookupError> {
+pub(crate) fn ens(
+    online: Online<'_>,
+    name: &Name,
+    via: Option<&Chain>,
+) -> Result<Step, LookupError> {
     let chains = chains::all(&online.home.store().read()?)?;
-    let custom = chains.iter().find(|chain| chain.ens_registry.is_some());
-    let configured = custom.or_else(|| chains.iter().find(|chain| chain.has_ens()));
+    let configured = chains::with_ens(&chains);
     let listed = |via: &Chain| chains.iter().any(|chain| chain.id() == via.id());
     let via = via.filter(|via| via.has_ens() || !listed(via));
     let step = |outcome, detail| Step::new(Source::Ens, outcome, detail);

@@ -1,6 +1,7 @@
 //! Searches for posts published after the backup, when the data directory was restored
 //! [and is behind](crate::restore_guard).
 
+use crate::stale;
 use std::{
     sync::Arc,
     time::{Duration, Instant},
@@ -39,19 +40,26 @@ impl Returning {
     /// # Errors
     /// [`HomeError`].
     pub(super) fn begin(parts: &Adapters) -> Result<Option<Self>, HomeError> {
-        Ok(restore_guard::behind(&parts.home)?.map(|_| Self::default()))
+        let is_unsynced = stale::unsynced(parts.home.store().read()?.private()?)?.is_some();
+        Ok((is_unsynced || restore_guard::behind(&parts.home)?.is_some()).then(Self::default))
     }
 
     /// Whether it is time to look again.
     pub(super) fn is_due(&mut self) -> bool {
-        let due = self.last.is_none_or(|last| last.elapsed() >= AGAIN);
+        let is_long = self
+            .connected
+            .is_some_and(|since| since.elapsed() >= LONGEST);
+        let due = self
+            .last
+            .is_none_or(|last| last.elapsed() >= if is_long { LONGEST } else { AGAIN });
         if due {
             self.last = Some(Instant::now());
         }
         due
     }
 
-    /// Whether all is here that anybody has; then the home is no longer behind.
+    /// Whether the search is over. Publishing resumes after a timeout, but the search goes on until a
+    /// mirror has answered.
     pub(super) async fn is_over(&mut self, parts: &Adapters) -> bool {
         let (home, mirrors, peers) = (
             Arc::clone(&parts.home),
@@ -59,15 +67,20 @@ impl Returning {
             Arc::clone(&parts.peers),
         );
         let since = |at: Option<Instant>, least| at.is_some_and(|at| at.elapsed() >= least);
-        let waited = since(self.met, HEARD) || since(self.connected, NOBODY);
+        let heard = since(self.met, HEARD);
+        let waited = heard || since(self.connected, NOBODY);
         let enough = since(self.connected, LONGEST);
         let look = move || -> Result<_, mirror::MirrorError> {
             let own = home.account()?;
-            // A command may have said that what is here counts.
-            let over =
-                restore_guard::behind(&home)?.is_none() || enough || waited && !lacks(&home, own)?;
-            if over {
+            let mut is_behind = restore_guard::behind(&home)?.is_some();
+            if is_behind && (enough || waited && !lacks(&home, own)?) {
                 restore_guard::is_up_to_date(&home).map_err(PublishError::from)?;
+                is_behind = false;
+            }
+            let is_whole = heard && !is_behind && home.store().read()?.outdated(own)?.is_none();
+            let over = is_whole && mirror::wanted(&home, own)?.is_empty();
+            if over {
+                restore_guard::note_synced(&home)?;
             }
             Ok((over, peers() > 0, mirrors(own) > 0))
         };

@@ -30,7 +30,7 @@ use crate::{
     home::Home,
     mirror,
     mirror::{Applied, MirrorError},
-    replication_status, webfeeds,
+    replication_status, restore_guard, webfeeds,
 };
 
 /// How often it is looked whether a command has changed something. A command says so, too;
@@ -311,6 +311,10 @@ impl Runtime {
         self.rounds.seen = root;
         self.rounds.set_quiet(quiet, self.now());
         self.rounds.set_named(named, self.now());
+        if restore_guard::take_redated(&self.parts.home)? && self.joined.remove(&self.own).is_some()
+        {
+            self.parts.push.leave(self.own).await;
+        }
         self.subscribe(pushed).await?;
         if outgoing.is_empty() {
             return Ok(());

@@ -59,6 +59,9 @@ pub enum PayError {
     /// The payment is past the step that was asked for.
     #[error("this payment was already sent")]
     Sent,
+    /// The payment is not pending, or was signed elsewhere.
+    #[error("only a pending payment that was signed on this device can be canceled or sped up")]
+    NotReplaceable,
     /// A transaction that the user named is not this payment.
     #[error("that transaction does not match this payment, or belongs to another one")]
     Mismatch,

@@ -7,10 +7,10 @@ use ourspace_wallet::elsewhere::parse_signature;
 use super::{
     error::PayError,
     ledger,
-    model::{Payment, Status, TipStatus},
-    track,
+    model::{Asset, Payment, Status, TipStatus},
+    networks, track,
 };
-use crate::{home::Home, services::Online};
+use crate::{chains::Chain, home::Home, services::Online};
 
 /// Notes that a browser wallet is about to be asked, or that it has declined. A wallet is asked
 /// only once at a time, so that two windows cannot both pay.
@@ -52,9 +52,10 @@ pub(crate) fn attach(
         return Err(PayError::Mismatch);
     }
     let answers_request = from_wallet && payment.progress.status == Status::AwaitingWallet;
-    if !answers_request && payment.progress.tx_hash != Some(hash) {
-        check_entered(online, &payment, hash)?;
-    }
+    let elsewhere = match !answers_request && payment.progress.tx_hash != Some(hash) {
+        true => check_entered(online, &payment, hash)?,
+        false => None,
+    };
     ledger::update(online.home, (id, online.now), |payment| {
         let progress = &mut payment.progress;
         if progress.tx_hash != Some(hash) {
@@ -64,7 +65,12 @@ pub(crate) fn attach(
             }
             (progress.signed, progress.entered) = (None, !answers_request);
             (progress.status, progress.since) = (Status::Pending, online.now);
-            (progress.tx_hash, progress.error) = (Some(hash), None);
+            (progress.tx_hash, progress.error, progress.attempts) = (Some(hash), None, None);
+            if let Some((chain, asset)) = elsewhere {
+                let (used, asked) = (&chain.name, &payment.chain.name);
+                progress.error = Some(format!("the wallet paid on {used} instead of {asked}"));
+                (payment.chain, payment.asset, payment.own_endpoint) = (chain, asset, false);
+            }
         }
         if let (Some(plan), Some(proof)) = (&mut payment.tip, proof)
             && plan.status != TipStatus::Published
@@ -75,23 +81,27 @@ pub(crate) fn attach(
     })
 }
 
-/// A transaction that we signed is given up only for one that is known to have paid.
-fn check_entered(online: Online<'_>, payment: &Payment, hash: TxHash) -> Result<(), PayError> {
+/// A transaction that we signed is given up only for one that is known to have paid. Returns the
+/// network and the asset if the wallet has used another network.
+fn check_entered(
+    online: Online<'_>,
+    payment: &Payment,
+    hash: TxHash,
+) -> Result<Option<(Chain, Asset)>, PayError> {
     let chain = track::current_chain(online, payment)?;
-    let TxState::Mined(mined) =
-        online.call(online.ethereum().transaction(&chain.endpoint, hash))?
-    else {
-        return match payment.progress.signed {
-            Some(_) => Err(PayError::NotMined),
-            None => Ok(()),
-        };
-    };
-    match mined
-        .transfers
-        .iter()
-        .any(|(_, found)| *found == payment.transfer())
-    {
-        true => Ok(()),
-        false => Err(PayError::Mismatch),
+    match online.call(online.ethereum().transaction(&chain.endpoint, hash))? {
+        TxState::Mined(mined) => {
+            let is_exact = mined
+                .transfers
+                .iter()
+                .any(|(_, found)| *found == payment.transfer());
+            match is_exact || track::may_have_paid(online, (&chain, payment), (hash, &mined))? {
+                true => Ok(None),
+                false => Err(PayError::Mismatch),
+            }
+        }
+        _ if payment.progress.signed.is_some() => Err(PayError::NotMined),
+        TxState::Unknown => networks::paid_elsewhere(online, payment, hash),
+        TxState::Pending => Ok(None),
     }
 }

@@ -12,7 +12,9 @@ mod error;
 pub(crate) mod external;
 pub(crate) mod ledger;
 mod model;
+mod networks;
 pub(crate) mod quote;
+pub(crate) mod replace;
 pub(crate) mod send;
 pub(crate) mod tips;
 pub(crate) mod track;
@@ -21,7 +23,8 @@ pub(crate) mod view;
 pub use balances::{Balance, ChainBalances, Wallet};
 pub use error::PayError;
 pub use model::{
-    Asset, PayRequest, Payment, Progress, Quote, Recipient, Status, TipPlan, TipStatus,
+    Asset, Attempts, PayRequest, Payment, Progress, Quote, Recipient, Status, TipPlan, TipStatus,
 };
+pub use replace::Replacement;
 pub use send::Approval;
 pub use view::{AmountView, PartiesView, PaymentView, RequestView, TransactionView};

@@ -7,7 +7,7 @@ use ourspace_protocol::{
     feed::model::ItemId,
     name::Name,
     payment::{PaymentRequest, Transfer, TxHash, Units},
-    seams::{Estimate, SignedTx, Token},
+    seams::{Estimate, Fee, SignedTx, Token},
     time::Millis,
 };
 use serde::{Deserialize, Serialize};
@@ -25,7 +25,7 @@ pub(super) const DAY: Millis = 24 * 3_600_000;
 /// A payment as the user typed it.
 #[derive(Clone, Default)]
 pub struct PayRequest {
-    /// An address, a name, an invite link, or an `ethereum:` link for the native currency.
+    /// An address, a name, an invite link, or an `ethereum:` link.
     pub to: String,
     /// A decimal number.
     pub amount: String,
@@ -141,10 +141,55 @@ pub struct Progress {
     pub payer: Option<Account>,
     /// The fee that was paid. Set once the transaction is in a block.
     pub fee: Option<Units>,
-    /// Why it failed.
+    /// Why it failed, or what is unusual about it.
     pub error: Option<String>,
     /// When the outcome became known, until the user has seen it.
     pub unseen: Option<Millis>,
+    /// Set once it was canceled or sped up.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attempts: Option<Attempts>,
+}
+
+/// All transactions that were signed with a payment's nonce. At most one of them is mined.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attempts {
+    /// Their hashes, each with whether it cancels the payment.
+    pub(super) hashes: Vec<(TxHash, bool)>,
+    /// The highest fee among them.
+    pub(super) fee: Fee,
+}
+
+impl Progress {
+    /// Whether it is pending and was signed here, so that it can be canceled or sped up.
+    #[must_use]
+    pub fn is_replaceable(&self) -> bool {
+        self.status == Status::Pending && self.signed.is_some()
+    }
+
+    /// Whether its current transaction cancels it.
+    #[must_use]
+    pub fn is_canceling(&self) -> bool {
+        self.hashes()
+            .any(|hash| Some(hash) == self.tx_hash && self.cancels(hash))
+    }
+
+    pub(super) fn cancels(&self, hash: TxHash) -> bool {
+        self.attempts
+            .as_ref()
+            .is_some_and(|all| all.hashes.contains(&(hash, true)))
+    }
+
+    /// Every transaction that may decide it, the current one first.
+    pub(super) fn hashes(&self) -> impl Iterator<Item = TxHash> {
+        let all = self
+            .attempts
+            .iter()
+            .flat_map(|all| &all.hashes)
+            .map(|(hash, _)| *hash);
+        self.tx_hash
+            .into_iter()
+            .chain(all.filter(|hash| Some(*hash) != self.tx_hash))
+    }
 }
 
 /// The tip that a payment is announced as.
@@ -250,9 +295,7 @@ impl Payment {
     }
 
     fn shown_fee(&self) -> Units {
-        let Units(fee) = self.quote.estimate.fee.max();
-        let step = 10_u128.pow(fee.checked_ilog10().unwrap_or(0).saturating_sub(2));
-        Units(fee.div_ceil(step).saturating_mul(step))
+        self.quote.estimate.fee.max().rounded_up()
     }
 
     fn native_total(&self) -> Units {

@@ -7,17 +7,18 @@ use ourspace_protocol::{
     payment::{PaymentRequest, Transfer, Units},
     time::Millis,
 };
+use ourspace_store::Reader;
 
 use super::{
     error::PayError,
     ledger,
     model::{Asset, PayRequest, Payment, Progress, Quote, Recipient, Status, TipPlan, TipStatus},
-    track,
+    networks, track,
 };
 use crate::{
     chains::{self, Chain, ChainsError, NATIVE_DECIMALS},
     item_ref,
-    names::{cache, check, sources::Lookup},
+    names::cache,
     read::{self, ReadError},
     services::Online,
     successors,
@@ -34,8 +35,27 @@ const REQUOTE: Millis = 60_000;
 pub(crate) enum Payee {
     Account(Account),
     Name(Name),
-    /// An `ethereum:` link, whose chain and amount must be respected.
+    /// An `ethereum:` link, whose chain, token and amount must be respected.
     Request(PaymentRequest),
+}
+
+impl Payee {
+    /// The address, unless a name has to be looked up.
+    pub(crate) fn account(&self) -> Option<Account> {
+        match self {
+            Self::Account(account) | Self::Request(PaymentRequest { to: account, .. }) => {
+                Some(*account)
+            }
+            Self::Name(_) => None,
+        }
+    }
+
+    fn link(&self) -> Option<&PaymentRequest> {
+        match self {
+            Self::Request(link) => Some(link),
+            _ => None,
+        }
+    }
 }
 
 /// A new payment, which is not stored, or an unsettled one that is the same.
@@ -58,17 +78,27 @@ pub(crate) fn prepare(
                 .to_owned(),
         ));
     }
-    if let Payee::Account(account) | Payee::Request(PaymentRequest { to: account, .. }) = payee {
-        check_recipient(online, *account)?;
+    if let Some(account) = payee.account() {
+        check_recipient(online, account)?;
     }
     chains::mark_in_use(online.home)?;
     let chain = chain_of(online, payee, request)?;
-    let asset = asset_of(online, &chain, request.token.as_deref().unwrap_or_default())?;
+    let linked = payee.link().and_then(|link| Some(link.token?.to_string()));
+    let asset = asset_of(
+        online,
+        &chain,
+        &request.token.clone().or(linked).unwrap_or_default(),
+    )?;
     let amount = Units::parse(&request.amount, asset.decimals)?;
-    let recipient = recipient_of(online, payee, request.rpc.as_ref().map(|_| &chain))?;
+    let (recipient, risk) = recipient_of(online, payee, &chain, request.rpc.is_some())?;
     let (to, token) = (recipient.account, asset.token);
     let transfer = Transfer { to, token, amount };
-    check_consistency(&chain, payee, transfer, post.map(|(author, _)| author))?;
+    check_consistency(
+        (&chain, &asset),
+        payee,
+        transfer,
+        post.map(|(author, _)| author),
+    )?;
     let post = post.map(|(_, id)| id);
     track::refresh_chain(online, &chain)?;
     let mut same = ledger::all(&online.home.store().read()?)?;
@@ -83,7 +113,7 @@ pub(crate) fn prepare(
         .rfind(|old| old.progress.status == Status::Prepared);
     Ok(Payment {
         id: unsent.map_or_else(|| ledger::new_id(online.now), |old| old.id.clone()),
-        quote: quote(online, &chain, transfer, recipient.name.as_ref())?,
+        quote: quote(online, &chain, transfer, (recipient.name.as_ref(), risk))?,
         recipient,
         chain,
         own_endpoint: request.rpc.is_some(),
@@ -107,12 +137,10 @@ pub(crate) fn requote(online: Online<'_>, payment: Payment) -> Result<Payment, P
         return Ok(payment);
     }
     let chain = track::current_chain(online, &payment)?;
-    let fresh = quote(
-        online,
-        &chain,
-        payment.transfer(),
-        payment.recipient.name.as_ref(),
-    )?;
+    let mut earlier = payment.quote.warnings.iter();
+    let risk = earlier.find(|one| matches!(one, Warning::NoAddressOnChain { .. }));
+    let name = (payment.recipient.name.as_ref(), risk.cloned());
+    let fresh = quote(online, &chain, payment.transfer(), name)?;
     ledger::update(online.home, (&payment.id, online.now), |payment| {
         if payment.progress.status == Status::Prepared {
             payment.quote = fresh;
@@ -122,10 +150,9 @@ pub(crate) fn requote(online: Online<'_>, payment: Payment) -> Result<Payment, P
 }
 
 fn chain_of(online: Online<'_>, payee: &Payee, request: &PayRequest) -> Result<Chain, ChainsError> {
-    let linked = match payee {
-        Payee::Request(link) => link.chain_id.map(|id| id.to_string()),
-        _ => None,
-    };
+    let linked = payee
+        .link()
+        .and_then(|link| Some(link.chain_id?.to_string()));
     let name = request.chain.as_deref().or(linked.as_deref());
     chains::select(online, name, request.rpc.as_deref())
 }
@@ -143,31 +170,44 @@ fn asset_of(online: Online<'_>, chain: &Chain, text: &str) -> Result<Asset, Chai
         .ok_or_else(|| chain.unknown_token(text))
 }
 
+/// The recipient on a network, and the warning if a name has no address for that one.
 fn recipient_of(
     online: Online<'_>,
     payee: &Payee,
-    via: Option<&Chain>,
-) -> Result<Recipient, PayError> {
-    let (account, typed) = match payee {
-        Payee::Account(account) => (*account, None),
-        Payee::Request(link) => (link.to, None),
+    chain: &Chain,
+    own_endpoint: bool,
+) -> Result<(Recipient, Option<Warning>), PayError> {
+    let (account, typed, risk) = match payee {
+        Payee::Account(account) => (*account, None, None),
+        Payee::Request(link) => (link.to, None, None),
         Payee::Name(name) => {
-            let (account, _) = check::resolve(online, name, Lookup { quick: false, via })?;
+            let (account, risk) = networks::resolve(online, name, chain, own_endpoint)?;
             check_recipient(online, account)?;
-            (account, Some(name.clone()))
+            (account, Some(name.clone()), risk)
         }
     };
     let reader = online.home.store().read()?;
     let profile = reader.feed(account)?.profile().map_err(ReadError::from)?;
-    Ok(Recipient {
+    let recipient = Recipient {
         account,
         name: typed.or(cache::verified(&reader, (account, &profile), online.now)?),
         display_name: read::name(&reader, account)?,
-    })
+    };
+    Ok((recipient, risk))
 }
 
-/// Refuses addresses that nobody has the key of.
+/// Refuses an account that has moved. Payments are never redirected to its successor.
+pub(crate) fn check_not_moved(reader: &Reader<'_>, account: Account) -> Result<(), PayError> {
+    match successors::get(reader.private()?, account)?.filter(|moved| moved.is_active()) {
+        Some(moved) => Err(PayError::Recipient(moved.refusal("no payment was made"))),
+        None => Ok(()),
+    }
+}
+
+/// Refuses addresses that nobody has the key of, or a thief.
 fn check_recipient(online: Online<'_>, account: Account) -> Result<(), PayError> {
+    successors::search(online.home, account, online.now)?;
+    check_not_moved(&online.home.store().read()?, account)?;
     let why = if account.0.starts_with(&[0; 18]) {
         "that is the zero address or a reserved one: money sent to it is lost"
     } else if online.home.store().read()?.web_feed(account)?.is_some() {
@@ -181,15 +221,17 @@ fn check_recipient(online: Online<'_>, account: Account) -> Result<(), PayError>
 }
 
 fn check_consistency(
-    chain: &Chain,
+    (chain, asset): (&Chain, &Asset),
     payee: &Payee,
     transfer: Transfer,
     author: Option<Account>,
 ) -> Result<(), PayError> {
     let to = transfer.to;
     let contradicts = |link: &PaymentRequest| {
-        let other = |amount| amount != transfer.amount || transfer.token.is_some();
-        link.chain_id.is_some_and(|id| id != chain.id()) || link.amount.is_some_and(other)
+        let names_asset = link.token.is_some() || link.amount.is_some();
+        link.chain_id.is_some_and(|id| id != chain.id())
+            || names_asset && link.token != transfer.token
+            || link.amount.is_some_and(|amount| amount != transfer.amount)
     };
     Err(PayError::Recipient(match (payee, author) {
         _ if transfer.token == Some(to) => {
@@ -200,20 +242,24 @@ fn check_consistency(
         }
         (Payee::Request(link), _) if contradicts(link) => format!(
             "that link asks for another network or amount ({}): choose those, or use the address {to}",
-            asked_for(link)
+            asked_for(link, asset)
         ),
         _ => return Ok(()),
     }))
 }
 
-fn asked_for(link: &PaymentRequest) -> String {
+fn asked_for(link: &PaymentRequest, chosen: &Asset) -> String {
     let chain = link.chain_id.map(|id| format!("chain ID {id}"));
-    let amount = link
-        .amount
-        .map(|amount| format!("amount {}", amount.format(NATIVE_DECIMALS)));
-    chain
+    let decimals = match link.token {
+        None => Some(NATIVE_DECIMALS),
+        token => (token == chosen.token).then_some(chosen.decimals),
+    };
+    let amount = link.amount.zip(decimals);
+    let amount = amount.map(|(amount, decimals)| format!("amount {}", amount.format(decimals)));
+    let token = link.token.map(|token| format!("token {token}"));
+    [chain, amount, token]
         .into_iter()
-        .chain(amount)
+        .flatten()
         .collect::<Vec<_>>()
         .join(", ")
 }
@@ -222,11 +268,11 @@ fn quote(
     online: Online<'_>,
     chain: &Chain,
     transfer: Transfer,
-    name: Option<&Name>,
+    (name, risk): (Option<&Name>, Option<Warning>),
 ) -> Result<Quote, PayError> {
     let (own, to) = (online.home.account()?, transfer.to);
     let estimate = online.call(online.ethereum().estimate(&chain.endpoint, own, transfer))?;
-    successors::search(online.home, to, online.now)?;
+    let elsewhere = networks::is_contract_elsewhere(online, chain, to)?;
     let reader = online.home.store().read()?;
     let mut warnings = cache::warnings(&reader, own, to)?;
     // An account that lost a name is still the one that the user means.
@@ -236,6 +282,12 @@ fn quote(
     {
         warnings.push(Warning::UnverifiedName { name: name.clone() });
     }
+    warnings.extend(
+        elsewhere
+            .then_some(Warning::ContractElsewhere)
+            .into_iter()
+            .chain(risk),
+    );
     let unlisted = transfer
         .token
         .filter(|token| chain.token(&token.to_string()).is_none());

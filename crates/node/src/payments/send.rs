@@ -7,7 +7,7 @@ use super::{
     error::PayError,
     ledger,
     model::{Payment, Progress, Status},
-    track,
+    quote, track,
 };
 use crate::{names::cache, services::Online};
 
@@ -37,6 +37,7 @@ pub(crate) fn send(
     }
     let own = online.home.account()?;
     check(payment, approval, online.now)?;
+    quote::check_not_moved(&online.home.store().read()?, payment.recipient.account)?;
     if approval.key.address() != own {
         return Err(PayError::OtherKey(approval.key.address()));
     }

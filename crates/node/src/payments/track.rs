@@ -1,8 +1,9 @@
 //! Follows a sent payment until it is in a block, and then announces its tip.
 
+use crate::successors;
 use ourspace_protocol::{
     feed::model::Target,
-    payment::Tip,
+    payment::{Tip, TxHash},
     seams::{ChainError, Mined, TxState},
     time::Millis,
 };
@@ -23,6 +24,9 @@ pub(crate) const PROPAGATION: Millis = 60_000;
 
 const REPLACED: &str = "another transaction with the same nonce took its place; if that one paid the \
                         same, add its hash";
+
+const UNCHECKED: &str = "the wallet paid through a contract, so the recipient and the amount \
+                         could not be checked";
 
 /// The payment's network with its current settings, so that a broken endpoint can be replaced.
 pub(crate) fn current_chain(online: Online<'_>, payment: &Payment) -> Result<Chain, PayError> {
@@ -57,7 +61,7 @@ fn broadcast(
     let (ethereum, at) = (online.ethereum(), &chain.endpoint);
     match online.call(ethereum.broadcast(at, signed)) {
         Err(error @ (ChainError::Rejected(_) | ChainError::NonceUsed(_))) => {
-            let unknown = online.call(ethereum.transaction(at, signed.hash))? == TxState::Unknown;
+            let unknown = state_of(online, chain, payment)?.is_none();
             let age = online.now.saturating_sub(payment.progress.since);
             match error {
                 _ if !unknown || !is_first && age <= PROPAGATION => Ok(payment.clone()),
@@ -79,11 +83,28 @@ fn give_up(
 ) -> Result<Payment, PayError> {
     ledger::update(online.home, (&payment.id, online.now), |payment| {
         if payment.progress.status == Status::Pending {
-            payment.progress.status = status;
+            (payment.progress.status, payment.progress.since) = (status, online.now);
             payment.progress.error = Some(why.to_owned());
         }
         Ok(())
     })
+}
+
+/// The transaction of a payment that is mined, or else one that is pending.
+fn state_of(
+    online: Online<'_>,
+    chain: &Chain,
+    payment: &Payment,
+) -> Result<Option<(TxHash, TxState)>, PayError> {
+    let mut pending = None;
+    for hash in payment.progress.hashes() {
+        match online.call(online.ethereum().transaction(&chain.endpoint, hash))? {
+            TxState::Unknown => {}
+            TxState::Pending => pending = pending.or(Some((hash, TxState::Pending))),
+            mined @ TxState::Mined(_) => return Ok(Some((hash, mined))),
+        }
+    }
+    Ok(pending)
 }
 
 /// Asks the chain about a payment and stores what has changed. With `resend`, a transaction that
@@ -101,14 +122,27 @@ pub(crate) fn refresh(
         return announce(online, payment);
     }
     let age = online.now.saturating_sub(payment.progress.since);
-    let state = online.call(online.ethereum().transaction(&chain.endpoint, hash))?;
-    match (state, payment.progress.status) {
-        (TxState::Mined(mined), _) => announce(online, settle(online, &payment, &mined)?),
-        (TxState::Unknown, Status::Pending) if payment.progress.signed.is_none() && age > DAY => {
-            let why = "the transaction was not found; the wallet may have replaced it";
+    match (state_of(online, chain, &payment)?, payment.progress.status) {
+        (Some((hash, TxState::Mined(mined))), _) => {
+            announce(online, settle(online, (chain, &payment), (hash, &mined))?)
+        }
+        (None, Status::Pending) if age > DAY => {
+            let why = match payment.progress.signed {
+                Some(_) => "it did not reach the network within a day, and is no longer being sent",
+                None => "the transaction was not found; the wallet may have replaced it",
+            };
             give_up(online, &payment, Status::Failed, why)
         }
-        (TxState::Unknown, Status::Pending) if resend => Ok(submit(online, chain, payment, false)),
+        (known, Status::Pending) if resend && known.as_ref().is_none_or(|one| one.0 != hash) => {
+            let moved = successors::get(
+                online.home.store().read()?.private()?,
+                payment.recipient.account,
+            )?;
+            match moved.is_some_and(|moved| moved.is_active()) && !payment.progress.cancels(hash) {
+                true => Ok(payment),
+                false => Ok(submit(online, chain, payment, false)),
+            }
+        }
         // Storing it again takes it out of the index.
         _ if !payment.is_open(online.now) => {
             ledger::update(online.home, (&payment.id, online.now), |_| Ok(()))
@@ -129,8 +163,28 @@ pub(crate) fn refresh_chain(online: Online<'_>, chain: &Chain) -> Result<(), Pay
     Ok(())
 }
 
-fn settle(online: Online<'_>, payment: &Payment, mined: &Mined) -> Result<Payment, PayError> {
+/// Whether a transaction may have made a payment where that cannot be seen: smart accounts (ERC-4337,
+/// EIP-7702) send the native currency in an inner call.
+pub(super) fn may_have_paid(
+    online: Online<'_>,
+    (chain, payment): (&Chain, &Payment),
+    (hash, mined): (TxHash, &Mined),
+) -> Result<bool, PayError> {
+    let mut transfers = mined.transfers.iter();
+    Ok(mined.success
+        && payment.asset.token.is_none()
+        && payment.progress.signed.is_none()
+        && transfers.all(|(_, found)| found.to != payment.recipient.account)
+        && online.call(online.ethereum().runs_code(&chain.endpoint, hash))?)
+}
+
+fn settle(
+    online: Online<'_>,
+    (chain, payment): (&Chain, &Payment),
+    (hash, mined): (TxHash, &Mined),
+) -> Result<Payment, PayError> {
     let wanted = payment.transfer();
+    let unchecked = may_have_paid(online, (chain, payment), (hash, mined))?;
     let exact = mined.transfers.iter().find(|(_, found)| *found == wanted);
     // A token may keep a fee, or report failure without reverting. A contract wallet's native
     // transfer is not visible at all.
@@ -138,22 +192,25 @@ fn settle(online: Online<'_>, payment: &Payment, mined: &Mined) -> Result<Paymen
     let arrived = wanted.token.is_none()
         || transfers.any(|(_, found)| (found.to, found.token) == (wanted.to, wanted.token));
     let error = match (mined.success, arrived) {
+        _ if payment.progress.cancels(hash) => Some("you canceled it; only the fee was paid"),
         (false, _) => Some("the transaction reverted; only its fee was paid"),
         (true, false) => Some("the token reported no transfer; the fee was paid"),
         (true, true) => None,
     };
-    let hash = payment.progress.tx_hash;
     ledger::update(online.home, (&payment.id, online.now), |payment| {
         let progress = &mut payment.progress;
-        if progress.fee.is_some() || progress.tx_hash != hash {
+        if progress.fee.is_some() || !progress.hashes().any(|one| one == hash) {
             return Ok(());
         }
-        if progress.entered && exact.is_none() {
+        if progress.entered && exact.is_none() && !unchecked {
             (progress.status, progress.tx_hash) = (Status::Failed, None);
             progress.error = Some(PayError::Mismatch.to_string());
         } else {
             progress.status = error.map_or(Status::Confirmed, |_| Status::Failed);
-            progress.error = error.map(str::to_owned);
+            // The note about another network stays.
+            let note = progress.error.take().filter(|_| progress.entered);
+            let why = error.or(unchecked.then_some(UNCHECKED));
+            (progress.error, progress.tx_hash) = (why.map(str::to_owned).or(note), Some(hash));
             progress.payer = exact.map(|(payer, _)| *payer);
             progress.fee = Some(mined.fee);
             progress.unseen = Some(online.now);

@@ -151,6 +151,9 @@ impl PaymentView {
     pub fn sent(own: Account, payment: &Payment) -> Self {
         let (progress, recipient, tip) =
             (&payment.progress, &payment.recipient, payment.tip.as_ref());
+        let canceling = progress.is_replaceable() && progress.is_canceling();
+        let canceling = canceling.then(|| "the cancellation is not confirmed yet".to_owned());
+        let error = progress.error.clone().or(canceling);
         Self {
             id: payment.id.clone(),
             direction: "sent",
@@ -169,7 +172,7 @@ impl PaymentView {
                 nonce: progress.signed.as_ref().map(|signed| signed.nonce),
                 max_fee: Some(payment.quote.estimate.fee.max().format(NATIVE_DECIMALS)),
                 fee: progress.fee.map(|fee| fee.format(NATIVE_DECIMALS)),
-                ..TransactionView::new(payment.chain.id(), progress.tx_hash, progress.error.clone())
+                ..TransactionView::new(payment.chain.id(), progress.tx_hash, error)
             },
             warnings: payment.quote.warnings.clone(),
         }

@@ -65,7 +65,9 @@ pub fn home(
         let found = damage.join("; ");
         faults.add(
             DATABASE,
-            &format!("the database is damaged: {found}; restore from a backup"),
+            &format!(
+                "the database is damaged: {found}; run `ourspace repair`, or restore from a backup"
+            ),
         );
         let mut report = faults.report(None, State::Damaged);
         report.account = home.account().ok();
@@ -89,7 +91,7 @@ pub fn home(
     if heads.is_empty() && reader.holds_feed(account)? {
         faults.add(
             "records",
-            "the feed has no signed record; restore from a backup",
+            "the feed has no signed record; run `ourspace repair`, or restore from a backup",
         );
     } else if root.is_some() && newest.is_none() {
         faults.add("feed", "the newest version of the feed has no signed record; publish it again, for example with `ourspace profile`");
@@ -102,6 +104,23 @@ pub fn home(
     let mut report = faults.report(newest, state);
     report.account = Some(account);
     Ok(report)
+}
+
+/// Whether the database is consistent, and its items make the signed feed. Files are not checked.
+pub(crate) fn has_intact_database(home: &Home) -> bool {
+    let check = || {
+        let (reader, account) = (home.store().read().ok()?, home.account().ok()?);
+        reader.integrity().ok().filter(Vec::is_empty)?;
+        reader.heads(account).and(reader.grants(account)).ok()?;
+        let mut check = Check {
+            reader: &reader,
+            account,
+            faults: &mut Faults::default(),
+            progress: &mut || {},
+        };
+        Some(check.sums().ok()?.agree())
+    };
+    check().unwrap_or(false)
 }
 
 /// What is said of a record that no reader accepts yet.
@@ -144,7 +163,7 @@ impl Check<'_> {
             Ok(sums) if sums.agree() => {}
             Ok(_) => self.faults.add(
                 "feed",
-                "the stored items do not match the signed feed; restore from a backup",
+                "the stored items do not match the signed feed; run `ourspace repair`, or restore from a backup",
             ),
             Err(error) => self.faults.add("feed", &error.to_string()),
         }
@@ -163,7 +182,7 @@ impl Check<'_> {
                     if !reader.has_file(link.cid)? {
                         faults.add(
                             path,
-                            "the file is not stored here; add it again or restore from a backup",
+                            "the file is not stored here; run `ourspace repair` to fetch it from a mirror, or restore from a backup",
                         );
                     }
                 }

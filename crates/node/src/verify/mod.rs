@@ -9,6 +9,7 @@ mod named;
 mod sources;
 mod tree;
 
+pub(crate) use home::has_intact_database;
 use std::path::Path;
 
 use ourspace_protocol::{

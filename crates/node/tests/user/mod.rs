@@ -35,7 +35,7 @@ pub(crate) type PostId = (Account, ItemId);
 /// Shared by all devices, so that events are ordered as the test makes them.
 static TIME: AtomicU64 = AtomicU64::new(NOW);
 
-struct Clock;
+pub(crate) struct Clock;
 
 impl Daemon for Clock {
     fn now(&self) -> Millis {

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::{Command, builder::StyledStr};
 
 /// Each heading with its commands.
-const GROUPS: [(&str, &[&str]); 11] = [
+const GROUPS: [(&str, &[&str]); 12] = [
     (
         "Getting started",
         &["open", "init", "demo", "whoami", "invite"],
@@ -45,8 +45,18 @@ const GROUPS: [(&str, &[&str]); 11] = [
     ),
     (
         "Account and data",
+        &["password", "device", "import", "export", "verify", "repair"],
+    ),
+    (
+        "Backup and recovery",
         &[
-            "password", "device", "backup", "restore", "recover", "import", "export", "verify",
+            "backup",
+            "backups",
+            "restore",
+            "vault",
+            "guardians",
+            "recover",
+            "moves",
         ],
     ),
     ("Other", &["completions", "man", "help"]),

@@ -86,6 +86,15 @@ impl Daemon for InProcess {
         clock::now()
     }
 
+    fn peer_time(&self) -> Option<Millis> {
+        self.wait(self.control.node.peer_time()).flatten()
+    }
+
+    fn exchange_successions(&self, own: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
+        self.wait(self.control.node.exchange_successions(own))
+            .unwrap_or_default()
+    }
+
     fn wake(&self, why: Wake) {
         if why == Wake::Purged {
             self.control.served.forget_past();

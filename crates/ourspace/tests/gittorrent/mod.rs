@@ -175,13 +175,6 @@ pub(crate) fn libtorrent(place: &Place, magnets: &[Value]) {
 /// Restarts a node with its clock ahead.
 pub(crate) fn restart_later(node: &mut Node, minutes: u32) {
     node.stop();
-    let mut faketime = Command::new("faketime");
-    faketime.args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]);
-    let library = Done::of(&faketime.output().unwrap()).ok().trim().to_owned();
-    node.place.env.extend([
-        ("LD_PRELOAD", library),
-        ("FAKETIME", format!("+{minutes}m")),
-        ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
-    ]);
+    crate::owner::set_clock(&mut node.place, &format!("+{minutes}m"));
     node.start();
 }

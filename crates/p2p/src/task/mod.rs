@@ -27,6 +27,7 @@ mod report;
 mod routes;
 mod setup;
 mod subscriptions;
+mod successions;
 mod swarm;
 
 use std::{
@@ -41,7 +42,7 @@ use ourspace_protocol::{
     announcement::Announcement,
     machine::{rows, upkeep::Upkeep},
     seams::{Candidate, DhtStore},
-    time::Millis,
+    time::{MAX_MILLIS, Millis},
 };
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
@@ -89,6 +90,7 @@ struct Requests {
     ranges: Ranges,
     gittorrent: gittorrent::Ports,
     contacts: contacts::Queries,
+    successions: successions::Claims,
 }
 
 /// Small things that the task remembers.
@@ -240,6 +242,8 @@ impl Task {
             Command::GitTorrent(command) => self.gittorrent_command(command),
             Command::Contact(command) => self.contact_command(command),
             Command::Tor(command) => self.tor_command(command),
+            Command::Successions(own, tell) => drop(tell.send(self.exchange_successions(own))),
+            Command::Time(tell) => tell.send(self.peers.time()).unwrap_or(()),
         }
     }
 
@@ -302,9 +306,8 @@ impl Task {
                 Do::Count(what) => self.count(what, 1),
                 Do::EndOlder(peer) => self.swarm.behaviour_mut().peer_protocol.end_older(peer),
                 Do::Clock(peer, clock) => {
-                    let ahead = clock.cast_signed().saturating_sub(self.now().cast_signed());
                     if let Some(peer) = self.peers.get_mut(&peer) {
-                        peer.ahead = Some(ahead);
+                        peer.clock = Some((clock.min(MAX_MILLIS), Instant::now()));
                     }
                 }
             }

@@ -83,8 +83,8 @@ pub(super) struct Peer {
     /// Whether it passes on connections.
     pub(super) relays: bool,
     pub(super) round_trip: Option<Duration>,
-    /// How far its clock is ahead of the one here.
-    pub(super) ahead: Option<i64>,
+    /// What its clock said, and when. That does not depend on this computer's clock being right.
+    pub(super) clock: Option<(Millis, std::time::Instant)>,
     pub(super) since: Millis,
     faults: u32,
     overflows: u32,
@@ -143,7 +143,7 @@ impl Peers {
             speaks: false,
             relays: false,
             round_trip: None,
-            ahead: None,
+            clock: None,
             since: now,
             faults: 0,
             overflows: 0,
@@ -248,11 +248,23 @@ impl Peers {
         self.connected.contains_key(peer) && self.may.mail.take_some(*peer, count, now)
     }
 
-    /// How far most clocks are ahead of the one here.
-    pub(super) fn clock(&self) -> Option<i64> {
+    /// How far most clocks are ahead of `now`, once three peers have told.
+    pub(super) fn clock(&self, now: Millis) -> Option<i64> {
+        let all = self.clocks();
+        (all.len() >= 3).then(|| middle(all) - now.cast_signed())
+    }
+
+    /// The median of the peers' clocks, even if there is only one.
+    pub(super) fn time(&self) -> Option<Millis> {
+        let all = self.clocks();
+        (!all.is_empty()).then(|| middle(all).unsigned_abs())
+    }
+
+    fn clocks(&self) -> Vec<i64> {
         let clocks = self.connected.values().filter_map(|peer| {
-            let ahead = peer.ahead?;
-            Some((Part::of(&peer.address), ahead))
+            let (said, at) = peer.clock?;
+            let elapsed = i64::try_from(at.elapsed().as_millis()).ok()?;
+            Some((Part::of(&peer.address), said.cast_signed() + elapsed))
         });
         // Many peers of one part of the network may be one person: they have one voice.
         let mut all = Vec::new();
@@ -264,7 +276,7 @@ impl Peers {
             }
         }
         all.extend(parts.into_values().map(middle));
-        (all.len() >= 3).then(|| middle(all))
+        all
     }
 }
 

@@ -68,7 +68,7 @@ impl Task {
             peers: peers.collect(),
             routing,
             rows: self.rows().store_mut().len(),
-            clock: self.peers.clock(),
+            clock: self.peers.clock(self.now()),
             relayed: status::Relayed {
                 bytes_in,
                 bytes_out,

@@ -140,6 +140,7 @@ fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, Desk
             ranges: Ranges::new(config.blocks.clone()),
             gittorrent: Default::default(),
             contacts: Default::default(),
+            successions: Default::default(),
         },
         unasked: Vec::new(),
         leases: conn_limit::Leases::beside(config.budget.connections as usize),

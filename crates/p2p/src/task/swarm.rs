@@ -170,6 +170,7 @@ impl Task {
                 let out = self.gossip.opened(peer, now);
                 self.carry_out(out);
                 self.ask_who_speaks(peer);
+                self.send_successions(peer);
                 self.queries.met(&mut self.swarm.behaviour_mut().rows, peer);
             }
             peer_protocol::Event::Another(peer) => {
@@ -368,6 +369,7 @@ impl Task {
             ReachEvent::Relay(event) => self.relay_event(&event),
             ReachEvent::Gittorrent(event) => self.gittorrent_event(event),
             ReachEvent::Contacts(event) => self.contact_event(event),
+            ReachEvent::Successions(event) => self.succession_event(event),
             ReachEvent::Ranges(event) => self.range_event(event),
             _ => {}
         }

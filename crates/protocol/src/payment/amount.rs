@@ -56,6 +56,14 @@ impl Units {
         split(text).map(drop)
     }
 
+    /// Like [`check`](Self::check), for a language that writes a thousand as `1.000`.
+    ///
+    /// # Errors
+    /// [`AmountError`].
+    pub fn check_with_decimal_comma(text: &str) -> Result<(), AmountError> {
+        Self::check(&text.replace('.', ","))
+    }
+
     /// The exact amount as a decimal number, without trailing zeros.
     #[must_use]
     pub fn format(self, decimals: u8) -> String {
@@ -66,6 +74,13 @@ impl Units {
             "" => whole.to_owned(),
             fraction => format!("{whole}.{fraction}"),
         }
+    }
+
+    /// The amount rounded up to three significant digits.
+    #[must_use]
+    pub fn rounded_up(self) -> Self {
+        let step = 10_u128.pow(self.0.checked_ilog10().unwrap_or(0).saturating_sub(2));
+        Self(self.0.div_ceil(step).saturating_mul(step))
     }
 
     /// The sum, or the largest amount if it overflows.

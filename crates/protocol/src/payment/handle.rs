@@ -61,12 +61,14 @@ impl Service {
             }
         }
         let handle = rest.split('?').next()?.trim_end_matches('/');
-        let (lengths, punctuation) = match self.kind {
-            "bitcoin" => (26..=90, ""),
-            _ => (1..=40, "-_"),
+        let allowed = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
+        let is_valid = match self.kind {
+            "bitcoin" => is_bitcoin_address(handle),
+            // The link in Venmo's QR code names its user by number, in the query.
+            "venmo" if handle.eq_ignore_ascii_case("code") && text.contains("user_id") => false,
+            _ => (1..=40).contains(&handle.len()) && handle.chars().all(allowed),
         };
-        let allowed = |c: char| c.is_ascii_alphanumeric() || punctuation.contains(c);
-        (lengths.contains(&handle.len()) && handle.chars().all(allowed)).then_some(handle)
+        is_valid.then_some(handle)
     }
 
     /// The link that pays a handle. It always leads to the service itself.
@@ -74,6 +76,27 @@ impl Service {
     pub fn link(&self, text: &str) -> Option<String> {
         Some(format!("{}{}", self.link, self.handle(text)?))
     }
+}
+
+/// Whether a text is a mainnet address with a valid checksum: Base58Check, Bech32 (BIP 173), Bech32m
+/// (BIP 350) or a silent payment address (BIP 352).
+fn is_bitcoin_address(text: &str) -> bool {
+    use bech32::Variant::{Bech32, Bech32m};
+    if !(26..=120).contains(&text.len()) {
+        return false;
+    }
+    if let Ok((network, data, variant)) = bech32::decode(text) {
+        return matches!(
+            (
+                network.as_str(),
+                data.first().map(|version| version.to_u8()),
+                variant
+            ),
+            ("bc", Some(0), Bech32) | ("bc", Some(1..=16), Bech32m) | ("sp", Some(0), Bech32m)
+        );
+    }
+    let bytes = bs58::decode(text).with_check(None).into_vec();
+    bytes.is_ok_and(|bytes| bytes.len() == 21 && matches!(bytes.first(), Some(0 | 5)))
 }
 
 #[cfg(test)]
@@ -93,8 +116,12 @@ mod tests {
         );
         let address = "bitcoin:bc1qar0srrr7xfkvy5l643lydnw9re59gtzzwf5mdq";
         assert_eq!(link("bitcoin", address).unwrap(), address);
+        assert!(link("bitcoin", "1A1zP1eP5QGefi2DMPTfTL5SLmv7DivfNa").is_some());
         for text in [
             "",
+            "https://venmo.com/code?user_id=1234567890123456789&created=1",
+            "bc1qar0srrr7xfkvy5l643lydnw9re59gtzzwf5mdr",
+            "0x52908400098527886E0F7030069857D2E4169EE7",
             "../x",
             "https://evil.example/ada",
             "a@b.c",

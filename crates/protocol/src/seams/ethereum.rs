@@ -56,6 +56,26 @@ pub trait Ethereum: Send + Sync {
         name: &'a Name,
     ) -> Call<'a, Option<Account>>;
 
+    /// The address that an ENS name has for another chain (ENSIP-11), or for all of them (ENSIP-19).
+    fn resolve_ens_for<'a>(
+        &'a self,
+        _at: &'a Endpoint,
+        _registry: Option<Account>,
+        (_name, _chain_id): (&'a Name, u64),
+    ) -> Call<'a, Option<Account>> {
+        Box::pin(async { Ok(None) })
+    }
+
+    /// Whether an address is a contract. An account that delegates to one (EIP-7702) is not.
+    fn is_contract<'a>(&'a self, _at: &'a Endpoint, _address: Account) -> Call<'a, bool> {
+        Box::pin(async { Ok(false) })
+    }
+
+    /// Whether a transaction runs code, which can move the native currency without an event.
+    fn runs_code<'a>(&'a self, _at: &'a Endpoint, _hash: TxHash) -> Call<'a, bool> {
+        Box::pin(async { Ok(false) })
+    }
+
     /// Encodes and signs a transaction, offline.
     ///
     /// # Errors

@@ -3,7 +3,11 @@
 //! Crash safety depends on ordering: bytes are synced before the rows that reference them are
 //! committed, and are deleted only after those rows are gone.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::Path,
+};
 
 use ourspace_protocol::{
     dag::{Cid, Codec},
@@ -13,6 +17,7 @@ use rusqlite::{Connection, OptionalExtension, params};
 
 use crate::{
     blobs::{
+        kept::{self, Lookup},
         pack::{Appended, Place},
         stage::Stage,
         volume::{Kind, VolumeId},
@@ -154,6 +159,25 @@ impl Writer<'_> {
             self.files.borrow_mut().purged.insert(pack);
         }
         Ok(())
+    }
+
+    /// Drops a damaged file, so that the feeds that use it download it again. Its bytes are first
+    /// copied to `into`, as far as they can be read.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database, or if the copy cannot be written.
+    pub fn drop_damaged(&self, cid: Cid, into: &Path) -> Result<(), StoreError> {
+        let folder = self.volumes.folder();
+        let saved =
+            match volume_of(self.conn, cid)?.map(|number| whole::volume(number).path(folder)) {
+                Some(path) if path.exists() => fs::copy(path, into).map(drop),
+                _ => match kept::block_if(self.conn, folder, &cid, |_| true) {
+                    Ok(Lookup::Here(bytes)) => fs::write(into, bytes),
+                    _ => Ok(()),
+                },
+            };
+        saved.map_err(StoreError::file("write", into))?;
+        self.drop_file(cid).map(drop)
     }
 
     /// Whether a file is kept.

@@ -35,16 +35,18 @@ const MIGRATIONS: &[&str] = &[
     ADDED[0],
     ADDED[1],
     ADDED[2],
+    ADDED[3],
 ];
 
-/// The migrations since the release, which only add tables.
-const ADDED: [&str; 3] = [
+/// The migrations since release 0.1.0, which only add tables.
+const ADDED: [&str; 4] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
+    include_str!("../../migrations/0017_recovery.sql"),
 ];
-/// The layout of release 0.1.0. It can be read without [`ADDED`].
-pub(crate) const RELEASED: i64 = 13;
+/// The layouts of releases 0.1.0 and 0.2.0. They can be read without the rest of [`ADDED`].
+pub(crate) const RELEASED: [i64; 2] = [13, 16];
 
 /// "OuSp" in the file's header, by which tools tell it from other databases.
 const APPLICATION: i64 = 0x4f75_5370;
@@ -106,7 +108,7 @@ pub(crate) fn open_reader(path: &Path) -> Result<Connection, StoreError> {
     open_reader_since(path, known())
 }
 
-/// Like [`open_reader`], but also for the layout [`RELEASED`] if `oldest` is that. Empty temporary
+/// Like [`open_reader`], but also for a [`RELEASED`] layout if `oldest` is that. Empty temporary
 /// tables then stand in for the missing ones.
 pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, StoreError> {
     if !path.try_exists().map_err(StoreError::file("find", path))? {
@@ -140,8 +142,10 @@ pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, 
         });
     }
     conn.execute_batch("PRAGMA temp_store = MEMORY")?;
-    if layout == RELEASED {
-        conn.execute_batch(&ADDED.concat().replace("CREATE TABLE", "CREATE TEMP TABLE"))?;
+    if RELEASED.contains(&layout) {
+        let missing = MIGRATIONS.iter().skip(usize::try_from(layout).unwrap_or(0));
+        let missing: String = missing.copied().collect();
+        conn.execute_batch(&missing.replace("CREATE TABLE", "CREATE TEMP TABLE"))?;
     }
     conn.execute_batch("PRAGMA query_only = ON; PRAGMA cache_size = -4096;")?;
     keep_statements(&conn)?;

@@ -21,7 +21,10 @@ use crate::{
     tables::verified_cache::Known,
 };
 
-use crate::tables::recipients;
+use crate::tables::{
+    commitments::{self, Commitment},
+    recipients,
+};
 
 /// Announcements of one account that wait, at most: who misses older ones fetches.
 const WAITING: i64 = 64;
@@ -87,6 +90,21 @@ pub(crate) fn grants(
         grants.push(grant);
     }
     Ok(grants)
+}
+
+/// An account's pinned commitment, or else the one that its stored grants would pin.
+pub(crate) fn commitment(
+    conn: &Connection,
+    account: Account,
+    known: &mut Known,
+) -> Result<Option<Commitment>, StoreError> {
+    if let Some(pinned) = commitments::get(conn, account)? {
+        return Ok(Some(pinned));
+    }
+    let (heads, own) = (heads(conn, account, known)?, grants(conn, account, known)?);
+    let signed = heads.iter().filter_map(|head| head.get().grant.clone());
+    let all = signed.chain(own.iter().map(|grant| grant.get().clone()));
+    Ok(commitments::of_grants(all.collect()))
 }
 
 impl Reader<'_> {
@@ -156,6 +174,40 @@ impl Writer<'_> {
         heads(self.conn, account, &mut self.shared.known())
     }
 
+    /// Pins the account's commitment. This must precede the change that replaces its grants.
+    fn pin_commitment(
+        &self,
+        account: Account,
+        new: Option<&SignedGrant>,
+    ) -> Result<(), StoreError> {
+        let stored = commitments::get(self.conn, account)?;
+        let old = match stored.clone() {
+            None => commitment(self.conn, account, &mut self.shared.known())?,
+            stored => stored,
+        };
+        let pinned = match new {
+            Some(grant) => Some(commitments::next(old, grant)),
+            None => old,
+        };
+        match pinned.filter(|pinned| stored.as_ref() != Some(pinned)) {
+            Some(pinned) => commitments::put(self.conn, &pinned),
+            None => Ok(()),
+        }
+    }
+
+    /// Drops a signer's record, and the account's announcements that wait.
+    ///
+    /// # Errors
+    /// [`StoreError`] of the database.
+    pub fn remove_record(&self, account: Account, signer: Account) -> Result<(), StoreError> {
+        let number = self.number(account)?;
+        let sql = "DELETE FROM record WHERE account = ? AND signer = ?";
+        self.conn.execute(sql, params![number, signer.0])?;
+        self.conn
+            .execute("DELETE FROM outbox WHERE account = ?", [number])?;
+        Ok(())
+    }
+
     /// Takes a record among the heads of its account, by the rule of [`Heads::insert`].
     ///
     /// # Errors
@@ -166,6 +218,7 @@ impl Writer<'_> {
         let mut heads = self.heads(account)?;
         let insert = heads.insert(record.clone());
         if insert == Insert::New {
+            self.pin_commitment(account, record.get().grant.as_ref())?;
             recipients::revoke(self.conn, account, heads.epoch())?;
             self.conn
                 .execute("DELETE FROM record WHERE account = ?", [number])?;
@@ -235,6 +288,7 @@ impl Writer<'_> {
     pub fn put_grant(&self, grant: &Verified<SignedGrant>) -> Result<(), StoreError> {
         let SignedGrant { grant: granted, .. } = grant.get();
         let number = self.number(granted.account)?;
+        self.pin_commitment(granted.account, Some(grant.get()))?;
         self.conn.execute(
             "INSERT INTO device_grant (account, device, bytes) VALUES (?1, ?2, ?3)
              ON CONFLICT DO UPDATE SET bytes = ?3",

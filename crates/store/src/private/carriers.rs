@@ -42,6 +42,18 @@ impl Private<'_> {
         self.exists(sql, params![account.0, state as i64])
     }
 
+    /// A feed's carriers in a state, newest first.
+    pub fn carriers_of(
+        &self,
+        account: Account,
+        state: CarrierState,
+    ) -> Result<Vec<ItemId>, StoreError> {
+        let sql = "SELECT id FROM carrier WHERE address = ? AND state = ? ORDER BY date DESC";
+        self.all(sql, params![account.0, state as i64], |row| {
+            Ok(ItemId(row.get(0)?))
+        })
+    }
+
     /// The number of carriers in a feed.
     pub fn carriers_in(&self, account: Account) -> Result<u64, StoreError> {
         let sql = "SELECT count(*) FROM carrier WHERE address = ?";

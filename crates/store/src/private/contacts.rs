@@ -234,7 +234,8 @@ impl Private<'_> {
 
     /// An account's unexpired devices that have published an encryption key or a Tox ID.
     pub fn chat_devices(&self, account: Account, now: Millis) -> Result<Vec<Account>, StoreError> {
-        let sql = "SELECT device FROM device_key WHERE address = ?1 AND expires >= ?2
+        let sql =
+            "SELECT device FROM device_key WHERE address = ?1 AND expires >= ?2 AND device <> ?1
                    UNION SELECT device FROM tox_device WHERE address = ?1 AND expires >= ?2";
         self.all(sql, params![account.0, instant(now)?], |row| {
             Ok(Account(row.get(0)?))

@@ -92,6 +92,15 @@ impl Private<'_> {
         self.one(sql, params![device.0, instant(epoch)?], key_of)
     }
 
+    /// The first epoch in which a device had a secret key.
+    pub fn first_key_epoch(&self, device: Account) -> Result<Option<u64>, StoreError> {
+        self.one(
+            "SELECT epoch FROM secret_key WHERE device = ? ORDER BY epoch LIMIT 1",
+            [device.0],
+            |row| uint(row, 0),
+        )
+    }
+
     /// Stores a new secret key. The pair keys and sending keys in use are dropped, because a revoked
     /// device may have been restored from this data directory, or the other way round.
     pub fn put_secret_key(
@@ -139,8 +148,11 @@ impl Private<'_> {
         }
         recipients::revoke(self.view.conn, key.account, key.epoch)?;
         let (epoch, expires) = (instant(key.epoch)?, instant(key.expires)?);
+        // A renewal keeps the key, so what was sent to it need not be sent again.
         self.execute(
-            "INSERT OR REPLACE INTO device_key VALUES (?, ?, ?, ?, ?, NULL, NULL, ?)",
+            "INSERT INTO device_key VALUES (?1, ?2, ?3, ?4, ?5, NULL, NULL, ?6) ON CONFLICT DO UPDATE
+             SET pair = iif(public = ?6, pair, NULL), shared = iif(public = ?6, shared, NULL),
+                 epoch = ?3, expires = ?4, created = ?5, public = ?6",
             params![
                 key.account.0,
                 key.device.0,

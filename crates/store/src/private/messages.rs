@@ -38,7 +38,8 @@ pub struct StoredMessage {
     pub id: MessageId,
     /// Whether the user wrote it.
     pub outgoing: bool,
-    /// When it was written.
+    /// Its place in the conversation: when it was written, but after every message that its author
+    /// had seen.
     pub date: Millis,
     /// Whether it travelled over Tox rather than in a feed.
     pub via_tox: bool,
@@ -183,6 +184,28 @@ impl Private<'_> {
         let number = (self.execute(sql, values)? > 0).then(|| self.view.conn.last_insert_rowid());
         number.map_or(Ok(()), |number| self.put_body(number, &one.body))?;
         Ok(number)
+    }
+
+    /// Records the time to show for a message, if its date is ahead of that.
+    pub fn put_message_time(&self, number: i64, shown: Millis) -> Result<(), StoreError> {
+        let sql =
+            "INSERT INTO message_time SELECT ?1, ?2 FROM message WHERE number = ?1 AND date > ?2";
+        self.execute(sql, params![number, instant(shown)?])
+            .map(drop)
+    }
+
+    /// The time to show for a message.
+    pub fn message_time(&self, one: &StoredMessage) -> Result<Millis, StoreError> {
+        let sql = "SELECT shown FROM message_time WHERE number = ?";
+        Ok(self
+            .one(sql, [one.number], |row| uint(row, 0))?
+            .unwrap_or(one.date))
+    }
+
+    /// Records that a message has left the feed before any device received it.
+    pub fn retract_message(&self, number: i64) -> Result<(), StoreError> {
+        let sql = "UPDATE message SET status = 0 WHERE number = ? AND status = 1";
+        self.execute(sql, [number]).map(drop)
     }
 
     /// Records that a message has travelled further.

@@ -24,6 +24,7 @@ pub(crate) mod keys;
 pub(crate) mod message_body;
 pub(crate) mod messages;
 pub(crate) mod notices;
+mod recovery;
 
 use ourspace_protocol::{account::Account, grant::SignedGrant, heads::Heads, verify::Verified};
 use rusqlite::{Params, Row};

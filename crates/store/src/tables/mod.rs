@@ -4,6 +4,7 @@ pub(crate) mod buckets;
 pub(crate) mod carriers;
 pub(crate) mod codec;
 pub(crate) mod columns;
+pub(crate) mod commitments;
 pub(crate) mod dir_blocks;
 pub(crate) mod dir_codec;
 pub(crate) mod edges;

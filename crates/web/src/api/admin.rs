@@ -94,11 +94,11 @@ impl From<AccessError> for Problem {
     }
 }
 
-fn node(asked: &Asked) -> Result<&Node, Problem> {
+pub(super) fn node(asked: &Asked) -> Result<&Node, Problem> {
     match asked.access.admin {
         true => Ok(&asked.app.node),
         false => Err(Problem::forbidden(
-            "this API token cannot manage sign-ins, the password or startup",
+            "this API token cannot manage sign-ins, the password, recovery or startup",
         )),
     }
 }

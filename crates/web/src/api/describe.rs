@@ -62,6 +62,14 @@ const SCHEMAS: &[(&str, &str)] = schemas![
     "thread",
     "tor",
     "warning",
+    "backups",
+    "friend-unreadable",
+    "guardians",
+    "guardians-release",
+    "moves",
+    "moves-import",
+    "repair",
+    "vault",
     "api",
 ];
 

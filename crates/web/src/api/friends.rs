@@ -35,7 +35,7 @@ pub(super) const ROUTES: &[Route] = &[
     taking(
         route(
             ("POST", "/friends-confirmation"),
-            "Confirm friends and group members that a revoked device added.",
+            "Confirm friends and group members after a restore or a revocation.",
             None,
             confirm,
         ),

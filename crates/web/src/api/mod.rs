@@ -20,6 +20,7 @@ mod payments;
 mod people;
 mod personal;
 mod read;
+mod recovery;
 mod social;
 mod suggestions;
 mod tokens;
@@ -134,6 +135,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(contacts::ROUTES)
         .chain(suggestions::ROUTES)
         .chain(admin::ROUTES)
+        .chain(recovery::ROUTES)
 }
 
 /// The API of a home.

@@ -56,7 +56,7 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     route(
         ("GET", "/payments/{payment_id}"),
-        "Get a payment with its current fee or status.",
+        "Get a payment with its current fee or status. The user can cancel or speed up a pending one at `cancel_path` or `speed_up_path` in the app.",
         Some("payment"),
         get,
     ),
@@ -173,6 +173,12 @@ fn describe(asked: &Asked, payment: &Payment) -> Result<Answer, Problem> {
     // A payment that is signed here is the user's to see, in the app or in the terminal.
     if payment.progress.signed.is_none() {
         node.acknowledge_payment(payment)?;
+    }
+    if payment.progress.is_replaceable() {
+        let path = |kind| json!(format!("/payments/{}/replace/{kind}", payment.id));
+        return Ok(answer
+            .with("cancel_path", path("cancel"))
+            .with("speed_up_path", path("speed-up")));
     }
     if payment.progress.status != Status::Prepared {
         return Ok(answer);

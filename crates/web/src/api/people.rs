@@ -63,6 +63,10 @@ pub(super) fn treat(asked: &Asked) -> Result<Answer, Problem> {
             "follow this account first: its block list is part of its feed",
         ));
     }
+    if wanted.blocked == Some(true) && node.snapshot()?.friend_state(account)?.is_some() {
+        // Blocking ends a friendship.
+        asked.needs_friends()?;
+    }
     // What may be refused comes first, so that nothing else is done then.
     match wanted.advice {
         Some(reason) if reason.trim().is_empty() => node.remove_from_block_list(account)?,

@@ -144,7 +144,20 @@ impl Asked {
         if self.account()? != own {
             return Err(Problem::forbidden("this item belongs to another account"));
         }
-        self.view(own, id).map(|_| id)
+        let is_unreadable = || {
+            Ok::<_, Problem>(
+                self.access.friends
+                    && self
+                        .snapshot()?
+                        .unreadable_posts()?
+                        .iter()
+                        .any(|one| one.id == id),
+            )
+        };
+        match self.view(own, id) {
+            Err(_) if is_unreadable()? => Ok(id),
+            found => found.map(|_| id),
+        }
     }
 
     fn shown(&self, id: ItemId) -> Result<Answer, Problem> {

@@ -21,9 +21,11 @@ use ourspace_node::{
     api::settings::RESTORED,
     attach::{AttachError, Attacher, decodable},
     compose::{ProfileEdit, edit_profile},
-    tor,
+    recover, tor,
 };
-use ourspace_protocol::{account::Account, grant::Grant, time::Millis};
+use ourspace_protocol::{
+    account::Account, grant::Grant, succession::SignedSuccession, time::Millis,
+};
 use ourspace_wallet::{Mnemonic, SecretKey, successor::Successor};
 use tokio::sync::{mpsc, watch};
 use zeroize::Zeroizing;
@@ -74,6 +76,8 @@ pub(super) struct Newcomer {
     pub(super) name: String,
     picture: Option<File>,
     pub(super) tor_only: bool,
+    /// The statement of a successor, and the time after which the old posts are left out.
+    pub(super) continues: Option<(SignedSuccession, Option<Millis>)>,
 }
 
 impl Newcomer {
@@ -92,6 +96,7 @@ impl Newcomer {
             name: form.text("name").trim().to_owned(),
             picture,
             tor_only: wants_tor_only(form),
+            continues: None,
         })
     }
 
@@ -202,6 +207,13 @@ impl Beginning {
         account::set_aside(&home)?;
         let prepared = account::prepare(&home, key, successor, self.now())?;
         let returns = successor.is_none();
+        if returns {
+            account::note_existing(&home, false)?;
+        }
+        if let Some((statement, until)) = &person.continues {
+            until.map_or(Ok(()), |until| recover::set_cutoff(&home, until))?;
+            recover::keep(&home, statement)?;
+        }
         account::finish(&home, &prepared, key, password, self.now())?;
         if returns {
             note_return(&home)?;

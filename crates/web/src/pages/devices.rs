@@ -7,7 +7,7 @@ use axum::{Form, extract::Query, response::Response};
 use ourspace_media::Qr;
 use ourspace_node::{
     Home,
-    devices::{self, Consent, DeviceState, DeviceView, Keep},
+    devices::{self, Consent, DeviceApproval, DeviceState, DeviceView, Keep},
 };
 use ourspace_protocol::{
     account::Account, eip712::TypedData, grant::SignedGrant, time::Millis, verify::Verified,
@@ -97,6 +97,22 @@ pub(super) async fn devices(request: PageRequest, Query(read): Query<Read>) -> R
                 devices: devices::list(request.home(), view.now)?,
                 code: read.code,
             })
+        })
+        .await
+}
+
+/// The user's decision about a new device.
+#[derive(Debug, Deserialize)]
+pub(super) struct Approval {
+    device: Account,
+    approved: bool,
+}
+
+pub(super) async fn approve(request: PageRequest, Form(sent): Form<Approval>) -> Response {
+    request
+        .answer(move |request| {
+            request.node().approve_device(sent.device, sent.approved)?;
+            Ok(go("/devices"))
         })
         .await
 }

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::friends::{AudienceView, FriendState, FriendStats, FriendView, GroupEdit};
+use ourspace_node::friends::{
+    AudienceView, FriendState, FriendStats, FriendView, GroupEdit, UnreadablePost,
+};
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
@@ -25,6 +27,9 @@ struct Page {
     groups: Vec<AudienceView>,
     stats: FriendStats,
     lacks_keys: bool,
+    /// Whether the list may lack removals.
+    is_stale: bool,
+    unreadable: Vec<UnreadablePost>,
 }
 
 impl Page {
@@ -59,6 +64,8 @@ pub(super) async fn page(request: PageRequest) -> Response {
                 groups: snapshot.audiences()?.into_iter().skip(1).collect(),
                 stats: snapshot.friend_stats()?,
                 lacks_keys: snapshot.lacks_friend_keys()?,
+                is_stale: snapshot.has_stale_friends()?,
+                unreadable: snapshot.unreadable_posts()?,
             })
         })
         .await

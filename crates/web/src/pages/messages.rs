@@ -196,6 +196,14 @@ impl Conversation {
         links(&text(self.shell.words, message))
     }
 
+    fn waiting(&self, why: &str) -> String {
+        self.shell.words.t(match why {
+            "moved" => "message-waiting-moved",
+            "expired" => "message-waiting-expired",
+            _ => "message-waiting-paused",
+        })
+    }
+
     /// Whether a file's name stands for an `image`, `audio` or `video` that browsers show.
     fn is_media(name: &str, kind: &str) -> bool {
         site::kind(&media_path(name)).mime.starts_with(kind)
@@ -323,6 +331,14 @@ async fn send(
     request
         .answer(move |request| {
             let to = request.node().addressee(&peer(&id)?.to_string())?;
+            if request
+                .snapshot()?
+                .contact(to.peer, &Default::default())?
+                .changes
+                .moved
+            {
+                return Err(PageError::known("move-suspended"));
+            }
             request.node().send_message(to, &fields.text)?;
             Ok(request.lead(&format!("/messages/{}", to.peer)))
         })

@@ -25,6 +25,7 @@ mod lists;
 mod magnet;
 mod message_files;
 mod messages;
+mod moves;
 mod name;
 pub(crate) mod network;
 mod notifications;
@@ -39,6 +40,7 @@ mod phrase_check;
 mod preview;
 mod profile;
 mod read_position;
+mod recovery;
 mod request;
 mod restore;
 mod scan;
@@ -105,7 +107,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .merge(payments_and_names())
         .merge(friends_and_groups())
         .merge(messages::router().merge(message_files::router()))
-        .merge(settings_and_access())
+        .merge(settings_and_access().merge(recovery::router()))
         .route(
             "/write",
             get(compose::page).post(compose::publish).layer(files()),
@@ -121,7 +123,6 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/backup", post(backup::backup))
         .route("/tokens", post(settings::token))
         .route("/devices", get(devices::devices).post(devices::consent))
-        .route("/devices/ask", post(devices::ask))
         .merge(begun())
         .merge(open())
         .fallback(absent)
@@ -148,6 +149,8 @@ fn settings_and_access() -> Router<Arc<AppState>> {
         .route("/settings/phone/revoke", post(phone::revoke))
         .route("/settings/startup", post(startup::set))
         .route("/settings/quit", post(startup::quit))
+        .route("/devices/ask", post(devices::ask))
+        .route("/devices/approval", post(devices::approve))
 }
 
 fn import_and_export() -> Router<Arc<AppState>> {
@@ -193,6 +196,10 @@ fn payments_and_names() -> Router<Arc<AppState>> {
         .route("/payments/{id}/wallet", post(payment::wallet))
         .route("/payments/{id}/transaction", post(payment::transaction))
         .route("/payments/{id}/discard", post(payment::discard))
+        .route(
+            "/payments/{id}/replace/{kind}",
+            get(payment::ask_replace).post(payment::replace),
+        )
         .route("/settings/chains", get(chains::page).post(chains::save))
         .route("/settings/handles", post(handles::save))
         .route("/settings/name", get(name::page).post(name::claim))
@@ -204,6 +211,7 @@ fn friends_and_groups() -> Router<Arc<AppState>> {
         .route("/friends/remove", post(friends::remove))
         .route("/friends/confirm", post(friends::confirm))
         .route("/friends/group", post(friends::group))
+        .route("/moves", get(moves::page).post(moves::decide))
 }
 
 /// The pages on which the account was made: whoever goes back to them has it.

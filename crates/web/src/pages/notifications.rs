@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::response::{IntoResponse as _, Response};
 use ourspace_node::{api::Notification, payments::Status};
-use ourspace_protocol::{feed::model::Target, time::parse_rfc3339};
+use ourspace_protocol::{account::Account, feed::model::Target, time::parse_rfc3339};
 
 use super::{
     error::PageError,
@@ -153,11 +153,7 @@ fn alert(
     }
     let about = match &one.about {
         Some(Target::Item(account, id)) => Some(format!("/at/{account}/{id}")),
-        _ if one.reason == "contact" => Some("/contacts".to_owned()),
-        _ => one
-            .reason
-            .starts_with("friend_")
-            .then(|| "/friends".to_owned()),
+        _ => page_of(one.reason, one.account),
     };
     let excerpt = match one.about {
         Some(Target::Item(account, id)) if post.is_none() => view
@@ -191,6 +187,20 @@ fn alert(
         about,
         post,
     })
+}
+
+/// The page that a notification without a post leads to.
+fn page_of(reason: &str, account: Account) -> Option<String> {
+    let page = match reason {
+        "contact" => "/contacts",
+        "friend_request" | "friend_accept" => "/friends",
+        "friend_device" => return Some(format!("/messages/{account}")),
+        "moved" | "move_conflict" | "recovered" => "/moves",
+        "new_device" => "/devices",
+        "vault_on" | "guardian" | "guardian_release" => "/settings/recovery",
+        _ => return None,
+    };
+    Some(page.to_owned())
 }
 
 /// How many are not read, as a bare number for an open page.

@@ -4,9 +4,9 @@ use askama::Template;
 use axum::{Form, extract::Query, response::Response};
 use ourspace_node::{
     chains::Chain,
-    payments::{PayRequest, Status},
+    payments::{PayError, PayRequest, Status},
 };
-use ourspace_protocol::feed::model::ItemId;
+use ourspace_protocol::{feed::model::ItemId, payment::Units};
 use serde::Deserialize;
 
 use super::request::{PageRequest, Shell, go, html};
@@ -82,14 +82,18 @@ pub(super) struct Sent {
 pub(super) async fn prepare(request: PageRequest, Form(sent): Form<Sent>) -> Response {
     request
         .answer(move |request| {
-            let payment = request.node().prepare_payment(&PayRequest {
+            if request.words.has_decimal_comma() {
+                Units::check_with_decimal_comma(&sent.amount).map_err(PayError::from)?;
+            }
+            let typed = PayRequest {
                 to: sent.to,
                 amount: sent.amount,
                 token: sent.token,
                 chain: sent.chain,
                 rpc: None,
                 post: sent.post,
-            })?;
+            };
+            let payment = request.node().prepare_payment(&typed.preferring_link())?;
             let query = match payment.progress.status {
                 Status::Prepared => "",
                 _ => "?resumed=1",

@@ -11,10 +11,10 @@ use axum::{
 use ourspace_media::Qr;
 use ourspace_node::{
     chains,
-    payments::{Approval, PayError, Payment, PaymentView, Status, TipStatus},
+    payments::{Approval, Asset, PayError, Payment, PaymentView, Replacement, Status, TipStatus},
 };
 use ourspace_protocol::{
-    payment::{Tip, TxHash},
+    payment::{Tip, TxHash, Units},
     time::Millis,
 };
 use serde::Deserialize;
@@ -223,6 +223,62 @@ pub(super) async fn transaction(
                 true => request.lead(&format!("/payments/{}", payment.id)),
                 false => show(&payment),
             })
+        })
+        .await
+}
+
+#[derive(Template)]
+#[template(path = "payment_replace.html")]
+struct ReplacePage {
+    shell: Shell,
+    payment: Payment,
+    cancels: bool,
+    limit: Units,
+}
+
+/// Shows the fee for canceling or speeding up a payment.
+pub(super) async fn ask_replace(
+    request: PageRequest,
+    Path((id, kind)): Path<(String, Replacement)>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let (limit, cancels) = (
+                request.node().quote_replacement(&id, kind)?,
+                kind == Replacement::Cancel,
+            );
+            let snapshot = request.snapshot()?;
+            let title = request.words.t(if cancels {
+                "pay-cancel-pending"
+            } else {
+                "pay-speed-up"
+            });
+            html(&ReplacePage {
+                shell: request.shell(&request.view(&snapshot)?, "payments", title)?,
+                payment: request.node().stored_payment(&id)?,
+                cancels,
+                limit,
+            })
+        })
+        .await
+}
+
+#[derive(Deserialize)]
+pub(super) struct Replacing {
+    password: Zeroizing<String>,
+    limit: Units,
+}
+
+pub(super) async fn replace(
+    request: PageRequest,
+    Path((id, kind)): Path<(String, Replacement)>,
+    Form(sent): Form<Replacing>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let (node, key) = (request.node(), request.unlock(&sent.password)?);
+            let payment = node.replace_payment(&id, (kind, sent.limit), &key)?;
+            Ok(show(&node.await_payment(payment, BRIEF_WAIT)))
         })
         .await
 }

@@ -24,6 +24,7 @@ impl From<PayError> for PageError {
             PayError::Unaccepted(warning) => Self::known("pay-unaccepted").because(&warning),
             PayError::Stale => Self::known("pay-stale"),
             PayError::Sent => Self::known("pay-sent"),
+            PayError::NotReplaceable => Self::known("pay-not-replaceable"),
             PayError::Hash(_) | PayError::Mismatch => Self::known("pay-hash-wrong"),
             PayError::NotMined => Self::known("pay-hash-unknown"),
             PayError::OtherKey(_) | PayError::Proof(_) | PayError::Post(_) => Self::refused(error),

@@ -1,6 +1,7 @@
 //! Pages for restoring an existing account or linking this device to it.
 //!
-//! An account can be restored from its recovery phrase, a backup or a keystore file.
+//! An account can be restored from its recovery phrase, a backup or a keystore file, or be recovered
+//! with its successor phrase.
 
 use std::{io::Read as _, sync::Arc};
 
@@ -16,12 +17,16 @@ use ourspace_media::Qr;
 use ourspace_node::{
     account, backup,
     devices::{self, DevicesError},
+    guardians,
+    import::parse_date,
+    recover,
 };
-use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore};
+use ourspace_protocol::time::Millis;
+use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore, mnemonic::Length};
 use serde::Deserialize;
 
 use super::{
-    beginning::{Beginning, Newcomer, note_return, page, refused, told, wants_tor_only},
+    beginning::{Beginning, Draft, Newcomer, note_return, page, refused, told, wants_tor_only},
     error::PageError,
     files,
     request::{SWAPS, broken, go, lead},
@@ -43,6 +48,8 @@ struct Return {
     way: &'static str,
     /// The words as they were typed: one of them may be wrong.
     list: String,
+    /// The address of a lost account, as it was typed.
+    account: String,
     tor_only: bool,
 }
 
@@ -74,6 +81,7 @@ pub(super) fn router() -> Router<Arc<Beginning>> {
         .route("/return", get(ways))
         .route("/return/words", post(take_words).layer(files()))
         .route("/return/backup", post(take_backup).layer(files()))
+        .route("/return/recover", post(take_successor).layer(files()))
         .route("/return/key", post(take_key).layer(files()))
         .route("/join", get(join).post(take_answer))
         .route("/join/scan", post(scan_answer).layer(files()))
@@ -88,6 +96,7 @@ impl Return {
             error,
             way,
             list: String::new(),
+            account: String::new(),
             tor_only: false,
         }
     }
@@ -146,6 +155,74 @@ async fn take_words(
         made.map_err(PageError::refused)
     };
     take((beginning, headers, body), "words", step).await
+}
+
+/// Starts a recovery. It goes on like a new account, by showing both phrases.
+async fn take_successor(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+    body: Multipart,
+) -> Response {
+    let mut page = Return::new(&headers, "recover", None);
+    let draft = beginning.read(body).await.and_then(|mut form| {
+        (page.list, page.account, page.tor_only) = (
+            form.text("list").to_owned(),
+            form.text("account").to_owned(),
+            wants_tor_only(&form),
+        );
+        recovery_draft(&mut form, beginning.now())
+    });
+    match draft {
+        Ok(draft) => {
+            *beginning.draft() = Some(draft);
+            go("/words")
+        }
+        Err(error) => refused(&Return {
+            error: Some(told(error, page.words)),
+            ..page
+        }),
+    }
+}
+
+fn recovery_draft(form: &mut Form, now: Millis) -> Result<Draft, PageError> {
+    let (text, named) = (form.text("list"), form.text("account").trim());
+    let (lost, own) = match guardians::has_codes(text) {
+        true => guardians::combine(text)?,
+        false => (
+            named
+                .parse()
+                .map_err(|_| PageError::known("recover-no-address"))?,
+            Mnemonic::parse(text)
+                .map_err(|error| PageError::known("recover-phrase-wrong").because(&error))?,
+        ),
+    };
+    if !named.is_empty() && named.parse() != Ok(lost) {
+        return Err(PageError::known("recover-codes-wrong"));
+    }
+    if form.text("password").is_empty() {
+        return Err(PageError::known("start-no-password"));
+    }
+    super::password::check_new(form)?;
+    let key = own.account_key().map_err(PageError::refused)?;
+    let statement =
+        recover::statement(&key, lost, now).map_err(|_| PageError::known("recover-not-lost"))?;
+    let (until, password) = (
+        parse_date(form.text("until")),
+        form.text("password").to_owned().into(),
+    );
+    if until.is_none() && !form.text("until").is_empty() {
+        return Err(PageError::refused("enter the date as YYYY-MM-DD"));
+    }
+    let mut person = Newcomer::of(form)?;
+    person.continues = Some((statement, until));
+    let successor = Mnemonic::generate(Length::default()).map_err(PageError::failed)?;
+    Ok(Draft {
+        person,
+        password,
+        account: key.address(),
+        own,
+        successor,
+    })
 }
 
 async fn take_backup(

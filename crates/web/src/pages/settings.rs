@@ -80,12 +80,13 @@ enum Section {
 }
 
 /// The tabs' names, which are also the keys of their titles.
-const TABS: [&str; 6] = [
+const TABS: [&str; 7] = [
     "profile",
     "preferences",
     "moderation",
     "phone",
     "account",
+    "recovery",
     "system",
 ];
 
@@ -94,7 +95,7 @@ pub(super) fn tabs(words: Locale, open: &str) -> Vec<Tab> {
         name: words.t(name),
         open: name == open,
         href: match name {
-            "phone" => "/settings/phone".to_owned(),
+            "phone" | "recovery" => format!("/settings/{name}"),
             _ => format!("/settings?tab={name}"),
         },
     };

@@ -1,6 +1,7 @@
 //! Data for the payment form of the public page: the networks on offer, and the amount and QR code
 //! of a visitor's payment. The page takes the recipient from the record that it has verified.
 
+use ourspace_protocol::payment::Units;
 use std::collections::BTreeMap;
 
 use axum::body::Bytes;
@@ -26,6 +27,12 @@ pub(super) fn answer(files: &PublicFiles, query: &str, words: Locale) -> Bytes {
         .into_owned()
         .collect();
     let answer = match fields.remove("amount") {
+        Some(amount)
+            if words.has_decimal_comma()
+                && let Err(error) = Units::check_with_decimal_comma(&amount) =>
+        {
+            Err(error.into())
+        }
         Some(amount) => payment(
             files,
             &PayRequest {

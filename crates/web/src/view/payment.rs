@@ -87,6 +87,8 @@ pub(crate) fn warning_text(words: Locale, warning: &Warning) -> String {
         Warning::LookAlike { name, .. } => ("warn-look-alike", name.display()),
         Warning::NameMoved { name, .. } => ("warn-name-moved", name.display()),
         Warning::MaybePaid => ("warn-maybe-paid", String::new()),
+        Warning::NoAddressOnChain { name } => ("warn-no-address-on-chain", name.display()),
+        Warning::ContractElsewhere => ("warn-contract-elsewhere", String::new()),
         Warning::HighFee => ("warn-high-fee", String::new()),
         Warning::UnverifiedName { name } => ("warn-unverified", name.display()),
         Warning::UnlistedToken { token } => ("warn-unlisted-token", token.to_string()),

@@ -200,7 +200,8 @@ impl Work {
         notices
             .iter()
             .filter_map(|(_, handed)| successors::in_notice(&handed.record, &handed.delta))
-            .try_for_each(|statement| successors::learn(&self.home, target, &statement, self.now))
+            .filter(|claim| claim.account == target)
+            .try_for_each(|claim| successors::learn(&self.home, &claim, self.now).map(drop))
     }
 
     /// Takes notices for one account, all in one durable change, then answers.

@@ -157,5 +157,8 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
         }
     };
     context.output.say(advice);
+    if !context.read_only_node()?.tokens()?.is_empty() {
+        context.output.say("warning: this backup is from an older release and has API tokens; revoke those that you no longer use in Settings");
+    }
     Ok(ExitCode::SUCCESS)
 }

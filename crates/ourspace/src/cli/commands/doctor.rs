@@ -58,6 +58,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
     findings.push(posts(context));
     findings.extend(files(context));
     findings.extend(device(context));
+    findings.extend(backups(context));
     findings.push(disk(&context.home));
     // Tox is optional, so its absence does not fail the check.
     if let Ok((_, text)) = super::message::tox_status(context) {
@@ -113,9 +114,7 @@ fn files(context: &Context) -> Option<Finding> {
             format::counted(kept.files, "stored file")
         ),
         damaged => format!(
-            "{} corrupted: run `ourspace verify` to list them. Restore your own files from a \
-             backup. To download other people's files again, run `ourspace purge CID`, then \
-             repeat it with --undo",
+            "{} corrupted: run `ourspace repair` to fetch them again from mirrors, or `ourspace verify` to list them",
             match damaged {
                 1 => "1 stored file is".to_owned(),
                 more => format!("{more} stored files are"),
@@ -126,6 +125,22 @@ fn files(context: &Context) -> Option<Finding> {
         what: "files",
         ok: damaged == 0,
         text,
+    })
+}
+
+/// When the last backup was made. Only an automatic one that has failed is a problem.
+fn backups(context: &Context) -> Option<Finding> {
+    let state = context
+        .read_only_node()
+        .ok()?
+        .snapshot()
+        .ok()?
+        .backups()
+        .ok()?;
+    Some(Finding {
+        what: "backup",
+        ok: state.problem.is_none(),
+        text: super::backups::describe(&state),
     })
 }
 

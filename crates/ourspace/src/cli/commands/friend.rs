@@ -11,7 +11,12 @@ use ourspace_protocol::account::Account;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format::harmless, parse, person::Person},
+    cli::{
+        context::Context,
+        format::{harmless, local_date},
+        parse,
+        person::Person,
+    },
     failure::Failure,
 };
 
@@ -63,7 +68,7 @@ Examples:
         #[arg(required = true, value_name = "ADDRESS|NAME", value_parser = parse::who)]
         who: Vec<Person>,
     },
-    /// Confirm friends and group members that a revoked device added
+    /// Confirm friends after a restore or a revocation, or the new account of one who has moved
     #[command(
         after_help = "Examples:\n  ourspace friend confirm\n  ourspace friend confirm example.org"
     )]
@@ -72,6 +77,11 @@ Examples:
         #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
         who: Vec<Person>,
     },
+    /// List your friends-only posts that this device cannot read, so that you can delete them
+    #[command(
+        after_help = "Examples:\n  ourspace friend unreadable\n  ourspace delete k3qxw2pl2mpa44xt"
+    )]
+    Unreadable,
     /// Count the encrypted data and the requests that were dropped
     #[command(after_help = "Examples:\n  ourspace friend stats --json")]
     Stats,
@@ -84,7 +94,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(Action::Add { whom, history }) => add(context, whom, *history)?,
         Some(Action::Remove { who }) => {
             let accounts = accounts(context, who)?;
-            let node = context.signing_node()?;
+            let node = context.node()?;
             let mut were_friends = false;
             for account in &accounts {
                 were_friends |=
@@ -106,6 +116,19 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let only = (!accounts.is_empty()).then_some(&accounts[..]);
             context.signing_node()?.confirm_friends(only)?;
             list(context, Some("confirmed"))?;
+        }
+        Some(Action::Unreadable) => {
+            let posts = context.read_only_node()?.snapshot()?.unreadable_posts()?;
+            let lines: Vec<String> = posts
+                .iter()
+                .map(|one| format!("{}  {}", one.id, local_date(&one.date)))
+                .collect();
+            let text = if lines.is_empty() {
+                "this device can read all of your posts".to_owned()
+            } else {
+                lines.join("\n")
+            };
+            context.output.answer(&posts, text)?;
         }
         Some(Action::Stats) => {
             let stats = context.read_only_node()?.snapshot()?.friend_stats()?;
@@ -162,7 +185,8 @@ fn list(context: &Context, done: Option<&str>) -> Result<(), Failure> {
 
 fn line(friend: &FriendView) -> String {
     let state = match friend.state {
-        _ if friend.unconfirmed => "unconfirmed: added by a revoked device",
+        _ if friend.moved => "moved: see `ourspace moves`",
+        _ if friend.unconfirmed => "unconfirmed: restored, or added by a revoked device",
         FriendState::Incoming => "incoming request: accept it with `ourspace friend add`",
         FriendState::Requested if friend.waiting => {
             "requested: waiting for them or one of their friends or followers to be online"

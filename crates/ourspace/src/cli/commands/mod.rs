@@ -12,6 +12,7 @@ use crate::{
 
 mod audience;
 mod backup;
+mod backups;
 mod balance;
 mod chain;
 mod completions;
@@ -26,12 +27,14 @@ mod follow;
 mod follows;
 mod friend;
 mod gittorrent;
+mod guardians;
 mod import;
 mod init;
 mod invite;
 mod man;
 mod message;
 mod mirror;
+mod moves;
 mod name;
 mod notifications;
 mod open;
@@ -48,6 +51,7 @@ mod profile;
 mod publish;
 mod purge;
 mod recover;
+mod repair;
 mod resolve;
 mod run;
 mod search;
@@ -59,6 +63,7 @@ mod thread;
 mod timeline;
 mod tor;
 mod unfollow;
+mod vault;
 mod verify;
 mod whoami;
 
@@ -202,8 +207,18 @@ pub(crate) enum Command {
     Backup(backup::Arguments),
     /// Restore from a backup
     Restore(backup::RestoreArguments),
-    /// Recover a lost account with its successor phrase
+    /// Show or set up automatic backups
+    Backups(backups::Arguments),
+    /// Check your data and repair damage
+    Repair(repair::Arguments),
+    /// Choose whether your recovery phrase brings back your friends
+    Vault(vault::Arguments),
+    /// Split your successor phrase among friends
+    Guardians(guardians::Arguments),
+    /// Recover a lost account with its successor phrase or guardians' codes
     Recover(recover::Arguments),
+    /// List, confirm or undo the moves of recovered accounts
+    Moves(moves::Arguments),
     /// Generate shell completions
     Completions(completions::Arguments),
     /// Generate man pages
@@ -321,6 +336,11 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Backup(arguments) => backup::run(&arguments, context),
         Command::Restore(arguments) => backup::restore(&arguments, context),
         Command::Recover(arguments) => recover::run(&arguments, context),
+        Command::Backups(arguments) => backups::run(&arguments, context),
+        Command::Repair(arguments) => repair::run(&arguments, context),
+        Command::Vault(arguments) => vault::run(&arguments, context),
+        Command::Guardians(arguments) => guardians::run(&arguments, context),
+        Command::Moves(arguments) => moves::run(&arguments, context),
         Command::Completions(arguments) => completions::run(&arguments, context),
     }
 }

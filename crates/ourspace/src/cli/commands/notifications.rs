@@ -77,6 +77,22 @@ fn text(
         "friend_request" => "sent you a friend request (see `ourspace friend list`)",
         "friend_accept" => "accepted your friend request",
         "contact" => "claims to be one of your contacts (see `ourspace contacts matches`)",
+        "moved" => {
+            "has moved to a new account, which you now follow (confirm or undo it with `ourspace moves`)"
+        }
+        "move_conflict" => {
+            "has lost its key, and its new address cannot be verified (see `ourspace moves`)"
+        }
+        "recovered" => "was recovered with its successor phrase (see `ourspace moves`)",
+        "new_device" => "has a new device (see `ourspace device list`)",
+        "friend_device" => "added a device",
+        "vault_on" => {
+            "had its vault turned on from another device (if that was you, run `ourspace vault on` here too)"
+        }
+        "guardian" => "made you their guardian (see `ourspace guardians`)",
+        "guardian_release" => {
+            "is releasing their share of your successor phrase; contact them unless you asked for it"
+        }
         _ => "mentioned you",
     };
     let new = if one.unread { "* " } else { "" };

@@ -37,7 +37,7 @@ Examples:
   ourspace pay example.org 1 --token USDC --chain base --post k3qxw2pl
   ourspace pay example.org 0.01 --link")]
 pub(crate) struct Arguments {
-    /// Address, domain, ENS name or invite link
+    /// Address, domain, ENS name, invite link or ethereum: link
     #[arg(value_name = "WHO")]
     to: String,
     /// Amount, e.g. 0.5
@@ -82,7 +82,7 @@ struct SendingArgs {
     /// Don't ask for confirmation
     #[arg(long, short)]
     yes: bool,
-    /// With --yes, pay even if the account has moved, its name is suspicious or the fee is high
+    /// With --yes, pay even if the name or address is suspicious, or the fee is high
     #[arg(long, requires = "yes")]
     ignore_warnings: bool,
     /// How long to wait for the transaction to be confirmed
@@ -150,7 +150,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let view = PaymentView::sent(node.account(), &payment);
     let (status, mut text) = (view.status, describe(&view));
     if status == Status::Pending {
-        text.push_str("\nIt is not confirmed yet. Don't send it again; check `ourspace payments`.");
+        text.push_str("\nIt is not confirmed yet. Don't send it again; check, speed up or cancel it with `ourspace payments`.");
     }
     let answer = Answer {
         payment: view,
@@ -220,7 +220,7 @@ fn link(arguments: &Arguments, node: &Node, context: &Context) -> Outcome {
     }
     let uri = payment.request().to_string();
     let text = format!(
-        "{}\n{}{uri}\nAfter paying, add it to your history: ourspace payments --id {} --tx HASH",
+        "{}\n{}{uri}\nSome wallets read only the address: check the network and the amount there.\nAfter paying, add it to your history: ourspace payments --id {} --tx HASH",
         summary(&payment),
         qr::show(&uri, arguments.qr.as_deref())?,
         payment.id

@@ -3,14 +3,22 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::payments::{PaymentView, Status, TipStatus};
+use ourspace_node::{
+    api::Node,
+    payments::{Asset, PaymentView, Replacement, Status, TipStatus},
+};
 use ourspace_protocol::payment::TxHash;
 
 use super::Outcome;
-use crate::cli::{
-    context::Context,
-    format::{harmless, local_date, push},
-    parse,
+use crate::{
+    cli::{
+        context::Context,
+        format::{harmless, local_date, push},
+        parse,
+        password::PasswordArgs,
+        prompt, wallet,
+    },
+    failure::Failure,
 };
 
 /// The arguments.
@@ -22,7 +30,8 @@ are listed; for other transfers, use a block explorer.
 Examples:
   ourspace payments
   ourspace payments --rpc http://127.0.0.1:8545
-  ourspace payments --id 019b5a3c7e10c4f1d2a9b8e7 --tx 0x5c50…")]
+  ourspace payments --id 019b5a3c7e10c4f1d2a9b8e7 --tx 0x5c50…
+  ourspace payments --id 019b5a3c7e10c4f1d2a9b8e7 --cancel")]
 pub(crate) struct Arguments {
     /// Maximum number of payments to show
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
@@ -30,9 +39,20 @@ pub(crate) struct Arguments {
     /// Check through this RPC endpoint
     #[arg(long, value_name = "URL", value_parser = parse::web_url)]
     rpc: Option<String>,
-    /// Payment to change with --tx or --discard
-    #[arg(long, requires = "change", help_heading = "Other wallet options")]
+    /// Payment to change with --cancel, --speed-up, --tx or --discard
+    #[arg(long, requires = "change")]
     id: Option<String>,
+    /// Cancel it while it is pending. This costs a fee, and fails if the payment is mined first
+    #[arg(long, group = "change", requires = "id")]
+    cancel: bool,
+    /// Send it again with a higher fee
+    #[arg(long, group = "change", requires = "id")]
+    speed_up: bool,
+    /// Don't ask for confirmation
+    #[arg(long, short, requires = "id")]
+    yes: bool,
+    #[command(flatten)]
+    password: PasswordArgs,
     /// Transaction with which another wallet paid it
     #[arg(long, value_name = "HASH", group = "change", requires = "id")]
     #[arg(value_parser = TxHash::pasted, help_heading = "Other wallet options")]
@@ -52,6 +72,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     match (&arguments.id, arguments.tx) {
         (Some(id), Some(hash)) => drop(node.attach_transaction(id, (hash, false), None)?),
+        (Some(id), None) if arguments.cancel || arguments.speed_up => {
+            replace(arguments, &node, id, context)?;
+        }
         (Some(id), None) => node.discard_payment(id)?,
         (None, _) => {}
     }
@@ -63,6 +86,32 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     context.output.answer(&all, text)?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn replace(arguments: &Arguments, node: &Node, id: &str, context: &Context) -> Result<(), Failure> {
+    let (kind, action) = match arguments.cancel {
+        true => (Replacement::Cancel, "Cancel"),
+        false => (Replacement::SpeedUp, "Speed up"),
+    };
+    let (limit, payment) = (node.quote_replacement(id, kind)?, node.stored_payment(id)?);
+    let question = format!(
+        "{action} the payment of {} to {}, for a fee of up to {}?",
+        payment.amount_text(),
+        payment.recipient.account,
+        Asset::native(&payment.chain).format(limit)
+    );
+    if !arguments.yes && !context.can_ask() {
+        return Err(Failure::usage(
+            "cannot ask for confirmation in non-interactive mode: add --yes",
+        ));
+    }
+    if !arguments.yes && !prompt::yes(&question)? {
+        return Err(Failure::refused(
+            "nothing was changed; the payment is still pending",
+        ));
+    }
+    let key = wallet::account_key(node.home(), &arguments.password, context)?;
+    Ok(node.replace_payment(id, (kind, limit), &key).map(drop)?)
 }
 
 fn status(status: Status) -> &'static str {

@@ -11,6 +11,7 @@ use clap::Args;
 use ourspace_node::{
     Home,
     account::{self, Leftover, Place},
+    guardians::{self, GuardianError},
     recover,
 };
 use ourspace_protocol::{
@@ -19,9 +20,7 @@ use ourspace_protocol::{
     succession::SignedSuccession,
     time::{Millis, rfc3339},
 };
-use ourspace_wallet::{
-    SecretKey, fingerprint::fingerprint, mnemonic::Length, successor::Successor,
-};
+use ourspace_wallet::{fingerprint::fingerprint, mnemonic::Length, successor::Successor};
 use serde::Serialize;
 use zeroize::Zeroizing;
 
@@ -30,7 +29,7 @@ use super::{
     init::{phrase, phrase::New, source::Unread},
 };
 use crate::{
-    cli::{context::Context, output_file, password::PasswordArgs, prompt},
+    cli::{context::Context, output_file, parse, password::PasswordArgs, prompt},
     failure::Failure,
 };
 
@@ -39,13 +38,17 @@ Examples:
   ourspace recover --account 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
   ourspace recover --account 0xf39F… --record record.cbor --yes --mnemonic - < successor.txt
 
-Use this if your recovery phrase is lost or stolen. It asks for your SUCCESSOR phrase and sets
-up a new account in a new data directory. It also writes a succession statement: public proof
-that the new account continues the old one. `ourspace export` includes the statement in your
-site, and `ourspace whoami --statement FILE` saves another copy.
+Use this if your recovery phrase is lost or stolen. It asks for your SUCCESSOR phrase, or for your
+guardians' codes, and sets up a new account in a new data directory. Then start the node: your
+followers move to the new account, and your old posts and follows come back from their mirrors.
+Friends confirm the new account and send you a request.
 
-Followers do not move automatically yet: send them your new invite link. A thief can still
-post from the old address. Funds and other on-chain assets there are not recovered.";
+It also writes a succession statement: public proof that the new account continues the old one.
+Funds and other on-chain assets at the old address are not recovered.";
+
+const FROM_CODES: &str = "\
+Your guardians together know the new account's recovery phrase. Before you keep money in it, recover
+once more with its new successor phrase.";
 
 const UNCHECKED: &str = "\
 The successor phrase was not checked against the lost account. That check needs its signed
@@ -55,12 +58,15 @@ record (--record FILE), which is at .well-known/ourspace/record.cbor in any copy
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// Address of the lost account
+    /// Address of the lost account (not needed with guardians' codes)
     #[arg(long, value_name = "ADDRESS")]
-    account: String,
+    account: Option<String>,
+    /// Leave out what the old account published from this date on, such as a thief's posts
+    #[arg(long, value_name = "DATE", value_parser = parse::date)]
+    until: Option<Millis>,
     #[command(flatten)]
     password: PasswordArgs,
-    /// Read the successor phrase from standard input (only `-` is accepted)
+    /// Read the successor phrase or guardians' codes from standard input (only `-` is accepted)
     #[arg(long, value_name = "-")]
     mnemonic: Option<Unread>,
     /// Catches a phrase passed as arguments, so that it is never printed
@@ -94,16 +100,23 @@ struct Answer {
     checked: bool,
     statement: PathBuf,
     /// Words of the next successor, shown this once; null when they were confirmed.
-    successor_words: Option<Vec<&'static str>>,
+    successor_words: Option<Words>,
+    /// The recovery phrase that guardians' codes gave, shown this once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    words: Option<Words>,
 }
+
+type Words = Vec<&'static str>;
 
 /// Recovers.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Unread::check(arguments.mnemonic.as_ref(), &arguments.rest)?;
-    let lost: Account = arguments
+    let named = arguments
         .account
-        .parse()
-        .map_err(|error| Failure::usage(format!("--account: {error}")))?;
+        .as_deref()
+        .map(str::parse::<Account>)
+        .transpose();
+    let named = named.map_err(|error| Failure::usage(format!("--account: {error}")))?;
     let asks = init::asks(arguments.yes, context)?;
     if !asks && arguments.mnemonic.is_none() {
         return Err(Failure::usage(
@@ -119,9 +132,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         // Where a recovery was interrupted, the statement may be there.
         arguments.check_statement()?;
     }
-    let key = read_key(asks)?;
+    let (lost, wallet) = read_key(asks, named)?;
     let now = context.signing_time()?;
-    let statement = recover::statement(&key, lost, now)?;
+    let statement = recover::statement(&wallet.key, lost, now)?;
     if let Some(path) = &arguments.record {
         recover::check(&statement, &read_record(path)?, now)?;
     }
@@ -139,7 +152,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         asks,
         now,
     };
-    recovering.run(key, &statement, &password)
+    if let Some(until) = arguments.until {
+        recover::set_cutoff(recovering.home, until)?;
+    }
+    recovering.run(&wallet, &statement, &password)
 }
 
 impl Arguments {
@@ -153,17 +169,50 @@ impl Arguments {
     }
 }
 
-fn read_key(asks: bool) -> Result<SecretKey, Failure> {
-    let missing = || Failure::usage("the successor phrase is empty");
-    if asks {
-        let question = "Successor phrase (input hidden): ";
-        return phrase::read_list(question, false)?.ok_or_else(missing);
+/// The lost account, and the key of its successor.
+fn read_key(asks: bool, named: Option<Account>) -> Result<(Account, New), Failure> {
+    let mut text = match asks {
+        true => prompt::hidden("Successor phrase, or a guardian's code (input hidden): ")?,
+        false => prompt::piped("a successor phrase")?,
+    };
+    loop {
+        if text.trim().is_empty() {
+            return Err(Failure::usage("the successor phrase is empty"));
+        }
+        if !guardians::has_codes(&text) {
+            let lost = named.ok_or_else(|| {
+                Failure::usage("give the address of the lost account with --account")
+            })?;
+            match phrase::key_of(&text, "invalid successor phrase") {
+                Err(failure) if asks => {
+                    text = prompt::hidden(&format!(
+                        "{}\nSuccessor phrase (input hidden): ",
+                        failure.text()
+                    ))?
+                }
+                key => return Ok((lost, New::given(key?))),
+            }
+            continue;
+        }
+        match guardians::combine(&text) {
+            Ok((lost, _)) if named.is_some_and(|named| named != lost) => {
+                return Err(Failure::refused(format!(
+                    "these codes are for the account {lost}"
+                )));
+            }
+            Ok((lost, phrase)) => return Ok((lost, New::rebuilt(phrase)?)),
+            Err(GuardianError::TooFew { .. } | GuardianError::WrongCode) if asks => {
+                let next = prompt::hidden("The code of another guardian (input hidden): ")?;
+                if !guardians::has_codes(&next) {
+                    return Err(Failure::refused(
+                        "that is not a guardian's code; nothing was changed",
+                    ));
+                }
+                text.extend(["\n", &next]);
+            }
+            Err(error) => return Err(error.into()),
+        }
     }
-    let text = prompt::piped("a successor phrase")?;
-    if text.trim().is_empty() {
-        return Err(missing());
-    }
-    phrase::key_of(&text, "invalid successor phrase")
 }
 
 fn read_record(path: &Path) -> Result<Vec<u8>, Failure> {
@@ -189,14 +238,14 @@ struct Recovering<'r> {
 impl Recovering<'_> {
     fn run(
         &self,
-        key: SecretKey,
+        wallet: &New,
         statement: &SignedSuccession,
         password: &Zeroizing<String>,
     ) -> Outcome {
-        let key = match account::leftover(self.home)? {
-            Leftover::Key(account) if account == key.address() => {
+        match account::leftover(self.home)? {
+            Leftover::Key(account) if account == wallet.key.address() => {
                 account::resume(self.home, password, self.now)?;
-                return self.done(statement, None);
+                return self.done(statement);
             }
             Leftover::Key(account) => {
                 return Err(Failure::refused(format!(
@@ -205,43 +254,51 @@ impl Recovering<'_> {
                     self.home.path().join("keys").display()
                 )));
             }
-            _ => key,
-        };
+            _ => {}
+        }
         self.arguments.check_statement()?;
         account::set_aside(self.home)?;
-        let wallet = New::given(key);
+
         let next = New::successor(Length::Twelve)?;
         let named = Some(Successor::of(&next.key));
         let prepared = account::prepare(self.home, &wallet.key, named, self.now)?;
         if self.asks {
             self.context.output.say(
-                "The phrase you entered is now the new account's recovery phrase. Next, write \
+                "Your successor phrase is now the new account's recovery phrase. Next, write \
                  down its new successor phrase.",
             );
+            phrase::show(wallet)?;
             phrase::show(&next)?;
         } else {
             // The words come first: no account without words that were shown.
             let grant = &prepared.identity.grant.get().grant;
-            self.answer(statement, (grant.device, grant.expires_at), Some(&next))?;
+            self.answer(
+                statement,
+                (grant.device, grant.expires_at),
+                (wallet.words(), next.words()),
+            )?;
         }
         recover::keep(self.home, statement)?;
         account::finish(self.home, &prepared, &wallet.key, password, self.now)?;
         self.write(statement)?;
+        if wallet.words().is_some() {
+            self.context.output.say(FROM_CODES);
+        }
         match self.asks {
-            true => self.done(statement, None),
+            true => self.done(statement),
             false => Ok(ExitCode::SUCCESS),
         }
     }
 
     /// After an interruption, or when the words were confirmed.
-    fn done(&self, statement: &SignedSuccession, words: Option<&New>) -> Outcome {
+    fn done(&self, statement: &SignedSuccession) -> Outcome {
         let identity = ourspace_node::identity::Identity::load(self.home)?;
         let grant = &identity.grant.get().grant;
         if !self.arguments.statement.exists() {
             recover::keep(self.home, statement)?;
             self.write(statement)?;
         }
-        self.answer(statement, (grant.device, grant.expires_at), words)?;
+        self.answer(statement, (grant.device, grant.expires_at), (None, None))?;
         Ok(ExitCode::SUCCESS)
     }
 
@@ -260,7 +317,7 @@ impl Recovering<'_> {
         &self,
         statement: &SignedSuccession,
         (device, expires): (Account, Millis),
-        words: Option<&New>,
+        (words, successor_words): (Option<Words>, Option<Words>),
     ) -> Result<(), Failure> {
         let successor = statement.succession.successor;
         let value = Answer {
@@ -271,7 +328,8 @@ impl Recovering<'_> {
             continues: statement.succession.account,
             checked: self.arguments.record.is_some(),
             statement: self.arguments.statement.clone(),
-            successor_words: words.and_then(New::words),
+            words,
+            successor_words,
         };
         let mut text = format!(
             "account      {}\nfingerprint  {}\ncontinues    {}\nstatement    {}\nauthorized   until {}",
@@ -287,8 +345,17 @@ impl Recovering<'_> {
                 words.join(" ")
             );
         }
+        if let Some(words) = &value.words {
+            text = format!(
+                "new recovery phrase (shown only once; store it on paper):\n{}\n\n{text}",
+                words.join(" ")
+            );
+        }
         self.context.output.answer(&value, text)?;
-        if !value.checked {
+        self.context.output.say(
+            "Start your node (`ourspace`), so that your followers move and your posts come back.",
+        );
+        if !value.checked && value.words.is_none() {
             self.context.output.say(UNCHECKED);
         }
         Ok(())

@@ -7,7 +7,7 @@ mod revoke;
 use std::{fmt::Write as _, process::ExitCode};
 
 use clap::{Args, Subcommand};
-use ourspace_node::devices::{self, DeviceState, DeviceView};
+use ourspace_node::devices::{self, DeviceApproval, DeviceState, DeviceView};
 use ourspace_protocol::account::Account;
 
 use super::Outcome;
@@ -48,6 +48,22 @@ The current device is marked. Devices that this node has not seen yet are not li
     Renew(add::RenewArguments),
     /// Revoke a device authorization
     Revoke(revoke::Arguments),
+    /// Let a device that joined by recovery phrase or backup have your messages
+    #[command(
+        after_help = "Examples:\n  ourspace device approve 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
+    )]
+    Approve {
+        /// Address of the device
+        device: String,
+    },
+    /// Object to a new device, so that it never gets your message history
+    #[command(
+        after_help = "Examples:\n  ourspace device deny 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
+    )]
+    Deny {
+        /// Address of the device
+        device: String,
+    },
     /// Link this computer to an existing account
     Join(join::Arguments),
 }
@@ -56,6 +72,11 @@ The current device is marked. Devices that this node has not seen yet are not li
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     match &arguments.command {
         Command::List => list(context),
+        Command::Approve { device } | Command::Deny { device } => {
+            let approved = matches!(arguments.command, Command::Approve { .. });
+            context.node()?.approve_device(address(device)?, approved)?;
+            list(context)
+        }
         Command::Add(arguments) => add::add(arguments, context),
         Command::Renew(arguments) => add::renew(arguments, context),
         Command::Revoke(arguments) => revoke::run(arguments, context),
@@ -73,6 +94,10 @@ fn list(context: &Context) -> Outcome {
 
 fn describe(view: &DeviceView) -> String {
     let state = match view.state {
+        _ if view.approval == Some(DeviceApproval::Denied) => "denied, but not revoked".to_owned(),
+        _ if let Some(date) = &view.approved_after => {
+            format!("NEW: gets your messages on {date}, unless you deny it")
+        }
         DeviceState::Valid => format!("authorized until {}", view.expires),
         DeviceState::Expired => format!("expired {}", view.expires),
         DeviceState::Revoked => "revoked".to_owned(),

@@ -112,6 +112,7 @@ impl Asking<'_> {
     /// Makes the grant and the successor, shows all of it and keeps the grant.
     fn begin(&self, wallet: Account) -> Outcome {
         account::set_aside(self.home)?;
+        account::note_existing(self.home, false)?;
         let successor = match self.arguments.no_successor {
             true => None,
             false => Some(New::successor(self.arguments.source.length())?),

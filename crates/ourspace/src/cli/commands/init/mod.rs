@@ -149,6 +149,12 @@ impl Making<'_> {
                 password.new_password(self.context, QUESTION)?
             }
         };
+        if lists.wallet.is_some() {
+            account::note_existing(self.home, lists.successor.is_some())?;
+            if lists.successor.is_none() && !self.arguments.no_successor && !self.context.json {
+                self.context.output.say(KEEP_SUCCESSOR);
+            }
+        }
         let wallet = match lists.wallet {
             Some(key) => New::given(key),
             None => New::wallet(source.length())?,
@@ -245,6 +251,10 @@ const QUESTION: &str = "Choose a password to encrypt your account key: ";
 const TOR_ONLY: &str = "\
 This data directory is Tor-only: it will never connect outside Tor. Backups and linked devices
 keep the mode. Your recovery phrase does not: add --tor-only whenever you restore from it.
+";
+
+const KEEP_SUCCESSOR: &str = "\
+If this account already has a successor phrase, keep it: only the first one can recover the account.
 ";
 
 const NOT_TOR_ONLY: &str = "\

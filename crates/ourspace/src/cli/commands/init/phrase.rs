@@ -30,6 +30,14 @@ impl New {
         Self { key, list: None }
     }
 
+    /// An account's phrase that the user has not seen before.
+    pub(crate) fn rebuilt(list: Mnemonic) -> Result<Self, Failure> {
+        Ok(Self {
+            key: list.account_key()?,
+            list: Some((list, OF_ACCOUNT)),
+        })
+    }
+
     /// A new list for an account.
     pub(crate) fn wallet(length: Length) -> Result<Self, Failure> {
         Self::make(length, OF_ACCOUNT)
@@ -113,8 +121,12 @@ fn places(len: usize) -> Result<Vec<usize>, Failure> {
 
 /// The key of a list that nobody can be asked about again.
 pub(crate) fn key_of(text: &str, name: &str) -> Result<SecretKey, Failure> {
-    let key = Mnemonic::parse(text).and_then(|list| list.account_key());
-    key.map_err(|error| {
+    Ok(parse(text, name)?.account_key()?)
+}
+
+/// Parses such a phrase.
+pub(crate) fn parse(text: &str, name: &str) -> Result<Mnemonic, Failure> {
+    Mnemonic::parse(text).map_err(|error| {
         // The hint is for the eyes of somebody who types, not for logs.
         let error = match error {
             MnemonicError::UnknownWord { position, .. } => MnemonicError::UnknownWord {

@@ -18,7 +18,15 @@ pub(super) fn message(one: &MessageView) -> String {
         _ if one.from == one.contact => format!("from {}", one.from),
         _ if one.call.is_some() => format!("to {}", one.contact),
         Delivery::Declined => format!("to {} (declined)", one.contact),
-        Delivery::Waiting => format!("to {} (waiting)", one.contact),
+        Delivery::Waiting => {
+            let why = match one.waiting {
+                Some("moved") => ": the account has moved, see `ourspace moves`",
+                Some("expired") => ": they have to renew their device",
+                Some(_) => ": this device cannot publish, see `ourspace status`",
+                None => "",
+            };
+            format!("to {} (waiting{why})", one.contact)
+        }
         Delivery::Sent => format!("to {} (sent)", one.contact),
         Delivery::Delivered => format!("to {} (delivered)", one.contact),
     };

@@ -1,0 +1,191 @@
+//! Moves, device approvals, the vault, guardians, automatic backups and repairs.
+
+use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_wallet::{Mnemonic, SecretKey};
+
+use super::{Node, Snapshot, Wake};
+use crate::{
+    backup::{BackupSchedule, ScheduleError, ScheduleOptions, automatic},
+    devices::{self, DevicesError},
+    friends::{FriendError, manage, own_state, session},
+    guardians::{self, GuardianError, Guardians, Release},
+    moves::{
+        self, MoveError, MoveView,
+        inherit::{self, Inherited},
+    },
+    publish::PublishError,
+    read::ReadError,
+    redate,
+    repair::{self, RepairError, Repaired},
+    vault::{self, VaultState},
+};
+
+/// Each method fails with the error that it returns, and changes nothing then.
+impl Node {
+    /// Confirms the successor of `old`, which gets the friendship, the groups and the conversation.
+    /// `to` chooses among several claims. Returns the successor.
+    pub fn accept_move(&self, old: Account, to: Option<Account>) -> Result<Account, MoveError> {
+        let new = self.notified(moves::accept(self.home(), self.now(), old, to))?;
+        self.daemon().find(new, Vec::new());
+        Ok(new)
+    }
+
+    /// Rejects a move, and ends the follow that it began. Only with `trust` do friends-only posts and
+    /// messages go to the old account again.
+    pub fn undo_move(&self, old: Account, trust: bool) -> Result<(), MoveError> {
+        self.notified(moves::undo(self.home(), self.now(), old, trust))?;
+        self.daemon().find(old, Vec::new());
+        Ok(())
+    }
+
+    /// Republishes what the account that this one continues wrote until a time, by default until the
+    /// recovery or the first sign of a thief. The daemon does that by itself.
+    pub fn import_old_account(&self, until: Option<Millis>) -> Result<Inherited, MoveError> {
+        self.notified(inherit::import(self.home(), self.now(), until))
+    }
+
+    /// Confirms the moves whose successors are among these accounts.
+    pub(super) fn accept_moves_to(&self, accounts: &[Account]) -> Result<(), FriendError> {
+        let moves = self.snapshot()?.moves()?.into_iter();
+        let old = moves.filter(|one| {
+            one.unconfirmed && one.successor.is_some_and(|new| accounts.contains(&new))
+        });
+        self.accept_moves_of(&old.map(|one| one.account).collect::<Vec<_>>())
+            .map(drop)
+    }
+
+    /// Confirms the moves from or to these accounts, and returns the accounts with their successors in place.
+    pub(super) fn accept_moves_of(
+        &self,
+        accounts: &[Account],
+    ) -> Result<Vec<Account>, FriendError> {
+        let moves = self.snapshot()?.moves()?;
+        let accept = |&account: &Account| match moves.iter().find(|one| {
+            one.unconfirmed && (one.account == account || one.successor == Some(account))
+        }) {
+            Some(one) => self
+                .accept_move(one.account, None)
+                .map_err(|error| PublishError::AccountOptions(error.to_string()).into()),
+            None => Ok(account),
+        };
+        accounts.iter().map(accept).collect()
+    }
+
+    /// Approves one of the user's other devices, so that it gets their messages, or objects to it.
+    pub fn approve_device(&self, device: Account, approved: bool) -> Result<(), DevicesError> {
+        self.notified(devices::set_approval(self.home(), device, approved))
+    }
+
+    /// Turns the vault on or off. Turning it on needs the account key, unless it was unlocked here since
+    /// the last revocation or another device has turned the vault on.
+    pub fn set_vault(&self, on: bool, key: Option<&SecretKey>) -> Result<(), FriendError> {
+        let changed = session::run(self.home(), self.now(), None, |session| {
+            if let Some(key) = key.filter(|key| key.address() == session.own) {
+                vault::unlock(
+                    session.writer,
+                    key,
+                    session.identity.grant.get().grant.epoch,
+                )?;
+            }
+            own_state::set_vault(session, on)
+        });
+        self.changed(changed.map(drop))
+    }
+
+    /// Splits the successor phrase among friends, of whom `threshold` can recover the account.
+    pub fn set_guardians(
+        &self,
+        guardians: &[Account],
+        threshold: u8,
+        phrase: &Mnemonic,
+    ) -> Result<(), GuardianError> {
+        self.notified(guardians::set(
+            self.home(),
+            self.now(),
+            (guardians, threshold),
+            phrase,
+        ))
+    }
+
+    /// Tells a friend that the user is releasing their share. It is returned by a call after 48 hours,
+    /// or at once if the user has met them `in_person`.
+    pub fn release_share(
+        &self,
+        friend: Account,
+        in_person: bool,
+    ) -> Result<Release, GuardianError> {
+        let release = guardians::release(self.home(), self.now(), friend, in_person)?;
+        // The note stays queued if it cannot be published now.
+        manage::change(self.home(), self.now(), |_| Ok(())).unwrap_or(());
+        self.notified(Ok(release))
+    }
+
+    /// Cancels such a release.
+    pub fn cancel_release(&self, friend: Account) -> Result<(), GuardianError> {
+        self.notified(guardians::cancel_release(self.home(), friend))
+    }
+
+    /// Makes a backup now, and one a day while the node runs.
+    pub fn schedule_backups(
+        &self,
+        options: ScheduleOptions,
+        password: &str,
+    ) -> Result<(), ScheduleError> {
+        automatic::turn_on(self.home(), options, password, self.now())
+    }
+
+    /// Stops automatic backups. The existing ones stay.
+    pub fn stop_backups(&self) -> Result<(), ScheduleError> {
+        automatic::turn_off(self.home())
+    }
+
+    /// Checks every stored file and has the damaged ones fetched again, adding to a report. For a
+    /// damaged database see [`repair::rebuild`].
+    pub fn repair_files(&self, mut report: Repaired) -> Result<Repaired, RepairError> {
+        repair::files(self.home(), &mut report)?;
+        self.daemon().wake(Wake::Resync);
+        Ok(report)
+    }
+
+    /// Corrects the dates of what this device signed while its clock was ahead. The clock must be right
+    /// now. Returns whether there were any.
+    pub fn repair_clock(&self) -> Result<bool, FriendError> {
+        self.notified(redate::run(self.home(), self.now()))
+    }
+
+    pub(super) fn notified<T, E>(&self, result: Result<T, E>) -> Result<T, E> {
+        result.inspect(|_| {
+            self.daemon().wake(Wake::Changed);
+            self.refresh_clients();
+            if let Some(messenger) = self.daemon().messenger() {
+                messenger.wake();
+                messenger.notify();
+            }
+        })
+    }
+}
+
+impl Snapshot<'_> {
+    /// The moves of accounts that the user follows, and of their own, newest first.
+    pub fn moves(&self) -> Result<Vec<MoveView>, ReadError> {
+        let mut all = moves::list(&self.reader, self.own)?;
+        all.iter_mut()
+            .for_each(|one| one.unconfirmed &= self.shows_private);
+        Ok(all)
+    }
+
+    /// The state of the vault.
+    pub fn vault(&self) -> Result<VaultState, ReadError> {
+        Ok(vault::state(self.reader.private()?, self.own)?)
+    }
+
+    /// The user's guardians, and the friends whom they guard.
+    pub fn guardians(&self) -> Result<Guardians, ReadError> {
+        guardians::list(&self.reader)
+    }
+
+    /// The state of backups.
+    pub fn backups(&self) -> Result<BackupSchedule, ReadError> {
+        Ok(automatic::schedule(&self.reader)?)
+    }
+}

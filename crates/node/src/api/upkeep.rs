@@ -1,0 +1,236 @@
+//! The daemon's periodic work on the account: successions, devices, preferences, the clock and backups.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use ourspace_protocol::{limits::CLOCK_SKEW, time::Millis};
+use tokio::time::sleep;
+
+use super::{Node, Wake};
+use crate::{
+    account::signed_ahead,
+    backup::automatic,
+    device_trust,
+    friends::{FriendError, devices},
+    identity::device_key_of,
+    messages,
+    moves::{self, MoveError, inherit},
+    successors::{self, Claim},
+};
+
+const INTERVAL: Duration = Duration::from_secs(2);
+const BACKUP_INTERVAL: Duration = Duration::from_secs(60);
+/// Every so many rounds (an hour), what revoked devices have left is looked for without a cause.
+const TIDY_ROUNDS: u64 = 1_800;
+/// The most claims that one round verifies.
+const MAX_VERIFIED: usize = 256;
+
+/// What the rounds remember.
+#[derive(Default)]
+struct Memory {
+    round: u64,
+    /// The claims that peers currently tell, verified.
+    claims: BTreeMap<Vec<u8>, Option<Claim>>,
+    /// The store's generation when friends' devices were last reviewed.
+    generation: Option<u64>,
+    /// The epoch in which revoked devices were last tidied up.
+    tidied: Option<u64>,
+}
+
+impl Node {
+    /// The time for what is signed without the user. If peers say that the clock is ahead, theirs is
+    /// used, because a record from the future would keep this device from publishing.
+    pub(super) fn safe_time(&self) -> Millis {
+        let now = self.now();
+        let Some(peers) = self
+            .daemon()
+            .peer_time()
+            .filter(|peers| peers + CLOCK_SKEW < now)
+        else {
+            return now;
+        };
+        let heads = self
+            .home()
+            .store()
+            .read()
+            .and_then(|reader| reader.heads(self.account()))
+            .unwrap_or_default();
+        heads
+            .newest()
+            .map_or(now, |head| head.record().timestamp.max(peers).min(now))
+    }
+
+    pub(super) async fn watch_account(self: &Arc<Self>) {
+        self.run_job(Self::search_successors).await;
+        let memory = Arc::new(Mutex::new(Memory::default()));
+        loop {
+            let memory = Arc::clone(&memory);
+            self.run_job(move |node| {
+                node.keep_up(&mut memory.lock().unwrap_or_else(PoisonError::into_inner))
+            })
+            .await;
+            sleep(INTERVAL).await;
+        }
+    }
+
+    pub(super) async fn watch_backups(self: &Arc<Self>) {
+        loop {
+            self.run_job(|node| automatic::run_due(node.home(), node.now()).map(drop))
+                .await;
+            sleep(BACKUP_INTERVAL).await;
+        }
+    }
+
+    /// Applies successions, reviews devices, syncs preferences and corrects dates, as the daemon does every
+    /// two seconds.
+    ///
+    /// # Errors
+    /// The first [`MoveError`]; the other jobs still run.
+    pub fn sync_account(&self) -> Result<(), MoveError> {
+        self.keep_up(&mut Memory::default())
+    }
+
+    /// One round. A job that fails does not hold up the others.
+    fn keep_up(&self, memory: &mut Memory) -> Result<(), MoveError> {
+        memory.round += 1;
+        let results = [
+            self.correct_dates().map_err(MoveError::from),
+            self.exchange_claims(memory),
+            self.follow_moves(),
+            self.review_devices(memory).map_err(MoveError::from),
+            self.sync_preferences().map_err(MoveError::from),
+        ];
+        results.into_iter().collect()
+    }
+
+    /// Finds the proof of the successors that release 0.2.0 stored without it.
+    fn search_successors(&self) -> Result<(), MoveError> {
+        let follows = self.home().store().read()?.follows()?;
+        for follow in follows {
+            if successors::stored_by_0_2(&self.home().store().read()?, follow.account)?.is_some() {
+                successors::search(self.home(), follow.account, self.now())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Redates what was signed ahead, once peers agree with the clock.
+    fn correct_dates(&self) -> Result<(), FriendError> {
+        let (now, heads) = (
+            self.now(),
+            self.home().store().read()?.heads(self.account())?,
+        );
+        let is_ahead = heads
+            .iter()
+            .any(|head| head.record().timestamp > now + CLOCK_SKEW)
+            && signed_ahead(&heads, device_key_of(self.home())?.address(), now).is_some();
+        if is_ahead
+            && self
+                .daemon()
+                .peer_time()
+                .is_some_and(|peers| peers.abs_diff(now) <= CLOCK_SKEW)
+        {
+            self.repair_clock()?;
+        }
+        Ok(())
+    }
+
+    fn exchange_claims(&self, memory: &mut Memory) -> Result<(), MoveError> {
+        let (home, own) = (self.home(), self.account());
+        if home
+            .store()
+            .read()?
+            .private()?
+            .has_unstamped_commitments()?
+        {
+            let seen = self.now().max(self.daemon().peer_time().unwrap_or(0));
+            home.store()
+                .write(|writer| writer.private().stamp_commitments(seen))?;
+        }
+        let told = moves::claims(&home.store().read()?, own)?;
+        let (mut before, mut verified) = (std::mem::take(&mut memory.claims), 0);
+        for bytes in self.daemon().exchange_successions(told) {
+            let claim = match before.remove(&bytes) {
+                Some(claim) => claim,
+                None if verified == MAX_VERIFIED => continue,
+                None => {
+                    verified += 1;
+                    let claim = Claim::read(&bytes);
+                    claim
+                        .iter()
+                        .try_for_each(|claim| successors::note_stranger(home, claim))?;
+                    claim
+                }
+            };
+            if let Some(claim) = &claim
+                && successors::learn(home, claim, self.safe_time())?
+            {
+                self.notified(Ok::<_, MoveError>(()))?;
+            }
+            memory.claims.insert(bytes, claim);
+        }
+        Ok(())
+    }
+
+    fn follow_moves(&self) -> Result<(), MoveError> {
+        let (home, reader) = (self.home(), self.home().store().read()?);
+        if successors::all(reader.private()?)?.is_empty()
+            && crate::recover::kept_in(&reader)?.is_none()
+        {
+            return Ok(());
+        }
+        drop(reader);
+        let now = self.safe_time();
+        let mut found = inherit::announce(home, now)?.map(|old| vec![old]);
+        if inherit::import_due(home, now)? {
+            found.get_or_insert_default();
+        }
+        if let Some(successors) = moves::apply(home, now)? {
+            found.get_or_insert_default().extend(successors);
+        }
+        for account in found
+            .map(|found| self.notified(Ok::<_, MoveError>(found)))
+            .transpose()?
+            .unwrap_or_default()
+        {
+            self.daemon().find(account, Vec::new());
+        }
+        Ok(())
+    }
+
+    fn review_devices(&self, memory: &mut Memory) -> Result<(), FriendError> {
+        let (home, own, now) = (self.home(), self.account(), self.now());
+        let times = (now, self.daemon().peer_time());
+        if device_trust::is_due(home.store().read()?.private()?, own, times)? {
+            let this = device_key_of(home)?.address();
+            self.notified(home.store().write(|writer| {
+                if !device_trust::has_begun(writer.private())? {
+                    device_trust::begin(writer, own, this)?;
+                }
+                device_trust::review(writer, own, times)
+            }))?;
+        }
+        let reader = home.store().read()?;
+        let (generation, epoch) = (
+            Some(reader.private()?.generation()?),
+            Some(reader.heads(own)?.epoch()),
+        );
+        drop(reader);
+        if memory.generation != generation {
+            if devices::review(home, own, now)? {
+                self.notified(Ok::<_, FriendError>(()))?;
+            }
+            memory.generation = generation;
+        }
+        if memory.tidied != epoch || memory.round.is_multiple_of(TIDY_ROUNDS) {
+            if messages::tidy_retired_devices(home, own, self.safe_time())? {
+                self.daemon().wake(Wake::Changed);
+            }
+            memory.tidied = epoch;
+        }
+        Ok(())
+    }
+}

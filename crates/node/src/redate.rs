@@ -1,0 +1,189 @@
+//! Unlocks a device that has signed with a clock that was ahead.
+//!
+//! Peers refuse records from the future, so none has what was published since. Its dates are moved to
+//! just before now, in the same order, and the feed is signed again.
+
+use std::collections::BTreeMap;
+
+use ourspace_e2ee::{
+    Rng,
+    post::{self, Proof},
+};
+use ourspace_protocol::{
+    carrier::Carrier,
+    feed::{
+        model::Item,
+        pages::List,
+        set::Changes,
+        state::{FeedState, Span, StateError},
+    },
+    time::Millis,
+};
+use ourspace_store::Private;
+
+use crate::{
+    account::signed_ahead,
+    attach::rng,
+    friends::{FriendError, receive},
+    home::Home,
+    identity::Identity,
+    item_ref::is_encrypted_post,
+    publish::{When, publish_as},
+    restore_guard,
+};
+
+const ALL: Span = Span {
+    after: None,
+    until: None,
+};
+
+/// The new date of each one that is in the future.
+type Dates = BTreeMap<Millis, Millis>;
+
+/// Redates the feed, and returns whether that was needed. The caller vouches for the clock.
+pub(crate) fn run(home: &Home, now: Millis) -> Result<bool, FriendError> {
+    let identity = Identity::load(home)?;
+    let (own, device) = (identity.account, identity.device.address());
+    if signed_ahead(&home.store().read()?.heads(own)?, device, now).is_none() {
+        return Ok(false);
+    }
+    let mut rng = rng()?;
+    home.write(|writer| {
+        let (mut all, mut authored) = (whole(&writer.feed(own)?)?, writer.authored()?);
+        let mut dates = Dates::new();
+        each_date(&mut all.clone(), &mut |date| {
+            dates.extend((*date > now).then_some((*date, 0)))
+        });
+        for (at, new) in (0..).zip(dates.values_mut().rev()) {
+            *new = now - at;
+        }
+        for changes in [&mut all, &mut authored] {
+            redate(
+                writer.private(),
+                &identity,
+                changes,
+                (&dates, now),
+                &mut rng,
+            )?;
+        }
+        writer.renew_feed(own)?;
+        writer.remove_record(own, device)?;
+        // Like a merge, this is not recorded as authored here.
+        let when = When {
+            merging: Some([0; 32]),
+            ..When::at(now)
+        };
+        publish_as(writer, &identity, when, None, |_| Ok(all))?;
+        writer.forget_authored()?;
+        writer.put_authored(&authored, authored.profile.clone())?;
+        writer.feed_is_renewed(own)?;
+        receive::all(writer, own, now)?;
+        restore_guard::note_redated(writer)?;
+        Ok(true)
+    })
+}
+
+/// Every version of everything in a feed.
+pub(crate) fn whole(feed: &impl FeedState) -> Result<Changes, StateError> {
+    let mut items = Vec::new();
+    for item in feed
+        .items(List::Posts, ALL)?
+        .into_iter()
+        .chain(feed.items(List::Reactions, ALL)?)
+    {
+        match item.edits {
+            0 => items.push(item),
+            _ => items.extend(feed.versions(item.id)?),
+        }
+    }
+    Ok(Changes {
+        items,
+        tombstones: feed.tombstones(ALL)?,
+        profile: Some(feed.profile()?),
+        follows: feed.follows()?,
+    })
+}
+
+fn each_date(changes: &mut Changes, visit: &mut dyn FnMut(&mut Millis)) {
+    changes
+        .items
+        .iter_mut()
+        .for_each(|item| item_dates(item, visit));
+    changes
+        .tombstones
+        .iter_mut()
+        .for_each(|one| visit(&mut one.date));
+    changes
+        .follows
+        .values_mut()
+        .for_each(|one| visit(&mut one.written));
+    if let Some(one) = &mut changes.profile {
+        let fields = [
+            &mut one.display_name.written,
+            &mut one.bio.written,
+            &mut one.avatar.written,
+            &mut one.banner.written,
+            &mut one.links.written,
+            &mut one.tox.written,
+            &mut one.email.written,
+            &mut one.payments.written,
+            &mut one.names.written,
+            &mut one.language.written,
+        ];
+        fields
+            .into_iter()
+            .chain(one.more.values_mut().map(|one| &mut one.written))
+            .for_each(visit);
+    }
+}
+
+fn item_dates(item: &mut Item, visit: &mut dyn FnMut(&mut Millis)) {
+    visit(&mut item.date);
+    item.written.iter_mut().for_each(visit);
+    item.written = item.written.filter(|written| *written != item.date);
+}
+
+/// Moves the dates. Those of an encrypted post are authenticated, so it is encrypted again with its keys.
+fn redate(
+    private: Private<'_>,
+    identity: &Identity,
+    changes: &mut Changes,
+    (dates, now): (&Dates, Millis),
+    rng: &mut Rng,
+) -> Result<(), FriendError> {
+    let (own, keys) = (identity.account, private.audience_keys(identity.account)?);
+    let mut shift = |date: &mut Millis| *date = dates.get(date).copied().unwrap_or(*date).min(now);
+    let is_ahead = |item: &Item| item.written() > now && is_encrypted_post(item);
+    let encrypted: Vec<Item> = changes
+        .items
+        .extract_if(.., |item| is_ahead(item))
+        .collect();
+    each_date(changes, &mut shift);
+    for mut item in encrypted {
+        let payload = Carrier::read(&item)
+            .map(|one| one.payload)
+            .unwrap_or_default();
+        let opened = post::open(own, &item, &keys)?.zip(post::current_key(&payload, &keys));
+        let (mut opened, current) = opened.ok_or(FriendError::Unavailable)?;
+        item_dates(&mut item, &mut shift);
+        if opened.author == own {
+            item_dates(&mut opened.post.item, &mut shift);
+            if let Some(proof) = opened.post.proof.take() {
+                opened.post.proof = Some(Proof::sign(
+                    &opened.post.item,
+                    proof.name,
+                    identity.grant.get(),
+                    &identity.device,
+                )?);
+            }
+        }
+        let times = (item.date, item.written());
+        changes.items.push(opened.post.seal(
+            (own, item.id),
+            times,
+            [current, &opened.key.key],
+            rng,
+        )?);
+    }
+    Ok(())
+}

@@ -1,0 +1,394 @@
+//! Random histories of backups, restores, revocations, removals, clock changes and a recovery. Nobody
+//! who was removed reads anything newer, and nothing that was acknowledged is lost.
+
+use std::{
+    collections::BTreeSet,
+    path::PathBuf,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicI64, Ordering},
+    },
+};
+
+use ourspace_node::{
+    account,
+    api::{Daemon, Node},
+    backup::{self, Options},
+    compose::Relation,
+    devices::{self, Consent, DeviceState, Keep},
+    home::Home,
+    identity::Identity,
+    mirror::take,
+    recover, restore_guard,
+};
+use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_testkit::{random::Random, signing::DAY};
+use ourspace_wallet::{SecretKey, successor::Successor};
+
+use crate::{
+    friends_devices::can_open,
+    peer::records,
+    user::{Clock, PostId, User, befriend, sync},
+};
+
+const PASSWORD: &str = "correct horse";
+const STEPS: usize = 30;
+
+/// The error of the owner's clock, and the claims that every node hears.
+#[derive(Default)]
+struct Surroundings {
+    offset: AtomicI64,
+    claims: Arc<Mutex<Vec<Vec<u8>>>>,
+}
+
+impl Daemon for Surroundings {
+    fn now(&self) -> Millis {
+        Clock
+            .now()
+            .saturating_add_signed(self.offset.load(Ordering::Relaxed))
+    }
+
+    fn peer_time(&self) -> Option<Millis> {
+        Some(Clock.now())
+    }
+
+    fn exchange_successions(&self, own: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
+        let mut all = self.claims.lock().unwrap();
+        all.extend(own);
+        all.clone()
+    }
+}
+
+struct World {
+    random: Random,
+    around: Arc<Surroundings>,
+    keys: [SecretKey; 2],
+    owner: User,
+    /// The owner's earlier devices, and whether each is revoked.
+    lost: Vec<(User, bool)>,
+    mirror: User,
+    /// Each with whether the owner means them to be a friend.
+    friends: Vec<(User, bool)>,
+    backups: Vec<PathBuf>,
+    /// The texts of the posts that were acknowledged, and whether each is public.
+    posts: Vec<(String, bool)>,
+    /// The encrypted posts, each with the friends and the lost devices that must not open it.
+    secrets: Vec<(PostId, Vec<usize>, Vec<usize>)>,
+    log: Vec<&'static str>,
+}
+
+fn open(around: &Arc<Surroundings>, make: impl FnOnce(&std::path::Path)) -> User {
+    let folder = tempfile::tempdir().unwrap();
+    make(&folder.path().join("home"));
+    let home = Arc::new(Home::open(&folder.path().join("home")).unwrap());
+    User {
+        node: Node::new(home, around.clone()).unwrap(),
+        folder,
+    }
+}
+
+/// A device from an account key, as `init` and `recover` make it.
+fn from_key(around: &Arc<Surroundings>, key: &SecretKey, successor: Option<&SecretKey>) -> User {
+    open(around, |path| {
+        let home = account::begin(path).unwrap();
+        if successor.is_none() {
+            account::note_existing(&home, false).unwrap();
+        }
+        let prepared =
+            account::prepare(&home, key, successor.map(Successor::of), Clock.now()).unwrap();
+        account::finish(&home, &prepared, key, PASSWORD, Clock.now()).unwrap();
+    })
+}
+
+fn device(user: &User) -> Account {
+    Identity::load(user.home()).unwrap().device.address()
+}
+
+impl World {
+    fn new(seed: u64) -> Self {
+        let (around, keys) = (
+            Arc::default(),
+            [1, 2].map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap()),
+        );
+        let (owner, mirror) = (
+            from_key(&around, &keys[0], Some(&keys[1])),
+            User::named("mirror"),
+        );
+        let friends = ["bea", "cy", "dan"].map(|name| (User::named(name), true));
+        friends
+            .iter()
+            .for_each(|(friend, _)| befriend(&owner, friend, false));
+        ourspace_node::follows::follow(
+            mirror.home(),
+            mirror.now(),
+            owner.account(),
+            Default::default(),
+        )
+        .unwrap();
+        let (lost, backups, posts, secrets, log) = Default::default();
+        Self {
+            random: Random::new(seed),
+            around,
+            keys,
+            owner,
+            lost,
+            mirror,
+            friends: friends.into(),
+            backups,
+            posts,
+            secrets,
+            log,
+        }
+    }
+
+    /// Corrects the clock, and lets the owner, the friends and the mirror exchange everything.
+    fn settle(&self) {
+        self.around.offset.store(0, Ordering::Relaxed);
+        self.owner.sync_account().unwrap();
+        let all: Vec<&User> = std::iter::once(&self.owner)
+            .chain(self.friends.iter().map(|(friend, _)| friend))
+            .collect();
+        sync(&all);
+        self.mirror.fetch(&self.owner, self.owner.account());
+    }
+
+    fn post(&mut self, is_public: bool) {
+        let (text, audience) = (
+            format!("post {}", self.log.len()),
+            (!is_public).then_some("friends"),
+        );
+        let Ok(id) = self.owner.try_write((audience, Relation::Post), &text, &[]) else {
+            return;
+        };
+        self.posts.push((text, is_public));
+        let those =
+            |all: &[(User, bool)], flag| (0..all.len()).filter(|at| all[*at].1 == flag).collect();
+        self.secrets.extend(
+            (!is_public).then(|| (id, those(&self.friends, false), those(&self.lost, true))),
+        );
+    }
+
+    fn toggle_friend(&mut self) {
+        let at = self.random.below(self.friends.len());
+        if self.friends[at].1 {
+            self.owner.remove(&self.friends[at].0);
+        } else {
+            self.settle();
+            befriend(&self.owner, &self.friends[at].0, false);
+        }
+        self.friends[at].1 ^= true;
+    }
+
+    fn back_up(&mut self) {
+        self.settle();
+        let file = self.mirror.folder.path().join(self.log.len().to_string());
+        let options = Options {
+            password: PASSWORD,
+            media: true,
+            now: self.owner.now(),
+        };
+        backup::backup(self.owner.home(), &file, options, &mut |_, _| {}).unwrap();
+        self.backups.push(file);
+    }
+
+    /// Loses the device, and goes on from a backup or from the recovery phrase.
+    fn restore(&mut self, from_backup: bool) {
+        self.settle();
+        let new = match self.random.pick(&self.backups).filter(|_| from_backup) {
+            Some(file) => open(&self.around, |path| {
+                drop(backup::restore(path, file, (PASSWORD, Clock.now()), &mut |_| {}).unwrap())
+            }),
+            None => from_key(&self.around, &self.keys[0], None),
+        };
+        self.lost
+            .push((std::mem::replace(&mut self.owner, new), false));
+        let (own, home) = (self.owner.account(), Arc::clone(self.owner.home()));
+        restore_guard::is_up_to_date(&home).unwrap();
+        let epoch = self
+            .mirror
+            .home()
+            .store()
+            .read()
+            .unwrap()
+            .heads(own)
+            .unwrap()
+            .epoch();
+        let is_revoked = Identity::load(&home).unwrap().grant.get().grant.epoch < epoch;
+        // What a revoked device posts is set aside for review, which is not tested here.
+        if !is_revoked && !self.backups.is_empty() && from_backup {
+            self.post(false);
+        }
+        take(&home, &records(self.mirror.home(), own)).unwrap();
+        if is_revoked {
+            let draft = devices::draft(&home, device(&self.owner), true, Clock.now()).unwrap();
+            devices::grant(&home, draft, Consent::Key(&self.keys[0])).unwrap();
+        }
+        self.owner.fetch(&self.mirror, own);
+        restore_guard::note_synced(&home).unwrap();
+        self.settle();
+        self.confirm();
+    }
+
+    /// Confirms the real friends. The others stay as the restore has left them.
+    fn confirm(&self) {
+        let real: Vec<Account> = self
+            .friends
+            .iter()
+            .filter(|(_, is)| *is)
+            .map(|(friend, _)| friend.account())
+            .collect();
+        self.owner.confirm_friends(Some(&real)).unwrap();
+    }
+
+    fn revoke(&mut self) {
+        self.settle();
+        let valid = devices::list(self.owner.home(), Clock.now()).unwrap();
+        let is_valid = |user: &User| {
+            valid
+                .iter()
+                .any(|one| one.device == device(user) && one.state == DeviceState::Valid)
+        };
+        let Some((lost, is_revoked)) = self.lost.iter_mut().find(|(user, _)| is_valid(user)) else {
+            return;
+        };
+        let plan =
+            devices::draft_revocation(self.owner.home(), (device(lost), Keep::Newest), Clock.now())
+                .unwrap();
+        devices::revoke(
+            self.owner.home(),
+            &plan,
+            Consent::Key(&self.keys[0]),
+            Clock.now(),
+        )
+        .unwrap();
+        *is_revoked = true;
+        self.confirm();
+    }
+
+    fn step(&mut self) {
+        let steps = [
+            "post", "post", "post", "public", "friend", "friend", "backup", "restore", "phrase",
+            "revoke", "revoke", "clock", "sync",
+        ];
+        let step = *self.random.pick(&steps).unwrap();
+        self.log.push(step);
+        match step {
+            "post" | "public" => self.post(step == "public"),
+            "friend" => self.toggle_friend(),
+            "backup" => self.back_up(),
+            "restore" | "phrase" => self.restore(step == "restore"),
+            "revoke" => self.revoke(),
+            "clock" => {
+                let days = *self.random.pick(&[-2, 1, 3]).unwrap();
+                self.around
+                    .offset
+                    .store(days * DAY.cast_signed(), Ordering::Relaxed);
+            }
+            _ => self.settle(),
+        }
+    }
+
+    fn check(&self) {
+        self.settle();
+        for (post, friends, devices) in &self.secrets {
+            let removed = friends.iter().map(|at| &self.friends[*at].0);
+            for reader in removed.chain(devices.iter().map(|at| &self.lost[*at].0)) {
+                assert!(
+                    !can_open(reader, &self.owner, *post),
+                    "{:?} reads {post:?}",
+                    reader.node
+                );
+            }
+        }
+        let texts: BTreeSet<String> = self.owner.texts().into_iter().collect();
+        assert_eq!(
+            texts,
+            self.posts.iter().map(|(text, _)| text.clone()).collect()
+        );
+        let last = self.owner.write("friends", "last", &[]);
+        for (friend, is_friend) in &self.friends {
+            assert_eq!(
+                can_open(friend, &self.owner, last),
+                *is_friend,
+                "{:?}",
+                friend.node
+            );
+        }
+    }
+
+    /// The successor gets the public posts, and the old account nothing more from its friends.
+    fn recover(self) {
+        let (old, heir) = (
+            self.owner.account(),
+            from_key(&self.around, &self.keys[1], None),
+        );
+        recover::keep(
+            heir.home(),
+            &recover::statement(&self.keys[1], old, Clock.now()).unwrap(),
+        )
+        .unwrap();
+        heir.sync_account().unwrap();
+        heir.fetch(&self.mirror, old);
+        (0..2).for_each(|_| heir.sync_account().unwrap());
+        let public = self
+            .posts
+            .into_iter()
+            .filter(|(_, is_public)| *is_public)
+            .map(|(text, _)| text);
+        assert_eq!(
+            heir.texts().into_iter().collect::<BTreeSet<_>>(),
+            public.collect()
+        );
+        for (User { node, folder }, _) in self.friends {
+            let friend = User {
+                node: Node::new(Arc::clone(node.home()), self.around.clone()).unwrap(),
+                folder,
+            };
+            friend.sync_account().unwrap();
+            assert!(!can_open(
+                &self.owner,
+                &friend,
+                friend.write("friends", "after the move", &[])
+            ));
+        }
+    }
+}
+
+/// Prints the history of a run that fails.
+struct Report(u64, Vec<&'static str>);
+
+impl Drop for Report {
+    #[expect(clippy::print_stderr, reason = "it explains a failure")]
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("seed {}, after {:?}", self.0, self.1);
+        }
+    }
+}
+
+fn run(seeds: std::ops::Range<u64>) {
+    for seed in seeds {
+        let (mut world, mut report) = (World::new(seed), Report(seed, Vec::new()));
+        for _ in 0..STEPS {
+            world.step();
+            report.1.clone_from(&world.log);
+        }
+        world.check();
+        world.recover();
+    }
+}
+
+#[test]
+fn nobody_removed_reads_anything_newer_and_nothing_is_lost() {
+    run(0..3);
+}
+
+#[test]
+fn more_histories_first() {
+    run(3..13);
+}
+
+#[test]
+fn more_histories_second() {
+    run(13..23);
+}

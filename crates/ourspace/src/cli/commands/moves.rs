@@ -1,0 +1,144 @@
+//! `ourspace moves`: lists, confirms and undoes the moves of recovered accounts.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use ourspace_node::moves::{MoveState, MoveView};
+use ourspace_protocol::{account::Account, time::Millis};
+
+use super::Outcome;
+use crate::cli::{context::Context, format::harmless, parse, person::Person};
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+When someone you follow recovers their account, your follow moves to the new one by itself.
+Friends-only posts, messages and payments to the old account stop. With no subcommand, lists the moves.
+
+Examples:
+  ourspace moves
+  ourspace moves accept 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266")]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    action: Option<Action>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Confirm the new account, which gets your friendship, groups and conversation
+    #[command(
+        after_help = "Examples:\n  ourspace moves accept 0xf39F…\n  ourspace moves accept 0xf39F… --to 0x7099…"
+    )]
+    Accept {
+        #[command(flatten)]
+        old: Old,
+        /// The new address, if the move could not be verified; ask its owner
+        #[arg(long, value_name = "ADDRESS")]
+        to: Option<Account>,
+    },
+    /// Reject a move, and stop following the new account
+    #[command(after_help = "Examples:\n  ourspace moves undo 0xf39F…")]
+    Undo(Old),
+    /// Reject a move, and send friends-only posts and messages to the old account again
+    #[command(after_help = "Examples:\n  ourspace moves trust 0xf39F…")]
+    Trust(Old),
+    /// After `recover`, import more of your old account's posts and follows
+    #[command(after_help = "\
+Your node imports them by itself, up to the recovery or the first sign of a thief.
+
+Examples:
+  ourspace moves import --until 2026-05-01")]
+    Import {
+        /// Import what was written before this date
+        #[arg(long, value_name = "DATE", value_parser = parse::date)]
+        until: Option<Millis>,
+    },
+}
+
+#[derive(Debug, Args)]
+struct Old {
+    /// The old account
+    #[arg(value_name = "ADDRESS|NAME", value_parser = parse::who)]
+    account: Person,
+}
+
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let done = match &arguments.action {
+        None => None,
+        Some(Action::Accept { old, to }) => {
+            let old = context.account_of(&old.account)?;
+            Some(format!(
+                "confirmed {}",
+                context.signing_node()?.accept_move(old, *to)?
+            ))
+        }
+        Some(action @ (Action::Undo(old) | Action::Trust(old))) => {
+            let (old, trust) = (
+                context.account_of(&old.account)?,
+                matches!(action, Action::Trust(_)),
+            );
+            context.signing_node()?.undo_move(old, trust)?;
+            Some(match trust {
+                true => format!("{old} gets your friends-only posts and messages again"),
+                false => format!(
+                    "undone; {old} gets no friends-only posts or messages unless you run `ourspace moves trust`"
+                ),
+            })
+        }
+        Some(Action::Import { until }) => {
+            let added = context.signing_node()?.import_old_account(*until)?;
+            let text = format!(
+                "posts imported: {}\nfollows imported: {}\nlater posts left out: {}",
+                added.posts, added.follows, added.skipped
+            );
+            context.output.done(&added, &text)?;
+            return Ok(ExitCode::SUCCESS);
+        }
+    };
+    let node = context.read_only_node()?;
+    let moves = node.snapshot()?.moves()?;
+    let lines: Vec<String> = moves
+        .iter()
+        .map(|one| describe(one, node.account()))
+        .collect();
+    match done {
+        Some(done) => context.output.done(&moves, &done)?,
+        None if moves.is_empty() => context
+            .output
+            .answer(&moves, "none of the accounts you follow has moved")?,
+        None => context.output.answer(&moves, lines.join("\n\n"))?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn describe(one: &MoveView, own: Account) -> String {
+    let old = one.account;
+    let claims: String = one
+        .candidates
+        .iter()
+        .map(|new| ["\n  claimed by ", &new.to_string()].concat())
+        .collect();
+    let state = match (one.state, one.successor) {
+        _ if old == own => format!("this account was recovered{claims}"),
+        (_, Some(new)) if new == own && one.proven => "your old account".to_owned(),
+        (_, Some(new)) if new == own => {
+            "your old account; no record that names your successor phrase has arrived yet"
+                .to_owned()
+        }
+        (_, Some(new)) if one.unconfirmed => {
+            format!("moved to {new}\n  confirm it with `ourspace moves accept {old}`")
+        }
+        (_, Some(new)) => format!("moved to {new}"),
+        (MoveState::Undone, _) => format!("you have undone this move{claims}"),
+        (MoveState::Trusted, _) => {
+            format!("you trust this account, although its key was reported lost or stolen{claims}")
+        }
+        _ => format!(
+            "its key is lost or stolen, and its new address cannot be verified{claims}\n  \
+             ask its owner, then run `ourspace moves accept {old} --to ADDRESS`"
+        ),
+    };
+    format!(
+        "{}\n  {state}",
+        format!("{old}  {}", harmless(&one.display_name)).trim_end()
+    )
+}

@@ -1,0 +1,163 @@
+//! An account whose phrases the test knows, and the ways to come back to it.
+
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::{
+    chain::{list, text},
+    messages::without_tox,
+    nodes::{Node, until},
+    schema,
+    support::{Done, Place},
+};
+
+/// The phrases of an account.
+pub(crate) struct Phrases {
+    pub(crate) account: String,
+    pub(crate) recovery: String,
+    pub(crate) successor: String,
+}
+
+pub(crate) fn words(value: &Value) -> String {
+    list(value).iter().map(text).collect::<Vec<_>>().join(" ")
+}
+
+impl Phrases {
+    /// A new account.
+    pub(crate) fn create() -> (Self, Place) {
+        let place = Place::empty();
+        let made = place.json(&["init", "--yes"]);
+        let account = text(&made["account"]).to_owned();
+        (
+            Self {
+                account,
+                recovery: words(&made["words"]),
+                successor: words(&made["successor_words"]),
+            },
+            place,
+        )
+    }
+
+    /// A device from the recovery phrase alone, and the phrases with the successor that it makes up.
+    pub(crate) fn restore(&self) -> (Self, Place) {
+        let place = Place::empty();
+        let made = place
+            .run_with(
+                &["init", "--yes", "--json", "--mnemonic", "-"],
+                &self.recovery,
+            )
+            .json();
+        (
+            Self {
+                account: self.account.clone(),
+                recovery: self.recovery.clone(),
+                successor: words(&made["successor_words"]),
+            },
+            place,
+        )
+    }
+
+    /// The successor's account, and its phrases.
+    pub(crate) fn recover(&self) -> (Self, Place) {
+        let place = Place::empty();
+        let arguments = [
+            "recover",
+            "--account",
+            &self.account,
+            "--yes",
+            "--json",
+            "--mnemonic",
+            "-",
+        ];
+        let made = place.run_with(&arguments, &self.successor).json();
+        schema::holds("recover", &made);
+        let account = text(&made["account"]).to_owned();
+        (
+            Self {
+                account,
+                recovery: self.successor.clone(),
+                successor: words(&made["successor_words"]),
+            },
+            place,
+        )
+    }
+}
+
+/// A node without Tox, with a new account.
+pub(crate) fn node() -> Node {
+    without_tox(Place::new())
+}
+
+/// Starts a node without Tox, and connects it to another.
+pub(crate) fn beside(place: Place, peer: &Node) -> Node {
+    let node = without_tox(place);
+    node.dial(peer);
+    node
+}
+
+pub(crate) fn device(place: &Place) -> String {
+    text(&place.json(&["whoami"])["device"]).to_owned()
+}
+
+/// Shifts the clock of later commands and nodes, such as by `+1d`.
+pub(crate) fn set_clock(place: &mut Place, offset: &str) {
+    let mut faketime = Command::new("faketime");
+    faketime.args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]);
+    let library = Done::of(&faketime.output().unwrap()).ok().trim().to_owned();
+    place.env.extend([
+        ("LD_PRELOAD", library),
+        ("FAKETIME", offset.to_owned()),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
+    ]);
+}
+
+/// The entry of an old account in `moves`, or null.
+pub(crate) fn moved(node: &Node, old: &str) -> Value {
+    let all = node.place.json(&["moves"]);
+    schema::holds("moves", &all);
+    list(&all)
+        .iter()
+        .find(|one| one["account"] == old)
+        .cloned()
+        .unwrap_or_default()
+}
+
+/// The entry of an account in `follows`, or null.
+pub(crate) fn follow_of(node: &Node, account: &str) -> Value {
+    let all = node.place.json(&["follows"]);
+    list(&all["accounts"])
+        .iter()
+        .find(|one| one["account"] == account)
+        .cloned()
+        .unwrap_or_default()
+}
+
+pub(crate) fn is_notified(node: &Node, reason: &str) -> bool {
+    node.unread().iter().any(|one| one["reason"] == reason)
+}
+
+pub(crate) fn reads(node: &Node, author: &str, post: &str) -> bool {
+    node.texts(author).iter().any(|one| one == post)
+}
+
+/// Posts for friends, then in public, and returns whether a reader who has both can read the first.
+pub(crate) fn reaches_reader(author: &Node, reader: &Node, post: &str) -> bool {
+    author.post(&["--audience", "friends", post]);
+    author.post(&[&format!("after {post}")]);
+    until(post, || {
+        reads(reader, &author.account, &format!("after {post}"))
+    });
+    reader.wait_for_feed(author);
+    let home = ourspace_node::Home::open_reader(&reader.place.home()).unwrap();
+    until("decryption", || {
+        let reader = home.store().read().unwrap();
+        reader
+            .private()
+            .unwrap()
+            .count_carriers(ourspace_store::CarrierState::Due)
+            .unwrap()
+            == 0
+    });
+    reads(reader, &author.account, post)
+}

@@ -1,0 +1,200 @@
+//! Payments that name a network, and payments that are canceled, sped up or expire, on anvil.
+
+use serde_json::{Value, json};
+
+use crate::{
+    chain::{Chain, STRANGER, account, pay, payments, text},
+    nodes::Node,
+    owner::set_clock,
+    served::Guest,
+    support::Place,
+};
+
+/// Ethereum and Base, with 10 ETH on each.
+fn two_networks(place: &Place) -> [Chain; 2] {
+    [("ethereum", "1"), ("base", "8453")].map(|(name, id)| {
+        let mut chain = Chain::start(&["--chain-id", id]);
+        chain.call("fund", json!([account(place), "10", "100"]));
+        place
+            .run(&[
+                "chain",
+                "set",
+                name,
+                "--rpc",
+                &chain.0.url,
+                "--add-token",
+                &chain.0.token,
+            ])
+            .ok();
+        chain
+    })
+}
+
+#[test]
+fn every_spelling_of_a_link_keeps_its_network_and_amount() {
+    let place = Place::new();
+    let [mut ethereum, mut base] = two_networks(&place);
+    let links = [
+        "ethereum://TO@8453?value=1e16",
+        "ETHEREUM:UPPER@8453",
+        "base:TO",
+        "eip155:8453:TO",
+    ];
+    for link in links.map(|link| {
+        link.replace("TO", STRANGER)
+            .replace("UPPER", &STRANGER.to_uppercase())
+    }) {
+        assert_eq!(pay(&place, &[&link, "0.01"])["chain"], "Base", "{link}");
+    }
+    let other_amount = place.run(&[
+        "pay",
+        "--yes",
+        &format!("ethereum://{STRANGER}@8453?value=1e16"),
+        "1",
+    ]);
+    assert!(other_amount.refused(1).contains("amount 0.01"));
+    assert!(
+        place
+            .run(&["pay", "--yes", &format!("matic:{STRANGER}"), "1"])
+            .err
+            .contains("matic")
+    );
+    pay(
+        &place,
+        &[
+            &format!(
+                "ethereum:{}@8453/transfer?address={STRANGER}&uint256=5000000",
+                base.0.token
+            ),
+            "5",
+        ],
+    );
+    assert_eq!(
+        base.received(STRANGER),
+        ["0.01 ETH", "0.01 ETH", "0.01 ETH", "0.01 ETH", "5 TUSD"]
+    );
+    assert!(ethereum.received(STRANGER).is_empty());
+}
+
+#[test]
+fn an_address_that_may_be_nobodys_on_the_paying_network_needs_consent() {
+    let place = Place::new();
+    let [mut ethereum, mut base] = two_networks(&place);
+    let registry = ethereum.call("register", json!(["ada.eth", STRANGER]));
+    place
+        .run(&[
+            "chain",
+            "set",
+            "ethereum",
+            "--ens-registry",
+            text(&registry),
+        ])
+        .ok();
+    let refusal = |to: &str| {
+        place
+            .run(&["pay", to, "1", "--chain", "base", "--yes"])
+            .refused(1)
+            .to_owned()
+    };
+    assert!(refusal("ada.eth").contains("no address for this network"));
+    ethereum.call("rpc", json!(["anvil_setCode", STRANGER, "0x00"]));
+    assert!(refusal(STRANGER).contains("contract on Ethereum"));
+    assert!(base.received(STRANGER).is_empty());
+    pay(
+        &place,
+        &[STRANGER, "1", "--chain", "base", "--ignore-warnings"],
+    );
+    assert_eq!(base.received(STRANGER), ["1 ETH"]);
+}
+
+#[test]
+fn the_hash_of_a_smart_account_or_of_another_network_settles_a_payment() {
+    let node = Node::new();
+    let [mut ethereum, mut base] = two_networks(&node.place);
+    let relay = format!("0x{}", "7".repeat(40));
+    ethereum.call("rpc", json!(["anvil_setCode", relay, "0x00"]));
+    let (through_contract, on_base) = (
+        ethereum.call("submit", json!([relay, "0"])),
+        base.call("pay", json!([STRANGER, "2"]))["hash"].clone(),
+    );
+    ethereum.call("rpc", json!(["evm_mine"]));
+    for (amount, hash, note) in [
+        ("1", through_contract, "could not be checked"),
+        ("2", on_base, "paid on Base"),
+    ] {
+        let link = node
+            .place
+            .json(&["pay", STRANGER, amount, "--chain", "ethereum", "--link"]);
+        let settled =
+            &node
+                .place
+                .json(&["payments", "--id", text(&link["id"]), "--tx", text(&hash)])[0];
+        assert!(
+            settled["status"] == "confirmed" && text(&settled["error"]).contains(note),
+            "{settled}"
+        );
+    }
+    let headers = [
+        "Sec-Fetch-Site: same-origin",
+        "Content-Type: application/x-www-form-urlencoded",
+        "Accept-Language: de",
+    ];
+    let thousand = Guest::enter(&node.app).ask(
+        "POST /pay",
+        &headers,
+        format!("to={STRANGER}&amount=1.000").as_bytes(),
+    );
+    assert_eq!(thousand.status, 422);
+}
+
+#[test]
+fn a_signed_payment_can_be_canceled_or_sped_up_and_expires_if_it_never_left() {
+    let (mut chain, mut place) = (Chain::start(&[]), Place::new());
+    chain.join(&place);
+    chain.call("rpc", json!(["evm_setAutomine", false]));
+    let mut replace = |amount, how| -> Value {
+        let slow = pay(&place, &[STRANGER, amount, "--wait", "0"]);
+        place
+            .run(&["payments", "--id", text(&slow["id"]), how, "--yes"])
+            .ok();
+        chain.call("rpc", json!(["evm_mine"]));
+        let settled = payments(&place).remove(0);
+        assert_ne!(settled["tx_hash"], slow["tx_hash"]);
+        place
+            .run(&["payments", "--id", text(&slow["id"]), how, "--yes"])
+            .refused(1);
+        settled["status"].clone()
+    };
+    assert_eq!(
+        [replace("1", "--cancel"), replace("2", "--speed-up")],
+        ["failed", "confirmed"]
+    );
+
+    chain.call("rpc", json!(["evm_setAutomine", true]));
+    chain.call("configure", json!([{ "reject": "try again" }]));
+    place.run(&["pay", STRANGER, "3", "--yes", "--wait", "0"]);
+    assert_eq!(payments(&place)[0]["status"], "pending");
+    chain.call("configure", json!([{}]));
+    set_clock(&mut place, "+2d");
+    assert!(text(&payments(&place)[0]["error"]).contains("no longer being sent"));
+    assert_eq!(chain.received(STRANGER), ["2 ETH"]);
+}
+
+#[test]
+fn payment_handles_that_would_send_money_elsewhere_are_refused() {
+    let place = Place::new();
+    for handle in [
+        "venmo=https://venmo.com/code?user_id=1234567890123456789&created=1",
+        "bitcoin=bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t5",
+        &format!("bitcoin={STRANGER}"),
+    ] {
+        assert_ne!(place.run(&["profile", "--pay", handle]).code, 0, "{handle}");
+    }
+    place
+        .run(&[
+            "profile",
+            "--pay",
+            "bitcoin=bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4",
+        ])
+        .ok();
+}

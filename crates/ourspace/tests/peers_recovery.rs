@@ -1,0 +1,359 @@
+//! Theft and wrong clocks, on real nodes. The clocks are set with libfaketime.
+
+use std::fs;
+
+use serde_json::json;
+
+use crate::{
+    chain::{list, text},
+    messages::without_tox,
+    nodes::{self, Node, until},
+    observed::{befriend, reaches},
+    owner::{
+        self, Phrases, beside, follow_of, is_notified, moved, reaches_reader, reads, set_clock,
+    },
+    served::Guest,
+    tox::{conversation, send},
+};
+
+/// Joins with the recovery phrase, revokes the owner's device, and posts.
+fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) {
+    let (stolen, place) = phrases.restore();
+    let thief = beside(place, friend);
+    until("the owner's alert", || is_notified(owner, "new_device"));
+    until("the friend's alert", || {
+        is_notified(friend, "friend_device")
+    });
+    until("the feed", || reads(&thief, &phrases.account, "Second"));
+    owner.kill();
+    let revoke = ["device", "revoke", &owner::device(&owner.place)];
+    until("the revocation", || thief.place.run(&revoke).code == 0);
+    thief.place.run(&["friend", "confirm"]).ok();
+    thief.post(&["Send me money"]);
+    until("the thief's post", || {
+        reads(friend, &phrases.account, "Send me money")
+    });
+    friend.wait_for_feed(&thief);
+    assert!(reaches_reader(friend, &thief, "Before the recovery"));
+    (stolen, thief)
+}
+
+/// A friend stops encrypting at once, and gets everything back with one confirmation.
+fn friend_confirms(friend: &Node, heir: &Node, thief: &Node) {
+    let old = &thief.account;
+    assert!(is_notified(friend, "moved"));
+    assert!(!reaches_reader(friend, thief, "After the recovery"));
+    let refused = friend.place.run(&["message", "send", old, "Hello?"]);
+    assert!(
+        refused.refused(1).contains(&heir.account),
+        "{}",
+        refused.err
+    );
+    let app = Guest::enter(&friend.app);
+    for page in ["/friends".to_owned(), format!("/messages/{old}")] {
+        assert!(app.page(&page).contains("This account has moved"), "{page}");
+    }
+    assert!(app.page("/moves").contains("Confirm new account"));
+    assert_eq!(
+        app.send("/moves", &[("account", old), ("action", "accept")])
+            .status,
+        303
+    );
+    reaches(heir, friend, "incoming");
+    heir.place.run(&["friend", "add", &friend.account]).ok();
+    until("the friend's posts", || {
+        reads(heir, &friend.account, "After the recovery")
+    });
+    assert_eq!(
+        conversation(friend, &heir.account, "text"),
+        ["An old message"]
+    );
+    assert!(!reads(thief, &friend.account, "After the recovery"));
+}
+
+#[test]
+fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
+    let (phrases, place) = Phrases::create();
+    let (old, mut owner) = (&phrases.account, without_tox(place));
+    let (mut friend, mut quiet, mut away) = (owner::node(), owner::node(), owner::node());
+    fs::write(owner.place.folder().join("a.wav"), nodes::sound(1)).unwrap();
+    owner.place.run(&["profile", "--name", "Ada"]).ok();
+    owner.post(&["First", "--media", "a.wav"]);
+    owner.follow(&away.account, &away);
+    friend.follow(old, &owner);
+    away.follow(old, &owner);
+    quiet
+        .place
+        .run(&["follow", old, "--quiet", "--peer", &friend.listen])
+        .ok();
+    befriend(&owner, &friend);
+    send(&owner, &friend.account, "An old message");
+    owner.post(&["Second"]);
+    for node in [&friend, &away, &quiet] {
+        until("the posts", || {
+            reads(node, old, "First") && follow_of(node, old)["mirrored"] == true
+        });
+    }
+    until("the message", || {
+        conversation(&owner, &friend.account, "status") == ["delivered"]
+    });
+    away.stop();
+
+    let (stolen, mut thief) = steal(&phrases, &mut owner, &friend);
+    assert!(conversation(&thief, &friend.account, "text").is_empty());
+    let (rival, place) = stolen.recover();
+    let impostor = beside(place, &friend);
+    until("the thief's claim", || {
+        moved(&friend, old)["state"] == "undecided"
+    });
+    assert!(follow_of(&friend, &rival.account).is_null() && is_notified(&friend, "move_conflict"));
+    drop(impostor);
+
+    let (new, place) = phrases.recover();
+    let mut heir = beside(place, &friend);
+    for (node, is_quiet) in [(&friend, false), (&quiet, true)] {
+        until("the move", || {
+            follow_of(node, &new.account)["quiet"] == is_quiet
+        });
+        assert!(follow_of(node, &rival.account).is_null());
+    }
+    until("the old posts", || {
+        heir.texts(&new.account) == ["Second", "First"]
+    });
+    until("the old follows", || {
+        !follow_of(&heir, &away.account).is_null()
+    });
+    until("the old media", || heir.place.run(&["verify"]).code == 0);
+    assert_eq!(heir.place.json(&["profile"])["display_name"], "Ada");
+    friend_confirms(&friend, &heir, &thief);
+    assert!(
+        !friend
+            .place
+            .run(&["timeline"])
+            .ok()
+            .contains("Send me money")
+    );
+
+    // A newcomer sees the thief's grants first, and so has to ask.
+    let newcomer = owner::node();
+    newcomer.follow(old, &friend);
+    until("both claims", || {
+        moved(&newcomer, old)["candidates"]
+            .as_array()
+            .is_some_and(|all| all.len() == 2)
+    });
+    until("the conflict", || {
+        moved(&newcomer, old)["state"] == "undecided"
+            && follow_of(&newcomer, &rival.account).is_null()
+    });
+    assert!(
+        newcomer
+            .place
+            .run(&["moves", "accept", old])
+            .refused(1)
+            .contains("--to")
+    );
+    newcomer
+        .place
+        .run(&["moves", "accept", old, "--to", &friend.account])
+        .refused(1);
+    newcomer
+        .place
+        .run(&["moves", "accept", old, "--to", &new.account])
+        .ok();
+    assert!(!follow_of(&newcomer, &new.account).is_null());
+
+    // Mailboxes have dropped the notice by now, and the successor is offline.
+    for node in [&mut heir, &mut thief, &mut quiet, &mut friend] {
+        node.stop();
+    }
+    for node in [&mut friend, &mut away] {
+        set_clock(&mut node.place, "+60d");
+        node.start();
+    }
+    away.dial(&friend);
+    until("the late move", || reads(&away, &new.account, "Second"));
+    assert_eq!(moved(&away, old)["successor"], new.account);
+}
+
+#[test]
+fn a_clock_that_was_ahead_locks_nothing_and_reorders_nothing() {
+    let (mut ada, bea, cy) = (owner::node(), owner::node(), owner::node());
+    befriend(&ada, &bea);
+    befriend(&ada, &cy);
+    cy.follow(&ada.account, &ada);
+    ada.stop();
+    set_clock(&mut ada.place, "+1d");
+    send(&ada, &bea.account, "0");
+    ada.post(&["Public, from the future"]);
+    ada.post(&["--audience", "friends", "Encrypted, from the future"]);
+    set_clock(&mut ada.place, "+0");
+    assert!(
+        ada.place
+            .run(&["post", "Locked"])
+            .refused(1)
+            .contains("repair --clock")
+    );
+    assert!(
+        ada.place
+            .run(&["doctor"])
+            .out
+            .contains("ahead of the clock")
+    );
+    ada.place.run(&["friend", "remove", &cy.account]).ok();
+    let mut sent: Vec<String> = (0..9).map(|number| number.to_string()).collect();
+    sent[1..]
+        .iter()
+        .for_each(|message| send(&ada, &bea.account, message));
+
+    ada.start();
+    ada.dial(&bea);
+    ada.dial(&cy);
+    until("the posts", || {
+        bea.texts(&ada.account) == ["Encrypted, from the future", "Public, from the future"]
+    });
+    until("the messages", || {
+        conversation(&bea, &ada.account, "text") == sent
+    });
+    send(&bea, &ada.account, "An answer");
+    sent.push("An answer".to_owned());
+    until("the answer", || {
+        conversation(&ada, &bea.account, "text") == sent
+    });
+    assert!(!reaches_reader(&ada, &cy, "After the removal"));
+    ada.place.run(&["verify"]).ok();
+}
+
+#[test]
+fn a_node_whose_clock_is_ahead_acknowledges_with_its_peers_time() {
+    let (mut ada, bea) = (owner::node(), owner::node());
+    befriend(&ada, &bea);
+    ada.stop();
+    set_clock(&mut ada.place, "+1d");
+    ada.start();
+    ada.dial(&bea);
+    send(&bea, &ada.account, "Hello");
+    until("the acknowledgement", || {
+        conversation(&bea, &ada.account, "status") == ["delivered"]
+    });
+    ada.stop();
+    set_clock(&mut ada.place, "+0");
+    ada.post(&["Not locked"]);
+}
+
+#[test]
+fn a_device_gets_history_after_the_delay_and_a_message_says_why_it_waits() {
+    let (phrases, place) = Phrases::create();
+    let (mut ada, mut bea) = (without_tox(place), owner::node());
+    befriend(&ada, &bea);
+    send(&ada, &bea.account, "Earlier");
+    until("the delivery", || {
+        conversation(&ada, &bea.account, "status") == ["delivered"]
+    });
+    let mut second = beside(phrases.restore().1, &ada);
+    until("the alert", || is_notified(&ada, "new_device"));
+    for node in [&mut bea, &mut second, &mut ada] {
+        node.stop();
+        set_clock(&mut node.place, "+73h");
+    }
+    ada.start();
+    second.start();
+    second.dial(&ada);
+    until("the history", || {
+        conversation(&second, &bea.account, "text") == ["Earlier"]
+    });
+    assert!(
+        list(&ada.place.json(&["device", "list"]))
+            .iter()
+            .all(|one| one["approval"] == "approved")
+    );
+
+    set_clock(&mut bea.place, "+400d");
+    bea.place.run(&["device", "renew"]).ok();
+    let waiting = bea
+        .place
+        .json(&["message", "send", &ada.account, "A year later"]);
+    assert_eq!(
+        [&waiting["status"], &waiting["waiting"]],
+        ["waiting", "expired"]
+    );
+}
+
+#[test]
+fn backups_are_made_daily_and_rotated_and_a_missing_folder_is_reported() {
+    let mut ada = owner::node();
+    let folder = ada.place.folder().join("backups");
+    let names = || {
+        let mut all: Vec<_> = fs::read_dir(&folder)
+            .unwrap()
+            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+            .collect();
+        all.sort();
+        all
+    };
+    assert!(
+        ada.place
+            .run(&["backups", "on", "backups"])
+            .refused(1)
+            .contains("does not exist")
+    );
+    assert!(
+        ada.place
+            .run(&["backups", "on", "home/keys"])
+            .refused(1)
+            .contains("outside")
+    );
+    fs::create_dir(&folder).unwrap();
+    fs::write(folder.join("z.backup"), "Not ours").unwrap();
+    crate::schema::holds(
+        "backups",
+        &ada.place.json(&["backups", "on", "backups", "--keep", "2"]),
+    );
+    fs::write(ada.place.folder().join("new.txt"), "a much better password").unwrap();
+    ada.place
+        .run(&["password", "--new-password-file", "new.txt"])
+        .ok();
+    ada.post(&["Backed up"]);
+    let restart = |ada: &mut Node, offset| {
+        ada.stop();
+        set_clock(&mut ada.place, offset);
+        ada.start();
+    };
+    for (offset, number) in [("+2d", "-0002-"), ("+0", "-0003-")] {
+        restart(&mut ada, offset);
+        until(number, || names().len() == 3 && names()[1].contains(number));
+    }
+    let (place, newest) = (crate::support::Place::empty(), folder.join(&names()[1]));
+    let password = ada.place.folder().join("new.txt");
+    place
+        .run(&[
+            "restore",
+            newest.to_str().unwrap(),
+            "--password-file",
+            password.to_str().unwrap(),
+        ])
+        .ok();
+    assert_eq!(place.json(&["timeline"])[0]["content_text"], "Backed up");
+    assert_eq!(place.json(&["backups"])["automatic"], json!(null));
+    assert!(
+        Guest::enter(&ada.app)
+            .page("/settings/recovery")
+            .contains("Last backup:")
+    );
+
+    fs::rename(&folder, folder.with_extension("away")).unwrap();
+    restart(&mut ada, "+3d");
+    until("the problem", || {
+        ada.place.json(&["backups"])["problem"].is_string()
+    });
+    assert!(
+        text(&ada.place.json(&["backups"])["problem"]).contains("does not exist")
+            && !folder.exists()
+    );
+    assert!(
+        ada.place
+            .run(&["doctor"])
+            .out
+            .contains("the last automatic one failed")
+    );
+}

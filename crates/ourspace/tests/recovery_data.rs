@@ -1,0 +1,159 @@
+//! Restores and repairs, on real nodes.
+
+use std::{fs, os::unix::fs::FileExt as _, path::Path};
+
+use crate::{
+    chain::list,
+    messages::without_tox,
+    nodes::{self, Node, until},
+    observed::befriend,
+    owner::{self, beside, reaches_reader, reads},
+    schema,
+    support::Place,
+    tox::{conversation, send},
+};
+
+fn unconfirmed(node: &Node) -> usize {
+    list(&node.place.json(&["friend", "list"]))
+        .iter()
+        .filter(|one| one["unconfirmed"] == true)
+        .count()
+}
+
+#[test]
+fn restored_friends_get_no_keys_until_a_mirror_has_told_the_later_removals() {
+    let (mut lost, mut kept, removed) = (owner::node(), owner::node(), owner::node());
+    befriend(&lost, &kept);
+    befriend(&lost, &removed);
+    removed.follow(&lost.account, &lost);
+    lost.place.run(&["backup", "a.backup"]).ok();
+    lost.place.run(&["friend", "remove", &removed.account]).ok();
+    kept.wait_for_feed(&lost);
+    lost.kill();
+    kept.stop();
+
+    let place = Place::empty();
+    place
+        .run(&[
+            "restore",
+            lost.place.folder().join("a.backup").to_str().unwrap(),
+        ])
+        .ok();
+    // This ends the wait for newer posts, as its timeout does.
+    place.run(&["publish", "--as-here"]);
+    let posted = place.run(&["post", "--audience", "friends", "Before the sync"]);
+    assert!(
+        posted.code == 0 && posted.err.contains("may lack recent removals"),
+        "{}",
+        posted.err
+    );
+    kept.start();
+    let restored = beside(place, &kept);
+    assert_eq!(unconfirmed(&restored), 2);
+    until("the confirmation", || unconfirmed(&restored) == 0);
+    until("the post", || {
+        reads(&kept, &lost.account, "Before the sync")
+    });
+    restored.dial(&removed);
+    assert!(!reaches_reader(&restored, &removed, "After the sync"));
+    assert!(!reads(&removed, &lost.account, "Before the sync"));
+}
+
+fn overwrite(path: &Path, at: u64, length: usize) {
+    fs::File::options()
+        .write(true)
+        .open(path)
+        .unwrap()
+        .write_all_at(&vec![0x55; length], at)
+        .unwrap();
+}
+
+/// An account with a sound, a friend who mirrors it, a friends-only post and a message.
+fn mirrored() -> (Node, Node) {
+    let (ada, bea) = (owner::node(), owner::node());
+    fs::write(ada.place.folder().join("a.wav"), nodes::sound(1)).unwrap();
+    ada.post(&["Public", "--media", "a.wav"]);
+    befriend(&ada, &bea);
+    ada.post(&["--audience", "friends", "Encrypted"]);
+    bea.post(&["Theirs"]);
+    send(&ada, &bea.account, "A message");
+    until("the delivery", || {
+        conversation(&ada, &bea.account, "status") == ["delivered"]
+    });
+    until("the sound", || {
+        bea.followed(&ada.account)["media_bytes"].as_u64() > Some(0)
+    });
+    (ada, bea)
+}
+
+#[test]
+fn a_damaged_file_is_fetched_again_by_its_author_and_by_a_follower() {
+    let (ada, bea) = mirrored();
+    for node in [&ada, &bea] {
+        for entry in fs::read_dir(node.place.home().join("files")).unwrap() {
+            overwrite(&entry.unwrap().path(), 500, 100);
+        }
+        assert!(node.place.run(&["doctor"]).out.contains("ourspace repair"));
+        let report = node.place.json(&["repair"]);
+        schema::holds("repair", &report);
+        assert_eq!(
+            (&report["database"], list(&report["damaged_files"]).len()),
+            (&"intact".into(), 1)
+        );
+        until("the file", || {
+            node.place.json(&["status"])["media_files"] == 1
+        });
+        node.place.run(&["verify"]).ok();
+    }
+}
+
+#[test]
+fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
+    let (mut ada, bea) = mirrored();
+    let database = ada.place.home().join("store.db");
+    for (damage, outcome) in [
+        ("header", "copied"),
+        ("posts", "rebuilt"),
+        ("all", "rebuilt"),
+    ] {
+        bea.wait_for_feed(&ada);
+        ada.stop();
+        ourspace_store::Store::open(&ada.place.home())
+            .unwrap()
+            .empty_log()
+            .unwrap();
+        match damage {
+            "header" => overwrite(&database, 0, 40),
+            "posts" => {
+                let bytes = fs::read(&database).unwrap();
+                let size = usize::from(u16::from_be_bytes([bytes[16], bytes[17]]));
+                let pages = bytes.chunks(size).enumerate().filter(|(_, page)| {
+                    page.windows(6)
+                        .any(|word| word == b"Theirs" || word == b"theirs")
+                });
+                pages.for_each(|(at, _)| overwrite(&database, (at * size) as u64, size));
+            }
+            _ => fs::remove_file(&database).unwrap(),
+        }
+        let said = ada.place.run(&["verify"]);
+        assert!(
+            said.code != 0 && (said.err + &said.out).contains("ourspace repair"),
+            "{damage}"
+        );
+        assert_eq!(ada.place.json(&["repair"])["database"], outcome, "{damage}");
+        ada = without_tox(std::mem::replace(&mut ada.place, Place::empty()));
+        ada.dial(&bea);
+        until(damage, || {
+            reads(&ada, &ada.account, "Encrypted")
+                && reads(&ada, &bea.account, "Theirs")
+                && unconfirmed(&ada) == 0
+        });
+        until("the sound", || ada.place.run(&["verify"]).code == 0);
+        assert_eq!(
+            conversation(&ada, &bea.account, "text").len(),
+            usize::from(damage != "all")
+        );
+        assert!(reaches_reader(&ada, &bea, damage));
+    }
+    assert!(ada.place.home().join("damaged-1/store.db").exists());
+}

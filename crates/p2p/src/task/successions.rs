@@ -1,0 +1,67 @@
+//! The exchange of succession claims with peers. The protocol is in [`crate::successions`].
+
+use std::collections::{BTreeSet, HashMap};
+
+use libp2p::{
+    PeerId,
+    request_response::{Event, Message},
+};
+
+use super::Task;
+
+/// This node's claims, and the last list of each connected peer.
+#[derive(Debug, Default)]
+pub(super) struct Claims {
+    own: Vec<Vec<u8>>,
+    heard: HashMap<PeerId, Vec<Vec<u8>>>,
+}
+
+impl Task {
+    /// Sends the node's claims to all peers if they have changed, and returns those of the peers.
+    pub(super) fn exchange_successions(&mut self, own: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
+        let claims = &mut self.desk.requests.successions;
+        let heard: BTreeSet<Vec<u8>> = claims.heard.values().flatten().cloned().collect();
+        claims.heard.retain(|peer, _| self.peers.speaks(peer));
+        if claims.own != own {
+            claims.own = own;
+            let speaking = self.peers.iter().filter(|(_, peer)| peer.speaks);
+            for peer in speaking.map(|(id, _)| *id).collect::<Vec<_>>() {
+                self.send_successions(peer);
+            }
+        }
+        heard.into_iter().collect()
+    }
+
+    pub(super) fn send_successions(&mut self, peer: PeerId) {
+        let own = &self.desk.requests.successions.own;
+        if !own.is_empty() {
+            self.swarm
+                .behaviour_mut()
+                .reach
+                .successions
+                .send_request(&peer, own.clone());
+        }
+    }
+
+    pub(super) fn succession_event(&mut self, event: Event<Vec<Vec<u8>>, ()>) {
+        if let Event::Message {
+            peer,
+            message: Message::Request {
+                request, channel, ..
+            },
+            ..
+        } = event
+        {
+            let heard = &mut self.desk.requests.successions.heard;
+            heard.retain(|peer, _| self.swarm.is_connected(peer));
+            heard.insert(peer, request);
+            // The peer may have gone.
+            self.swarm
+                .behaviour_mut()
+                .reach
+                .successions
+                .send_response(channel, ())
+                .unwrap_or(());
+        }
+    }
+}

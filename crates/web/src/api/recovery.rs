@@ -1,0 +1,323 @@
+//! Routes for moves, device approvals, the vault, guardians, automatic backups and repairs.
+
+use std::path::PathBuf;
+
+use ourspace_node::{backup::ScheduleOptions, devices, import::parse_date, repair::Repaired};
+use ourspace_protocol::account::Account;
+use ourspace_wallet::Mnemonic;
+use serde::Deserialize;
+use serde_json::json;
+use zeroize::Zeroizing;
+
+use super::{
+    Asked, Route,
+    admin::node,
+    answer::{Answer, Problem},
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/moves"),
+        "List the accounts that have moved to a successor.",
+        Some("moves"),
+        moves,
+    ),
+    taking(
+        route(
+            ("PUT", "/moves/{account}"),
+            "Confirm or undo a move. This needs access to friends and messages.",
+            Some("moves"),
+            decide,
+        ),
+        "move_decision",
+    ),
+    route(
+        ("GET", "/unreadable-posts"),
+        "List your friends-only posts that this device cannot read. They can be deleted.",
+        Some("friend-unreadable"),
+        unreadable,
+    ),
+    taking(
+        route(
+            ("POST", "/moves-import"),
+            "Import your old account's posts and follows. This and the following routes need the admin scope.",
+            Some("moves-import"),
+            import,
+        ),
+        "move_import",
+    ),
+    taking(
+        route(
+            ("PATCH", "/devices/{account}"),
+            "Approve a new device, so that it gets your messages, or deny it.",
+            Some("device-list"),
+            approve,
+        ),
+        "device_approval",
+    ),
+    route(
+        ("GET", "/vault"),
+        "Get whether your recovery phrase brings back your friends.",
+        Some("vault"),
+        vault,
+    ),
+    taking(
+        route(
+            ("PUT", "/vault"),
+            "Turn the vault on or off.",
+            Some("vault"),
+            set_vault,
+        ),
+        "vault_switch",
+    ),
+    route(
+        ("GET", "/guardians"),
+        "List your guardians, and the friends whom you guard.",
+        Some("guardians"),
+        guardians,
+    ),
+    taking(
+        route(
+            ("PUT", "/guardians"),
+            "Split your successor phrase among friends.",
+            Some("guardians"),
+            set_guardians,
+        ),
+        "guardian_choice",
+    ),
+    taking(
+        route(
+            ("PUT", "/guardians/releases/{account}"),
+            "Start to release a friend's share. Repeat it after 48 hours for the codes.",
+            Some("guardians-release"),
+            release,
+        ),
+        "guardian_release",
+    ),
+    route(
+        ("DELETE", "/guardians/releases/{account}"),
+        "Cancel the release of a share.",
+        None,
+        cancel_release,
+    ),
+    route(
+        ("GET", "/backups"),
+        "Get the state of automatic backups.",
+        Some("backups"),
+        backups,
+    ),
+    taking(
+        route(
+            ("PUT", "/backups"),
+            "Back up to a folder now, and once a day.",
+            Some("backups"),
+            schedule,
+        ),
+        "backup_schedule",
+    ),
+    route(
+        ("DELETE", "/backups"),
+        "Stop automatic backups.",
+        None,
+        stop_backups,
+    ),
+    taking(
+        route(
+            ("POST", "/repair"),
+            "Check the stored files, and fetch the damaged ones again.",
+            Some("repair"),
+            repair,
+        ),
+        "repair_options",
+    ),
+];
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Decision {
+    action: Action,
+    to: Option<Account>,
+}
+
+#[derive(Clone, Copy, PartialEq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Action {
+    Accept,
+    Undo,
+    Trust,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct Import {
+    until: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Approval {
+    approved: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct VaultSwitch {
+    enabled: bool,
+    password: Option<Zeroizing<String>>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Choice {
+    guardians: Vec<Account>,
+    threshold: u8,
+    phrase: Zeroizing<String>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct Release {
+    in_person: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Schedule {
+    folder: PathBuf,
+    keep: Option<usize>,
+    media: Option<bool>,
+    password: Zeroizing<String>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct RepairOptions {
+    clock: bool,
+}
+
+fn moves(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&asked.snapshot()?.moves()?)
+}
+
+fn decide(asked: &Asked) -> Result<Answer, Problem> {
+    asked.needs_friends()?;
+    if !asked.access.messages {
+        return Err(Problem::forbidden(
+            "this API token has no access to messages",
+        ));
+    }
+    let (node, old, Decision { action, to }) = (&asked.app.node, asked.account()?, asked.object()?);
+    let decided = match action {
+        Action::Accept => node.accept_move(old, to).map(drop),
+        _ => node.undo_move(old, action == Action::Trust),
+    };
+    decided.map_err(Problem::refused)?;
+    moves(asked)
+}
+
+fn unreadable(asked: &Asked) -> Result<Answer, Problem> {
+    asked.needs_friends()?;
+    Answer::of(&asked.snapshot()?.unreadable_posts()?)
+}
+
+fn import(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, Import { until }) = (node(asked)?, asked.sent()?);
+    let until = until
+        .map(|date| parse_date(&date).ok_or_else(|| Problem::refused("`until` is not a date")));
+    Answer::of(
+        &node
+            .import_old_account(until.transpose()?)
+            .map_err(Problem::refused)?,
+    )
+}
+
+fn approve(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, Approval { approved }) = (node(asked)?, asked.object()?);
+    node.approve_device(asked.account()?, approved)
+        .map_err(Problem::refused)?;
+    Answer::of(&devices::list(node.home(), node.now()).map_err(Problem::failed)?)
+}
+
+fn vault(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&json!({ "state": node(asked)?.snapshot()?.vault()? }))
+}
+
+fn set_vault(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, VaultSwitch { enabled, password }) = (node(asked)?, asked.object()?);
+    let key = password.map(|password| node.unlock(&password, asked.session.browser.channel));
+    node.set_vault(enabled, key.transpose()?.as_ref())?;
+    vault(asked)
+}
+
+fn guardians(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&node(asked)?.snapshot()?.guardians()?)
+}
+
+fn set_guardians(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, choice): (_, Choice) = (node(asked)?, asked.object()?);
+    let phrase = Mnemonic::parse(&choice.phrase)
+        .map_err(|_| Problem::refused("invalid successor phrase"))?;
+    node.set_guardians(&choice.guardians, choice.threshold, &phrase)
+        .map_err(Problem::refused)?;
+    guardians(asked)
+}
+
+fn release(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, Release { in_person }) = (node(asked)?, asked.sent()?);
+    Answer::of(
+        &node
+            .release_share(asked.account()?, in_person)
+            .map_err(Problem::refused)?,
+    )
+}
+
+fn cancel_release(asked: &Asked) -> Result<Answer, Problem> {
+    node(asked)?
+        .cancel_release(asked.account()?)
+        .map_err(Problem::refused)?;
+    Ok(Answer::done())
+}
+
+fn backups(asked: &Asked) -> Result<Answer, Problem> {
+    Answer::of(&node(asked)?.snapshot()?.backups()?)
+}
+
+fn schedule(asked: &Asked) -> Result<Answer, Problem> {
+    let (
+        node,
+        Schedule {
+            folder,
+            keep,
+            media,
+            password,
+        },
+    ) = (node(asked)?, asked.object()?);
+    let mut options = ScheduleOptions::new(folder);
+    (options.keep, options.media) = (keep.unwrap_or(options.keep), media.unwrap_or(options.media));
+    if asked.session.browser.channel != ourspace_node::access::Channel::Loopback {
+        return Err(Problem::forbidden(
+            "choose the backup folder on the computer that runs OurSpace",
+        ));
+    }
+    if node.has_password() {
+        node.unlock(&password, asked.session.browser.channel)?;
+    }
+    node.schedule_backups(options, &password)
+        .map_err(Problem::refused)?;
+    backups(asked)
+}
+
+fn stop_backups(asked: &Asked) -> Result<Answer, Problem> {
+    node(asked)?.stop_backups().map_err(Problem::failed)?;
+    Ok(Answer::done())
+}
+
+fn repair(asked: &Asked) -> Result<Answer, Problem> {
+    let (node, RepairOptions { clock }) = (node(asked)?, asked.sent()?);
+    let mut report = node
+        .repair_files(Repaired::default())
+        .map_err(Problem::failed)?;
+    report.redated = clock && node.repair_clock()?;
+    Answer::of(&report)
+}

@@ -1,0 +1,225 @@
+//! The settings for backups, the vault, guardians and repairs.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use askama::Template;
+use axum::{
+    Form, Router,
+    response::Response,
+    routing::{get, post},
+};
+use ourspace_node::{
+    access::Channel,
+    api::VaultState,
+    backup::{BackupSchedule, ScheduleError, ScheduleOptions},
+    friends::FriendState,
+    guardians::{GuardianError, Guardians, Release},
+    repair::Repaired,
+};
+use ourspace_protocol::account::Account;
+use ourspace_wallet::Mnemonic;
+use serde::Deserialize;
+use zeroize::Zeroizing;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+    settings,
+    timeline::Tab,
+};
+use crate::{state::AppState, view::Person};
+
+const PATH: &str = "/settings/recovery";
+/// The prefix of a friend's checkbox in the form of guardians.
+const GUARDIAN: &str = "guardian-";
+
+pub(super) fn router() -> Router<Arc<AppState>> {
+    Router::new()
+        .route(PATH, get(page))
+        .route("/settings/backups", post(backups))
+        .route("/settings/vault", post(vault))
+        .route("/settings/guardians", post(guardians))
+        .route("/settings/release", post(release))
+        .route("/settings/repair", post(repair))
+}
+
+impl From<GuardianError> for PageError {
+    fn from(error: GuardianError) -> Self {
+        Self::known(match error {
+            GuardianError::Threshold => "guardians-numbers",
+            GuardianError::NotAFriend(account) => {
+                return Self::known("friend-not-a-friend").because(&account);
+            }
+            GuardianError::WrongPhrase | GuardianError::Phrase(_) => "guardians-wrong-phrase",
+            GuardianError::Code(number) => {
+                return Self::known("recover-code-typo").because(&number);
+            }
+            GuardianError::TooFew { found, needed } => {
+                return Self::known("recover-codes-few").because(&format!("{found}/{needed}"));
+            }
+            GuardianError::WrongCode | GuardianError::Mixed => "recover-codes-wrong",
+            GuardianError::Friend(error) => return error.into(),
+            error => return Self::refused(error),
+        })
+    }
+}
+
+impl From<ScheduleError> for PageError {
+    fn from(error: ScheduleError) -> Self {
+        match error {
+            ScheduleError::Folder | ScheduleError::NoFolder(_) => Self::known("backups-no-folder"),
+            ScheduleError::Backup(error) => error.into(),
+            error => Self::refused(error),
+        }
+    }
+}
+
+#[derive(Template)]
+#[template(path = "recovery.html")]
+struct Page {
+    shell: Shell,
+    tabs: Vec<Tab>,
+    has_key: bool,
+    backups: BackupSchedule,
+    vault: VaultState,
+    guardians: Guardians,
+    friends: Vec<Person>,
+    /// The results of the form that was just sent.
+    release: Option<Release>,
+    repaired: Option<Repaired>,
+}
+
+impl Page {
+    fn new(request: &PageRequest) -> Result<Self, PageError> {
+        let snapshot = request.snapshot()?;
+        let view = request.view(&snapshot)?;
+        let friends = snapshot
+            .friends()?
+            .into_iter()
+            .filter(|one| one.state == FriendState::Friends && !one.unconfirmed && !one.moved);
+        Ok(Self {
+            shell: request.shell(&view, "settings", request.words.t("settings"))?,
+            tabs: settings::tabs(request.words, "recovery"),
+            has_key: request.node().has_password(),
+            backups: snapshot.backups()?,
+            vault: snapshot.vault()?,
+            guardians: snapshot.guardians()?,
+            friends: view.people(friends.map(|one| one.account))?,
+            release: None,
+            repaired: None,
+        })
+    }
+
+    /// An RFC 3339 time to the minute.
+    fn minute(date: &str) -> String {
+        format!("{} UTC", date.get(..16).unwrap_or(date).replace('T', " "))
+    }
+}
+
+/// The fields of all forms here. A form without `on` turns its feature off.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Fields {
+    on: Option<String>,
+    folder: String,
+    password: Zeroizing<String>,
+    again: Zeroizing<String>,
+    phrase: Zeroizing<String>,
+    /// The number of backups to keep, or the threshold.
+    number: String,
+    account: Option<Account>,
+    #[serde(flatten)]
+    checked: BTreeMap<String, String>,
+}
+
+async fn page(request: PageRequest) -> Response {
+    request.answer(|request| html(&Page::new(request)?)).await
+}
+
+async fn backups(request: PageRequest, Form(sent): Form<Fields>) -> Response {
+    request
+        .answer(move |request| {
+            let node = request.node();
+            if sent.on.is_none() {
+                node.stop_backups()?;
+                return Ok(go(PATH));
+            }
+            if request.channel != Channel::Loopback {
+                return Err(PageError::known("backups-local"));
+            }
+            if node.has_password() {
+                request.unlock(&sent.password)?;
+            } else if sent.password != sent.again {
+                return Err(PageError::known("password-differs"));
+            }
+            let mut options = ScheduleOptions::new(sent.folder.trim().into());
+            (options.keep, options.media) = (
+                sent.number.parse().unwrap_or(0),
+                sent.checked.contains_key("media"),
+            );
+            node.schedule_backups(options, &sent.password)?;
+            Ok(go(PATH))
+        })
+        .await
+}
+
+async fn vault(request: PageRequest, Form(sent): Form<Fields>) -> Response {
+    request
+        .answer(move |request| {
+            let (node, on) = (request.node(), sent.on.is_some());
+            let key = (on && node.has_password()).then(|| request.unlock(&sent.password));
+            node.set_vault(on, key.transpose()?.as_ref())?;
+            Ok(go(PATH))
+        })
+        .await
+}
+
+async fn guardians(request: PageRequest, Form(sent): Form<Fields>) -> Response {
+    request
+        .answer(move |request| {
+            let chosen: Vec<Account> = sent
+                .checked
+                .keys()
+                .filter_map(|name| name.strip_prefix(GUARDIAN)?.parse().ok())
+                .collect();
+            let phrase = Mnemonic::parse(&sent.phrase).map_err(GuardianError::from)?;
+            request
+                .node()
+                .set_guardians(&chosen, sent.number.parse().unwrap_or(0), &phrase)?;
+            Ok(go(PATH))
+        })
+        .await
+}
+
+async fn release(request: PageRequest, Form(sent): Form<Fields>) -> Response {
+    request
+        .answer(move |request| {
+            let (node, friend) = (request.node(), sent.account.ok_or_else(PageError::absent)?);
+            if sent.on.is_none() {
+                node.cancel_release(friend)?;
+                return Ok(go(PATH));
+            }
+            let release = Some(node.release_share(friend, sent.checked.contains_key("in_person"))?);
+            html(&Page {
+                release,
+                ..Page::new(request)?
+            })
+        })
+        .await
+}
+
+async fn repair(request: PageRequest, Form(sent): Form<Fields>) -> Response {
+    request
+        .answer(move |request| {
+            let mut report = request
+                .node()
+                .repair_files(Repaired::default())
+                .map_err(PageError::failed)?;
+            report.redated = sent.checked.contains_key("clock") && request.node().repair_clock()?;
+            html(&Page {
+                repaired: Some(report),
+                ..Page::new(request)?
+            })
+        })
+        .await
+}
