@@ -169,6 +169,8 @@ pub(crate) struct When<'p> {
     pub(crate) after: Millis,
     /// The head of another device whose feed is a part of the change: the record names it.
     pub(crate) merging: Option<[u8; 32]>,
+    /// More heads whose feeds are a part of the change.
+    pub(crate) includes: &'p [[u8; 32]],
     /// Where the feed lies as well; else the record says what the newest one does.
     pub(crate) places: Option<&'p [String]>,
 }
@@ -180,6 +182,7 @@ impl When<'_> {
             now,
             after: 0,
             merging: None,
+            includes: &[],
             places: None,
         }
     }
@@ -418,7 +421,7 @@ impl Work<'_> {
                 Some(head.record().root) == before || Some(head.digest()) == self.when.merging
             })
             .map(Verified::digest)
-            .chain(named.iter().copied())
+            .chain(named.iter().chain(self.when.includes).copied())
             .collect()
     }
 

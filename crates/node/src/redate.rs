@@ -66,11 +66,15 @@ pub(crate) fn run(home: &Home, now: Millis) -> Result<bool, FriendError> {
                 &mut rng,
             )?;
         }
+        let heads = writer.heads(own)?;
+        let replaced = heads.iter().find(|head| head.signer() == device);
+        let includes = replaced.map_or(&[][..], |head| &head.record().parents);
         writer.renew_feed(own)?;
         writer.remove_record(own, device)?;
         // Like a merge, this is not recorded as authored here.
         let when = When {
             merging: Some([0; 32]),
+            includes,
             ..When::at(now)
         };
         publish_as(writer, &identity, when, None, |_| Ok(all))?;

@@ -193,7 +193,7 @@ fn a_device_that_signed_far_ahead_has_a_way_out() {
         "{said}"
     );
     let said = said.to_string();
-    assert!(said.contains("device join") && said.contains("device add"));
+    assert!(said.contains("repair --clock"));
     // Another home with a key of its own publishes at once; this one waits.
     let (_folder, other) = empty();
     let answer = place.allow(&other, NOW + DAY);

@@ -17,8 +17,18 @@ use crate::{
     user::{User, audio, befriend, sync, three_friends},
 };
 
-fn second_device(name: &str) -> User {
-    User::of(Place::of(name))
+/// Another device of Ada's. The two have approved each other.
+fn second_device(first: &User) -> User {
+    let second = User::of(Place::of("ada"));
+    for (one, other) in [(first, &second), (&second, first)] {
+        let grant = Identity::load(other.home()).unwrap().grant;
+        one.home()
+            .store()
+            .write(|writer| writer.put_grant(&grant))
+            .unwrap();
+        one.approve_device(device(other), true).unwrap();
+    }
+    second
 }
 
 fn device(user: &User) -> Account {
@@ -103,7 +113,7 @@ fn a_new_device_gets_friends_groups_and_earlier_posts() {
     bea.write("friends", "from Bea", &[]);
     sync(&[&ada, &bea, &cy]);
 
-    let laptop = second_device("ada");
+    let laptop = second_device(&ada);
     laptop.fetch(&ada, ada.account());
     laptop.sync_friends().unwrap();
     assert!(laptop.snapshot().unwrap().lacks_friend_keys().unwrap());
@@ -125,7 +135,7 @@ fn a_new_device_gets_friends_groups_and_earlier_posts() {
 #[test]
 fn two_devices_post_relay_and_change_friends_while_apart() {
     let [phone, bea, cy] = three_friends();
-    let (laptop, dan) = (second_device("ada"), User::named("dan"));
+    let (laptop, dan) = (second_device(&phone), User::named("dan"));
     let first = phone.write("friends", "first", &[]);
     sync(&[&phone, &laptop, &bea, &cy]);
 
@@ -157,7 +167,7 @@ fn two_devices_post_relay_and_change_friends_while_apart() {
 #[test]
 fn a_revoked_device_opens_nothing_newer_of_its_account_or_of_friends() {
     let [ada, bea, _] = three_friends();
-    let lost = second_device("ada");
+    let lost = second_device(&ada);
     sync(&[&ada, &lost, &bea]);
     let before = [&ada, &bea].map(|user| user.write("friends", "before", &[]));
     sync(&[&ada, &lost, &bea]);
@@ -193,7 +203,7 @@ fn a_revoked_device_opens_nothing_newer_of_its_account_or_of_friends() {
 #[test]
 fn a_friend_that_a_revoked_device_added_waits_for_confirmation() {
     let [ada, bea, _] = three_friends();
-    let (lost, thief) = (second_device("ada"), User::named("thief"));
+    let (lost, thief) = (second_device(&ada), User::named("thief"));
     sync(&[&ada, &lost]);
     befriend(&lost, &thief, true);
     sync(&[&ada, &lost, &thief]);
@@ -240,6 +250,7 @@ fn a_restored_backup_reads_old_posts_and_learns_of_later_removals() {
 
     restored.fetch(&ada, ada.account());
     restore_guard::is_up_to_date(restored.home()).unwrap();
+    restore_guard::note_synced(restored.home()).unwrap();
     restored.write("friends", "after the restore", &[]);
     sync(&[&restored, &bea, &cy]);
     let texts = ["old", "from Bea", "after the backup", "after the restore"];

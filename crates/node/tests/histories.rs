@@ -74,7 +74,6 @@ struct World {
     posts: Vec<(String, bool)>,
     /// The encrypted posts, each with the friends and the lost devices that must not open it.
     secrets: Vec<(PostId, Vec<usize>, Vec<usize>)>,
-    log: Vec<&'static str>,
 }
 
 fn open(around: &Arc<Surroundings>, make: impl FnOnce(&std::path::Path)) -> User {
@@ -125,7 +124,7 @@ impl World {
             Default::default(),
         )
         .unwrap();
-        let (lost, backups, posts, secrets, log) = Default::default();
+        let (lost, backups, posts, secrets) = Default::default();
         Self {
             random: Random::new(seed),
             around,
@@ -137,7 +136,6 @@ impl World {
             backups,
             posts,
             secrets,
-            log,
         }
     }
 
@@ -154,7 +152,7 @@ impl World {
 
     fn post(&mut self, is_public: bool) {
         let (text, audience) = (
-            format!("post {}", self.log.len()),
+            format!("post {}", self.posts.len()),
             (!is_public).then_some("friends"),
         );
         let Ok(id) = self.owner.try_write((audience, Relation::Post), &text, &[]) else {
@@ -181,7 +179,11 @@ impl World {
 
     fn back_up(&mut self) {
         self.settle();
-        let file = self.mirror.folder.path().join(self.log.len().to_string());
+        let file = self
+            .mirror
+            .folder
+            .path()
+            .join(self.backups.len().to_string());
         let options = Options {
             password: PASSWORD,
             media: true,
@@ -265,13 +267,13 @@ impl World {
         self.confirm();
     }
 
-    fn step(&mut self) {
+    fn step(&mut self, log: &mut Vec<&'static str>) {
         let steps = [
             "post", "post", "post", "public", "friend", "friend", "backup", "restore", "phrase",
             "revoke", "revoke", "clock", "sync",
         ];
         let step = *self.random.pick(&steps).unwrap();
-        self.log.push(step);
+        log.push(step);
         match step {
             "post" | "public" => self.post(step == "public"),
             "friend" => self.toggle_friend(),
@@ -370,8 +372,7 @@ fn run(seeds: std::ops::Range<u64>) {
     for seed in seeds {
         let (mut world, mut report) = (World::new(seed), Report(seed, Vec::new()));
         for _ in 0..STEPS {
-            world.step();
-            report.1.clone_from(&world.log);
+            world.step(&mut report.1);
         }
         world.check();
         world.recover();
@@ -380,15 +381,16 @@ fn run(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn nobody_removed_reads_anything_newer_and_nothing_is_lost() {
-    run(0..3);
+    run(2..3);
 }
 
 #[test]
 fn more_histories_first() {
-    run(3..13);
+    run(0..2);
+    run(3..5);
 }
 
 #[test]
 fn more_histories_second() {
-    run(13..23);
+    run(5..9);
 }

@@ -65,7 +65,7 @@ fn damage_of_the_database_is_found_wherever_it_is() {
         let said = &report.errors[0].error;
         assert!(
             said.starts_with("the database is damaged: ")
-                && said.ends_with("; restore from a backup")
+                && said.ends_with("; run `ourspace repair`, or restore from a backup")
                 && said.len() < 2_000,
             "{said}"
         );

@@ -46,4 +46,5 @@ mod site;
 mod site_half;
 mod site_newer;
 mod site_wrong;
+mod webfeed_replies;
 mod webfeeds;

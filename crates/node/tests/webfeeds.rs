@@ -22,17 +22,17 @@ use ourspace_store::{Search, Timeline, WebFeed};
 use ourspace_testkit::signing::NOW;
 
 const MINUTE: u64 = 60_000;
-const URL: &str = "https://blog.example/feed";
+pub(crate) const URL: &str = "https://blog.example/feed";
 
 /// What became of all feeds that were due.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Polled {
+pub(crate) struct Polled {
     posts: u64,
     episodes: u64,
     failed: u64,
 }
 
-fn poll(place: &Place, hosts: &Hosts, now: u64) -> Polled {
+pub(crate) fn poll(place: &Place, hosts: &Hosts, now: u64) -> Polled {
     let mut all = Polled::default();
     for account in webfeeds::due(&place.home, now).unwrap() {
         let polled = block_on(webfeeds::poll(&place.home, hosts, (account, now))).unwrap();
@@ -44,7 +44,7 @@ fn poll(place: &Place, hosts: &Hosts, now: u64) -> Polled {
     all
 }
 
-fn follow(place: &Place, url: &str) -> Account {
+pub(crate) fn follow(place: &Place, url: &str) -> Account {
     webfeeds::follow(&place.home, NOW, url, WebFeedOptions::default()).unwrap()
 }
 
@@ -59,7 +59,7 @@ fn row(place: &Place, account: Account) -> WebFeed {
         .unwrap()
 }
 
-fn timeline(place: &Place) -> Timeline {
+pub(crate) fn timeline(place: &Place) -> Timeline {
     let reader = place.home.store().read().unwrap();
     reader.home_timeline(place.account(), None, 100).unwrap()
 }
@@ -487,56 +487,4 @@ fn a_domain_may_lead_to_a_person() {
     assert!(followed.text_only && !followed.quiet);
     assert_eq!(reader.locations().unwrap()[&account].urls, [page]);
     assert_eq!(reader.web_feeds().unwrap().len(), 0, "{web}");
-}
-
-#[test]
-fn a_reply_or_a_like_names_the_page_and_not_the_feed() {
-    use ourspace_node::compose::{self, Draft, Relation};
-    use ourspace_protocol::feed::model::Target;
-    let (place, hosts) = (Place::new(), Hosts::default());
-    let account = follow(&place, URL);
-    let posts = "<item><guid>a</guid><link>https://example.org/page</link><description>linked</description></item><item><guid isPermaLink='false'>b</guid><description>bare</description></item>";
-    hosts.say(
-        URL,
-        Answer {
-            status: 200,
-            body: rss(posts).into_bytes(),
-            ..Answer::default()
-        },
-    );
-    poll(&place, &hosts, NOW);
-    for hit in timeline(&place).hits {
-        let target = Target::Item(account, hit.item.id);
-        for (relation, text) in [
-            (Relation::Reply(target.clone()), "Yes"),
-            (Relation::Like(target, None), ""),
-        ] {
-            let posted = compose::post(
-                &place.home,
-                NOW,
-                Draft {
-                    relation,
-                    text: text.to_owned(),
-                    ..Draft::default()
-                },
-                None,
-            );
-            let item = |posted: compose::Posted| {
-                place
-                    .home
-                    .store()
-                    .read()
-                    .unwrap()
-                    .item(place.account(), posted.id)
-                    .unwrap()
-                    .unwrap()
-            };
-            let page = (hit.item.text == "linked")
-                .then(|| Target::Url("https://example.org/page".to_owned()));
-            assert_eq!(
-                posted.ok().map(|posted| item(posted).about.unwrap().target),
-                page
-            );
-        }
-    }
 }

@@ -31,7 +31,8 @@ fn a_program_does_what_the_app_does() {
 
     // The profile: what is left out stays, what is null goes.
     let data = BASE64.encode(&picture());
-    let coin = json!([{ "kind": "bitcoin", "address": "bc1q" }]);
+    let coin =
+        json!([{ "kind": "bitcoin", "address": "bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4" }]);
     let face = json!({ "data": data, "alt": "Ada" });
     let new = json!({ "display_name": "Ada", "bio": "Numbers", "avatar": face, "payments": coin });
     let changed = program.json("PATCH /api/v1/profile", "", &new.to_string());

@@ -26,7 +26,21 @@ fn unpack(place: &Place, release: &str, artefact: &str) -> Value {
         "expected.json",
     ]);
     assert!(tar.current_dir(place.folder()).status().unwrap().success());
-    serde_json::from_slice(&fs::read(place.folder().join("expected.json")).unwrap()).unwrap()
+    let mut expected: Value =
+        serde_json::from_slice(&fs::read(place.folder().join("expected.json")).unwrap()).unwrap();
+    // A node with friends publishes by itself, also after these answers were recorded.
+    for pointer in ["/cli/profile", "/api/~1me"]
+        .into_iter()
+        .filter(|_| release != "0.1.0")
+    {
+        let profile = expected
+            .pointer_mut(pointer)
+            .unwrap()
+            .as_object_mut()
+            .unwrap();
+        profile.retain(|name, _| name != "root" && name != "timestamp");
+    }
+    expected
 }
 
 /// Fields may be added, but each one of the release keeps its value.
@@ -107,7 +121,11 @@ fn a_released_backup_is_restored_whole() {
 
 fn check_backup(release: &str) {
     let place = Place::empty();
-    let expected = unpack(&place, release, "backup");
+    let mut expected = unpack(&place, release, "backup");
+    // Restored friends wait for a mirror, in case they have been removed since.
+    if let Some(unconfirmed) = expected.pointer_mut("/api/~1friends/0/unconfirmed") {
+        *unconfirmed = true.into();
+    }
     place.run(&["restore", "backup"]).ok();
     place.run(&["verify"]).ok();
     let node = Node::of(place);

@@ -52,7 +52,7 @@ fn every_spelling_of_a_link_keeps_its_network_and_amount() {
         &format!("ethereum://{STRANGER}@8453?value=1e16"),
         "1",
     ]);
-    assert!(other_amount.refused(1).contains("amount 0.01"));
+    assert!(other_amount.refused(2).contains("amount 0.01"));
     assert!(
         place
             .run(&["pay", "--yes", &format!("matic:{STRANGER}"), "1"])

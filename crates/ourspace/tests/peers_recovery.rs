@@ -16,9 +16,19 @@ use crate::{
     tox::{conversation, send},
 };
 
-/// Joins with the recovery phrase, revokes the owner's device, and posts.
+/// Joins with the recovery phrase and another successor, revokes the owner's device, and posts.
 fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) {
-    let (stolen, place) = phrases.restore();
+    let (stolen, place) = (
+        Phrases {
+            account: phrases.account.clone(),
+            ..Phrases::create().0
+        },
+        crate::support::Place::empty(),
+    );
+    let both = format!("{}\n{}", phrases.recovery, stolen.successor);
+    place
+        .run_with(&["init", "--yes", "--mnemonic", "-"], &both)
+        .ok();
     let thief = beside(place, friend);
     until("the owner's alert", || is_notified(owner, "new_device"));
     until("the friend's alert", || {
@@ -71,32 +81,68 @@ fn friend_confirms(friend: &Node, heir: &Node, thief: &Node) {
     assert!(!reads(thief, &friend.account, "After the recovery"));
 }
 
-#[test]
-fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
-    let (phrases, place) = Phrases::create();
-    let (old, mut owner) = (&phrases.account, without_tox(place));
-    let (mut friend, mut quiet, mut away) = (owner::node(), owner::node(), owner::node());
+/// The account before the theft: posts, a follow, a friend, a message and two more followers.
+fn befriend_and_follow(owner: &Node, [friend, quiet, away]: [&Node; 3]) {
+    let old = &owner.account;
     fs::write(owner.place.folder().join("a.wav"), nodes::sound(1)).unwrap();
     owner.place.run(&["profile", "--name", "Ada"]).ok();
     owner.post(&["First", "--media", "a.wav"]);
-    owner.follow(&away.account, &away);
-    friend.follow(old, &owner);
-    away.follow(old, &owner);
+    owner.follow(&away.account, away);
+    friend.follow(old, owner);
+    away.follow(old, owner);
     quiet
         .place
         .run(&["follow", old, "--quiet", "--peer", &friend.listen])
         .ok();
-    befriend(&owner, &friend);
-    send(&owner, &friend.account, "An old message");
+    befriend(owner, friend);
+    send(owner, &friend.account, "An old message");
     owner.post(&["Second"]);
-    for node in [&friend, &away, &quiet] {
+    for node in [friend, away, quiet] {
         until("the posts", || {
             reads(node, old, "First") && follow_of(node, old)["mirrored"] == true
         });
     }
     until("the message", || {
-        conversation(&owner, &friend.account, "status") == ["delivered"]
+        conversation(owner, &friend.account, "status") == ["delivered"]
     });
+}
+
+/// A newcomer sees the thief's grants first, and so has to ask.
+fn newcomer_asks(friend: &Node, old: &str, [new, rival]: [&str; 2]) {
+    let newcomer = owner::node();
+    newcomer.follow(old, friend);
+    until("both claims", || {
+        moved(&newcomer, old)["candidates"]
+            .as_array()
+            .is_some_and(|all| all.len() == 2)
+    });
+    until("the conflict", || {
+        moved(&newcomer, old)["state"] == "undecided" && follow_of(&newcomer, rival).is_null()
+    });
+    assert!(
+        newcomer
+            .place
+            .run(&["moves", "accept", old])
+            .refused(1)
+            .contains("--to")
+    );
+    newcomer
+        .place
+        .run(&["moves", "accept", old, "--to", &friend.account])
+        .refused(1);
+    newcomer
+        .place
+        .run(&["moves", "accept", old, "--to", new])
+        .ok();
+    assert!(!follow_of(&newcomer, new).is_null());
+}
+
+#[test]
+fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
+    let (phrases, place) = Phrases::create();
+    let (old, mut owner) = (&phrases.account, without_tox(place));
+    let (mut friend, mut quiet, mut away) = (owner::node(), owner::node(), owner::node());
+    befriend_and_follow(&owner, [&friend, &quiet, &away]);
     away.stop();
 
     let (stolen, mut thief) = steal(&phrases, &mut owner, &friend);
@@ -134,34 +180,7 @@ fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
             .contains("Send me money")
     );
 
-    // A newcomer sees the thief's grants first, and so has to ask.
-    let newcomer = owner::node();
-    newcomer.follow(old, &friend);
-    until("both claims", || {
-        moved(&newcomer, old)["candidates"]
-            .as_array()
-            .is_some_and(|all| all.len() == 2)
-    });
-    until("the conflict", || {
-        moved(&newcomer, old)["state"] == "undecided"
-            && follow_of(&newcomer, &rival.account).is_null()
-    });
-    assert!(
-        newcomer
-            .place
-            .run(&["moves", "accept", old])
-            .refused(1)
-            .contains("--to")
-    );
-    newcomer
-        .place
-        .run(&["moves", "accept", old, "--to", &friend.account])
-        .refused(1);
-    newcomer
-        .place
-        .run(&["moves", "accept", old, "--to", &new.account])
-        .ok();
-    assert!(!follow_of(&newcomer, &new.account).is_null());
+    newcomer_asks(&friend, old, [&new.account, &rival.account]);
 
     // Mailboxes have dropped the notice by now, and the successor is offline.
     for node in [&mut heir, &mut thief, &mut quiet, &mut friend] {
@@ -180,8 +199,8 @@ fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
 fn a_clock_that_was_ahead_locks_nothing_and_reorders_nothing() {
     let (mut ada, bea, cy) = (owner::node(), owner::node(), owner::node());
     befriend(&ada, &bea);
-    befriend(&ada, &cy);
     cy.follow(&ada.account, &ada);
+    befriend(&ada, &cy);
     ada.stop();
     set_clock(&mut ada.place, "+1d");
     send(&ada, &bea.account, "0");
@@ -279,18 +298,40 @@ fn a_device_gets_history_after_the_delay_and_a_message_says_why_it_waits() {
     );
 }
 
+fn sorted_names(folder: &std::path::Path) -> Vec<String> {
+    let entries = fs::read_dir(folder).unwrap();
+    let mut all: Vec<_> = entries
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+        .collect();
+    all.sort();
+    all
+}
+
+fn restores(newest: &std::path::Path, password: &std::path::Path) {
+    let place = crate::support::Place::empty();
+    place
+        .run(&[
+            "restore",
+            newest.to_str().unwrap(),
+            "--password-file",
+            password.to_str().unwrap(),
+        ])
+        .ok();
+    assert_eq!(place.json(&["timeline"])[0]["content_text"], "Backed up");
+    assert_eq!(place.json(&["backups"])["automatic"], json!(null));
+}
+
+fn restart(node: &mut Node, offset: &str) {
+    node.stop();
+    set_clock(&mut node.place, offset);
+    node.start();
+}
+
 #[test]
 fn backups_are_made_daily_and_rotated_and_a_missing_folder_is_reported() {
     let mut ada = owner::node();
     let folder = ada.place.folder().join("backups");
-    let names = || {
-        let mut all: Vec<_> = fs::read_dir(&folder)
-            .unwrap()
-            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
-            .collect();
-        all.sort();
-        all
-    };
+    let names = || sorted_names(&folder);
     assert!(
         ada.place
             .run(&["backups", "on", "backups"])
@@ -314,27 +355,14 @@ fn backups_are_made_daily_and_rotated_and_a_missing_folder_is_reported() {
         .run(&["password", "--new-password-file", "new.txt"])
         .ok();
     ada.post(&["Backed up"]);
-    let restart = |ada: &mut Node, offset| {
-        ada.stop();
-        set_clock(&mut ada.place, offset);
-        ada.start();
-    };
     for (offset, number) in [("+2d", "-0002-"), ("+0", "-0003-")] {
         restart(&mut ada, offset);
         until(number, || names().len() == 3 && names()[1].contains(number));
     }
-    let (place, newest) = (crate::support::Place::empty(), folder.join(&names()[1]));
-    let password = ada.place.folder().join("new.txt");
-    place
-        .run(&[
-            "restore",
-            newest.to_str().unwrap(),
-            "--password-file",
-            password.to_str().unwrap(),
-        ])
-        .ok();
-    assert_eq!(place.json(&["timeline"])[0]["content_text"], "Backed up");
-    assert_eq!(place.json(&["backups"])["automatic"], json!(null));
+    restores(
+        &folder.join(&names()[1]),
+        &ada.place.folder().join("new.txt"),
+    );
     assert!(
         Guest::enter(&ada.app)
             .page("/settings/recovery")

@@ -142,7 +142,11 @@ fn the_recovery_phrase_alone_brings_back_friends_and_preferences_but_no_messages
     });
     assert!(reaches_reader(&found, &bea, "Back again"));
     assert!(!is_notified(&found, "new_device"));
-    // The new device made up a successor, but its next grant repeats the account's first.
+    inherits_the_commitment(&found);
+}
+
+/// A device from the phrase makes up a successor, but its next grant repeats the account's first.
+fn inherits_the_commitment(found: &Node) {
     assert!(
         found
             .place
@@ -228,6 +232,12 @@ fn guarded(phrases: &Phrases, ada: &Node) -> ([Node; 3], Vec<String>) {
     });
     schema::holds("guardians", &ada.place.json(&["guardians"]));
 
+    let codes = release(&guardians, ada);
+    (guardians, codes)
+}
+
+/// The codes of all guardians. The owner learns of a release before any code is shown.
+fn release(guardians: &[Node], ada: &Node) -> Vec<String> {
     let unasked = guardians[0]
         .place
         .json(&["guardians", "release", &ada.account]);
@@ -254,8 +264,7 @@ fn guarded(phrases: &Phrases, ada: &Node) -> ([Node; 3], Vec<String>) {
         )
         .to_owned()
     };
-    let codes = guardians.iter().map(code).collect();
-    (guardians, codes)
+    guardians.iter().map(code).collect()
 }
 
 #[test]
@@ -324,11 +333,8 @@ fn tokens_need_the_right_scope_and_stay_out_of_backups() {
     let (ada, bea) = (owner::node(), owner::node());
     befriend(&ada, &bea);
     let app = Guest::enter(&ada.app);
-    let plain = Program::new(&app, &[("name", "plain"), ("scope", "write")]);
-    let admin = Program::new(
-        &app,
-        &[("name", "admin"), ("scope", "write"), ("admin", "1")],
-    );
+    let plain = Program::new(&app, &[("name", "plain"), ("writes", "1")]);
+    let admin = Program::new(&app, &[("name", "admin"), ("writes", "1"), ("admin", "1")]);
     let json = "Content-Type: application/json\r\n";
     assert_eq!(
         plain

@@ -4,7 +4,6 @@ use std::{fs, os::unix::fs::FileExt as _, path::Path};
 
 use crate::{
     chain::list,
-    messages::without_tox,
     nodes::{self, Node, until},
     observed::befriend,
     owner::{self, beside, reaches_reader, reads},
@@ -24,8 +23,8 @@ fn unconfirmed(node: &Node) -> usize {
 fn restored_friends_get_no_keys_until_a_mirror_has_told_the_later_removals() {
     let (mut lost, mut kept, removed) = (owner::node(), owner::node(), owner::node());
     befriend(&lost, &kept);
-    befriend(&lost, &removed);
     removed.follow(&lost.account, &lost);
+    befriend(&lost, &removed);
     lost.place.run(&["backup", "a.backup"]).ok();
     lost.place.run(&["friend", "remove", &removed.account]).ok();
     kept.wait_for_feed(&lost);
@@ -141,7 +140,7 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
             "{damage}"
         );
         assert_eq!(ada.place.json(&["repair"])["database"], outcome, "{damage}");
-        ada = without_tox(std::mem::replace(&mut ada.place, Place::empty()));
+        ada.start();
         ada.dial(&bea);
         until(damage, || {
             reads(&ada, &ada.account, "Encrypted")

@@ -60,8 +60,8 @@ fn muted(kind: &str, subject: &str) -> Option<Muted> {
     }
 }
 
-/// The preferences in effect. Web feeds in a private network or with a login stay on this device.
-fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
+/// The quiet follows. Web feeds in a private network or with a login stay on this device.
+fn quiet_follows(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
     let mut skipped: BTreeSet<Account> = reader.settings_under(AUTOMATIC)?.into_iter().collect();
     skipped.extend(
         reader
@@ -112,6 +112,12 @@ fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
             .unwrap_or_default(),
         );
     }
+    Ok(values)
+}
+
+/// The preferences in effect.
+fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
+    let mut values = quiet_follows(reader, own)?;
     // A mute that has ended is still listed, so that a wrong clock cannot end it elsewhere.
     for (muted, until) in reader.muted(0)? {
         values.insert(

@@ -1,14 +1,10 @@
 //! The guardian's side of a split successor phrase (spec 6.6), and the notes that an owner receives.
 
-use ourspace_e2ee::{
-    message::Message,
-    share::{Note, SetId, Share},
-};
+use ourspace_e2ee::share::{Note, SetId, Share};
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
-use super::{FriendError, session::Session};
 use crate::alerts;
 
 const PREFIX: &str = "guardians.shares/";
@@ -105,20 +101,4 @@ pub(super) fn receive(
         _ => return Ok(()),
     }
     writer.put_setting(&format!("{REPORTS}{from}"), &report)
-}
-
-/// Sends the queued notes.
-pub(super) fn send(session: &mut Session<'_>) -> Result<(), FriendError> {
-    for mut one in all(session.private)?
-        .into_iter()
-        .filter(|one| !one.unsent.is_empty())
-    {
-        let message = Message {
-            guardian: std::mem::take(&mut one.unsent),
-            ..Message::default()
-        };
-        session.send(&message, &mut session.devices_of(one.account)?)?;
-        put(session.writer, &one)?;
-    }
-    Ok(())
 }

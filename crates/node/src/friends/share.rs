@@ -76,7 +76,7 @@ pub(super) fn everything(session: &mut Session<'_>) -> Result<(), FriendError> {
     own_state::publish_vault(session)?;
     follows::end_blocked(session)?;
     outbox::send(session)?;
-    guarded::send(session)?;
+    send_notes(session)?;
     own_state::send(session)?;
     let roster = Roster::load(session.private, session.own)?;
     follows::sync(session, &roster)?;
@@ -231,4 +231,20 @@ fn fingerprint(roster: &Roster, audience: AudienceId, devices: &[Recipient]) -> 
         bytes.extend(one.created.to_be_bytes());
     }
     sha256(&bytes)
+}
+
+/// Sends the notes that the user has queued as a guardian.
+fn send_notes(session: &mut Session<'_>) -> Result<(), FriendError> {
+    for mut one in guarded::all(session.private)?
+        .into_iter()
+        .filter(|one| !one.unsent.is_empty())
+    {
+        let message = Message {
+            guardian: std::mem::take(&mut one.unsent),
+            ..Message::default()
+        };
+        session.send(&message, &mut session.devices_of(one.account)?)?;
+        guarded::put(session.writer, &one)?;
+    }
+    Ok(())
 }

@@ -50,6 +50,15 @@ impl Payee {
         }
     }
 
+    /// The token that the user has chosen, or else the link's; empty for the native currency.
+    fn token(&self, chosen: Option<&str>) -> String {
+        let linked = || Some(self.link()?.token?.to_string());
+        chosen
+            .map(str::to_owned)
+            .or_else(linked)
+            .unwrap_or_default()
+    }
+
     fn link(&self) -> Option<&PaymentRequest> {
         match self {
             Self::Request(link) => Some(link),
@@ -83,12 +92,7 @@ pub(crate) fn prepare(
     }
     chains::mark_in_use(online.home)?;
     let chain = chain_of(online, payee, request)?;
-    let linked = payee.link().and_then(|link| Some(link.token?.to_string()));
-    let asset = asset_of(
-        online,
-        &chain,
-        &request.token.clone().or(linked).unwrap_or_default(),
-    )?;
+    let asset = asset_of(online, &chain, &payee.token(request.token.as_deref()))?;
     let amount = Units::parse(&request.amount, asset.decimals)?;
     let (recipient, risk) = recipient_of(online, payee, &chain, request.rpc.is_some())?;
     let (to, token) = (recipient.account, asset.token);

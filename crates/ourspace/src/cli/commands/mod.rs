@@ -207,6 +207,17 @@ pub(crate) enum Command {
     Backup(backup::Arguments),
     /// Restore from a backup
     Restore(backup::RestoreArguments),
+    #[command(flatten)]
+    Recovery(Recovery),
+    /// Generate shell completions
+    Completions(completions::Arguments),
+    /// Generate man pages
+    Man(man::Arguments),
+}
+
+/// The commands that guard against loss, theft and damage.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Recovery {
     /// Show or set up automatic backups
     Backups(backups::Arguments),
     /// Check your data and repair damage
@@ -219,10 +230,19 @@ pub(crate) enum Command {
     Recover(recover::Arguments),
     /// List, confirm or undo the moves of recovered accounts
     Moves(moves::Arguments),
-    /// Generate shell completions
-    Completions(completions::Arguments),
-    /// Generate man pages
-    Man(man::Arguments),
+}
+
+impl Recovery {
+    fn run(&self, context: &Context) -> Outcome {
+        match self {
+            Self::Backups(arguments) => backups::run(arguments, context),
+            Self::Repair(arguments) => repair::run(arguments, context),
+            Self::Vault(arguments) => vault::run(arguments, context),
+            Self::Guardians(arguments) => guardians::run(arguments, context),
+            Self::Recover(arguments) => recover::run(arguments, context),
+            Self::Moves(arguments) => moves::run(arguments, context),
+        }
+    }
 }
 
 /// What is to be done. Without a command, that is `run`; its options may stand before it, too, and
@@ -335,12 +355,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Device(arguments) => device::run(&arguments, context),
         Command::Backup(arguments) => backup::run(&arguments, context),
         Command::Restore(arguments) => backup::restore(&arguments, context),
-        Command::Recover(arguments) => recover::run(&arguments, context),
-        Command::Backups(arguments) => backups::run(&arguments, context),
-        Command::Repair(arguments) => repair::run(&arguments, context),
-        Command::Vault(arguments) => vault::run(&arguments, context),
-        Command::Guardians(arguments) => guardians::run(&arguments, context),
-        Command::Moves(arguments) => moves::run(&arguments, context),
+        Command::Recovery(command) => command.run(context),
         Command::Completions(arguments) => completions::run(&arguments, context),
     }
 }
