@@ -114,7 +114,7 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
             "token's contract",
         ),
         (&format!("{} 1", text(&feed)), "web feed"),
-        (&format!("{request} 1"), "its recipient is 0x5290"),
+        (&format!("{request} 1"), "amount 0.000001"),
         (
             "ethereum:TO@31337?value=2e18 1",
             "another network or amount",
@@ -271,7 +271,7 @@ fn a_program_reports_the_transaction_of_another_wallet() {
 }
 
 #[test]
-fn an_account_that_has_moved_warns_before_any_payment() {
+fn an_account_that_has_moved_is_paid_only_after_undo() {
     let (mut chain, lost) = (Chain::start(&[]), Place::empty());
     let made = lost.json(&["init", "--yes"]);
     let (mut ada, bea) = (Node::of(lost), Node::new());

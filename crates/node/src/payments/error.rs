@@ -19,6 +19,9 @@ pub enum PayError {
     /// The recipient is malformed, or is nothing that can receive money. The text says which.
     #[error("{0}")]
     Recipient(String),
+    /// The recipient has moved to a successor, so a thief may have its key.
+    #[error("{0}")]
+    Moved(String),
     /// See [`AmountError`].
     #[error(transparent)]
     Amount(#[from] AmountError),

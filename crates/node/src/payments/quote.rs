@@ -203,7 +203,7 @@ fn recipient_of(
 /// Refuses an account that has moved. Payments are never redirected to its successor.
 pub(crate) fn check_not_moved(reader: &Reader<'_>, account: Account) -> Result<(), PayError> {
     match successors::get(reader.private()?, account)?.filter(|moved| moved.is_active()) {
-        Some(moved) => Err(PayError::Recipient(moved.refusal("no payment was made"))),
+        Some(moved) => Err(PayError::Moved(moved.refusal("no payment was made"))),
         None => Ok(()),
     }
 }

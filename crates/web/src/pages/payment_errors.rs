@@ -14,7 +14,9 @@ impl From<PayError> for PageError {
             PayError::Chain(error) => error.into(),
             PayError::Unknown => Self::absent(),
             PayError::Amount(error) => Self::known(amount_error(error)),
-            PayError::Recipient(why) => Self::known("pay-recipient").because(&why),
+            PayError::Recipient(why) | PayError::Moved(why) => {
+                Self::known("pay-recipient").because(&why)
+            }
             PayError::Funds { have, need, .. } => {
                 Self::known("pay-funds").because(&format!("{have} < {need}"))
             }
