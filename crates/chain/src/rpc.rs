@@ -19,6 +19,8 @@ const MAX_MESSAGE: usize = 200;
 
 /// The pauses before a rate-limited request is repeated.
 const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];
+/// The longest `Retry-After` that is waited for.
+const MAX_RETRY_AFTER: Duration = Duration::from_secs(5);
 const RATE_LIMITED: [&str; 4] = [
     "rate limit",
     "rate-limit",
@@ -170,7 +172,15 @@ impl<'a> Rpc<'a> {
                 body: Some(body.as_bytes()),
                 private: true,
             });
-            let (status, bytes) = sent.await.map_err(|error| self.unavailable(error.text))?;
+            let sent = sent.await;
+            let retry_after = sent.as_ref().err().and_then(|error| error.wait);
+            if let Some(wait) = retry_after.filter(|wait| *wait <= MAX_RETRY_AFTER)
+                && let Some(pause) = pauses.next()
+            {
+                futures_timer::Delay::new(wait.max(pause)).await;
+                continue;
+            }
+            let (status, bytes) = sent.map_err(|error| self.unavailable(error.text))?;
             match (is_rate_limited(status, &bytes), pauses.next()) {
                 (true, Some(pause)) => futures_timer::Delay::new(pause).await,
                 (true, None) if status == 429 => {

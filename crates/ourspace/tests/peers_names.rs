@@ -148,6 +148,13 @@ fn names_are_paid_and_shown_and_dns_may_be_down() {
         "unverified_name"
     );
 
+    // ENS also holds DNS names.
+    let registry = chain.call("register", json!(["shop.example", STRANGER]));
+    bea.place
+        .run(&["chain", "set", "local", "--ens-registry", text(&registry)])
+        .ok();
+    assert_eq!(pay(&bea.place, &["shop.example", "1"])["to"], STRANGER);
+
     // Reading asks nobody.
     let before = (dns.queries().unwrap(), chain.call("proxy", json!([])));
     let page = guest.page("/");
@@ -404,4 +411,7 @@ fn ens_names_resolve_on_chain_and_through_gateways() {
         text(&other["error"]).contains("gateway did not answer"),
         "{other}"
     );
+    chain.call("failGateways", json!([]));
+    let outage = resolve("bea.base.eth").unwrap_err();
+    assert!(outage.to_string().contains("gateway did not answer"));
 }

@@ -3,8 +3,9 @@
 use serde_json::{Value, json};
 
 use crate::{
-    chain::{Chain, STRANGER, account, list, pay, payments, text},
+    chain::{Chain, STRANGER, account, pay, payments, text},
     nodes::{Node, until},
+    owner::Phrases,
     schema,
     served::{Guest, Program},
     support::{PASSWORD, Place},
@@ -272,8 +273,7 @@ fn a_program_reports_the_transaction_of_another_wallet() {
 
 #[test]
 fn an_account_that_has_moved_is_paid_only_after_undo() {
-    let (mut chain, lost) = (Chain::start(&[]), Place::empty());
-    let made = lost.json(&["init", "--yes"]);
+    let (mut chain, (phrases, lost)) = (Chain::start(&[]), Phrases::create());
     let (mut ada, bea) = (Node::of(lost), Node::new());
     ada.post(&["Before the loss"]);
     bea.follow(&ada.account, &ada);
@@ -281,25 +281,17 @@ fn an_account_that_has_moved_is_paid_only_after_undo() {
     bea.wait_for_feed(&ada);
     ada.kill();
     chain.join(&bea.place);
-    let (heir, words) = (
-        Place::empty(),
-        list(&made["successor_words"]).iter().map(text),
-    );
-    let recover = [
-        "recover",
-        "--account",
-        &ada.account,
-        "--mnemonic",
-        "-",
-        "--yes",
-    ];
-    heir.run_with(&recover, &words.collect::<Vec<_>>().join(" "))
-        .ok();
-    let heir = Node::of(heir);
+    // This one is signed before the move, and has not reached the network.
+    chain.call("configure", json!([{ "reject": "try again" }]));
+    bea.place
+        .run(&["pay", &ada.account, "1", "--yes", "--wait", "0"]);
+    let heir = Node::of(phrases.recover().1);
     heir.dial(&bea);
     until("the warning", || {
         bea.place.run(&["follows"]).ok().contains(&heir.account)
     });
+    chain.call("configure", json!([{}]));
+    assert_eq!(payments(&bea.place)[0]["status"], "pending");
 
     let refused = bea.place.run(&["pay", &ada.account, "1", "--yes"]);
     assert!(

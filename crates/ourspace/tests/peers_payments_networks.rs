@@ -105,6 +105,39 @@ fn an_address_that_may_be_nobodys_on_the_paying_network_needs_consent() {
         &[STRANGER, "1", "--chain", "base", "--ignore-warnings"],
     );
     assert_eq!(base.received(STRANGER), ["1 ETH"]);
+
+    // The record for all chains (ENSIP-19), then Base's own (ENSIP-11).
+    for (digit, coin_type) in [("4", 0x8000_0000_u32), ("5", 0x8000_0000 + 8453)] {
+        let address = format!("0x{}", digit.repeat(40));
+        ethereum.call("register", json!(["ada.eth", address, coin_type]));
+        pay(&place, &["ada.eth", "2", "--chain", "base"]);
+        assert_eq!(base.received(&address), ["2 ETH"]);
+    }
+}
+
+#[test]
+fn unusual_symbols_are_listed_and_a_rate_limited_request_is_repeated() {
+    let (mut chain, place) = (Chain::start(&[]), Place::new());
+    chain.join(&place);
+    chain.call("configure", json!([{ "rateLimited": 1_000 }]));
+    let refused = place.run(&["pay", STRANGER, "1", "--yes"]);
+    assert!(refused.refused(1).contains("rate limit"), "{}", refused.err);
+    chain.call("configure", json!([{ "rateLimited": 2 }]));
+    pay(&place, &[STRANGER, "1"]);
+    chain.call(
+        "configure",
+        json!([{ "rateLimited": 1, "headers": { "retry-after": "2" } }]),
+    );
+    pay(&place, &[STRANGER, "2"]);
+    assert_eq!(chain.received(STRANGER), ["1 ETH", "2 ETH"]);
+    for (contract, symbol) in [("Bytes32Token", "MKR"), ("TugrikToken", "USD₮0")] {
+        let token = chain.call("deploy", json!([contract]));
+        let listed = place.json(&["chain", "set", "local", "--add-token", text(&token)]);
+        assert!(
+            listed.to_string().contains(&format!("\"{symbol}\"")),
+            "{listed}"
+        );
+    }
 }
 
 #[test]

@@ -105,8 +105,8 @@ impl Pool {
         if let Some(host) = self.hosts().known.get_mut(origin) {
             match deed {
                 Deed::Answered => host.backoff.answered(),
-                Deed::Failed if self.backs_off => host.backoff.failed(now),
-                Deed::Failed => {}
+                Deed::Failed | Deed::Refused(None) if !self.backs_off => {}
+                Deed::Failed => host.backoff.failed(now),
                 Deed::Refused(wait) => host.backoff.asked(now, wait),
             }
         }

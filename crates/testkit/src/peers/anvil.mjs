@@ -29,7 +29,8 @@ function compile() {
   return JSON.parse(readFileSync(file, 'utf8'))
 }
 
-const { Token, OffchainResolver } = compile()
+const contracts = compile()
+const { Token, OffchainResolver } = contracts
 const client = viem.createPublicClient({ transport: viem.http(url), pollingInterval: 1, cacheTime: 0 })
 const rpc = (method, ...params) => client.request({ method, params })
 const chain = viem.defineChain({ id: await client.getChainId(), name: 'anvil', nativeCurrency: { name: 'Ether', symbol: 'ETH', decimals: 18 }, rpcUrls: { default: { http: [url] } } })
@@ -57,6 +58,8 @@ const server = createServer(async (request, response) => {
   if (number === state.hold) {
     if (state.forward) await forward()
     state.held = true
+  } else if (number < state.rateLimited) {
+    response.writeHead(429, state.headers).end()
   } else if (state.reject && body.includes('eth_sendRawTransaction')) {
     if (state.forward) await forward()
     response.end(JSON.stringify({ jsonrpc: '2.0', id: 0, error: { code: -32000, message: state.reject } }))
@@ -76,12 +79,13 @@ async function deployEns() {
     .map((path) => JSON.parse(readFileSync(`node_modules/@ensdomains/${path}.json`, 'utf8')))
   const registry = await deploy(Registry.abi, Registry.bytecode)
   const resolver = await deploy(Resolver.abi, Resolver.bytecode, [registry])
-  await write(registry, Registry.abi, 'setSubnodeOwner', viem.zeroHash, viem.labelhash('eth'), account.address)
   return { registry, resolver, Registry, Resolver }
 }
 
 const functions = {
   rpc,
+  deploy: (name) => deploy(contracts[name].abi, `0x${contracts[name].evm.bytecode.object}`),
+  failGateways: () => rpc('anvil_setCode', UNIVERSAL_RESOLVER, `0x${contracts.FailingResolver.evm.deployedBytecode.object}`),
   async fund(address, ether, tokens) {
     await rpc('anvil_setBalance', address, viem.toHex(viem.parseEther(ether)))
     if (tokens) await write(token, Token.abi, 'mint', address, viem.parseUnits(tokens, 6))
@@ -108,12 +112,13 @@ const functions = {
     return { hash: transactionHash, time: performance.now() - start }
   },
   submit: (to, ether) => wallet.sendTransaction({ to, value: viem.parseEther(ether) }),
-  // Registers NAME.eth in the real ENS registry and public resolver. Returns the registry.
-  async register(name, address) {
+  // Registers a name in the real ENS registry and public resolver, for Ethereum or a coin type. Returns the registry.
+  async register(name, address, coinType = 60) {
     ens ??= await deployEns()
-    const label = viem.labelhash(name.split('.')[0])
-    await write(ens.registry, ens.Registry.abi, 'setSubnodeRecord', viem.namehash('eth'), label, account.address, ens.resolver, 0n)
-    await write(ens.resolver, ens.Resolver.abi, 'setAddr', viem.namehash(name), address)
+    const [label, parent] = name.split('.')
+    await write(ens.registry, ens.Registry.abi, 'setSubnodeOwner', viem.zeroHash, viem.labelhash(parent), account.address)
+    await write(ens.registry, ens.Registry.abi, 'setSubnodeRecord', viem.namehash(parent), viem.labelhash(label), account.address, ens.resolver, 0n)
+    await write(ens.resolver, ens.Resolver.abi, 'setAddr', viem.namehash(name), BigInt(coinType), address)
     return ens.registry
   },
   // Serves a name from the gateway, behind the Universal Resolver's address.
@@ -122,7 +127,7 @@ const functions = {
     await rpc('anvil_setCode', UNIVERSAL_RESOLVER, `0x${OffchainResolver.evm.deployedBytecode.object}`)
     await write(UNIVERSAL_RESOLVER, OffchainResolver.abi, 'addGateway', proxyUrl + gateway)
   },
-  // Resets the proxy: {hold: request number, forward, reject: message, noBatches, legacy, upstream}.
+  // Resets the proxy: {hold: request number, forward, reject: message, rateLimited: requests, headers, noBatches, legacy, upstream}.
   configure: (options) => (proxy = { ...options, requests: 0 }),
   proxy: () => proxy,
 }

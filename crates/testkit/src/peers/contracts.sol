@@ -27,3 +27,18 @@ contract OffchainResolver {
         return (response, address(this));
     }
 }
+
+// The Universal Resolver while a name's own gateway is down.
+contract FailingResolver {
+    error HttpError(uint16 status, string message);
+
+    function resolve(bytes calldata, bytes calldata) external pure { revert HttpError(503, "down"); }
+}
+
+// Tokens with unusual symbols.
+contract Bytes32Token {
+    uint8 public constant decimals = 18;
+    bytes32 public constant symbol = "MKR";
+}
+
+contract TugrikToken is ERC20("Tether", unicode"USD₮0") {}
