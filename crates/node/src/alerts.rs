@@ -19,9 +19,11 @@ pub(crate) const VAULT_ON: &str = "vault_on";
 pub(crate) const GUARDIAN: &str = "guardian";
 /// The account is releasing its share of the user's successor phrase.
 pub(crate) const GUARDIAN_RELEASE: &str = "guardian_release";
+/// The friends of a restored list get keys again. The mirrors may have lacked a removal.
+pub(crate) const FRIENDS_RESTORED: &str = "friends_restored";
 
 /// The reason of every alert.
-pub(crate) const REASONS: [&str; 8] = [
+pub(crate) const REASONS: [&str; 9] = [
     MOVED,
     MOVE_CONFLICT,
     RECOVERED,
@@ -30,6 +32,7 @@ pub(crate) const REASONS: [&str; 8] = [
     VAULT_ON,
     GUARDIAN,
     GUARDIAN_RELEASE,
+    FRIENDS_RESTORED,
 ];
 
 /// Notifies the user. It replaces the last alert with this reason about this account.

@@ -61,7 +61,7 @@ pub enum PublishError {
     Expired(Millis),
     /// The clock shows a time before the grant, or before something that it publishes.
     #[error(
-        "this computer's clock says {}, but the feed was last changed or this device was authorized at {}; correct the clock and try again",
+        "this computer's clock says {}, but the feed was last changed or this device was authorized at {}; correct the clock and try again. If it was wrong then, run `ourspace repair --clock`",
         rfc3339(*.now), rfc3339(*.last)
     )]
     ClockBehind {

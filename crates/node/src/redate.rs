@@ -10,25 +10,33 @@ use ourspace_e2ee::{
     post::{self, Proof},
 };
 use ourspace_protocol::{
+    account::Account,
     carrier::Carrier,
+    dag::Cid,
     feed::{
         model::Item,
         pages::List,
         set::Changes,
         state::{FeedState, Span, StateError},
     },
-    time::Millis,
+    grant::Grant,
+    heads::Heads,
+    limits::CLOCK_SKEW,
+    record::Record,
+    time::{Millis, rfc3339},
 };
-use ourspace_store::Private;
+use ourspace_store::{Private, StoreError, Writer};
+use ourspace_wallet::SecretKey;
 
 use crate::{
-    account::signed_ahead,
+    account::{draft_grant, sign_grant, signed_ahead},
     attach::rng,
+    devices::{self, Consent},
     friends::{FriendError, receive},
     home::Home,
     identity::Identity,
     item_ref::is_encrypted_post,
-    publish::{When, publish_as},
+    publish::{PublishError, When, publish_as},
     restore_guard,
 };
 
@@ -40,51 +48,123 @@ const ALL: Span = Span {
 /// The new date of each one that is in the future.
 type Dates = BTreeMap<Millis, Millis>;
 
-/// Redates the feed, and returns whether that was needed. The caller vouches for the clock.
-pub(crate) fn run(home: &Home, now: Millis) -> Result<bool, FriendError> {
-    let identity = Identity::load(home)?;
+/// Whether a grant is dated in the future. A revocation has the date of the grants that came with it.
+pub(crate) fn needs_account_key(home: &Home, now: Millis) -> Result<bool, FriendError> {
+    Ok(!future_grants(home.store().read()?.private()?, home.account()?, now)?.is_empty())
+}
+
+fn future_grants(
+    private: Private<'_>,
+    own: Account,
+    now: Millis,
+) -> Result<Vec<Grant>, StoreError> {
+    let epoch = private.heads(own)?.epoch();
+    let grants = private
+        .grants(own)?
+        .into_iter()
+        .map(|one| one.get().grant.clone());
+    Ok(grants
+        .filter(|one| one.epoch >= epoch && one.issued_at > now + CLOCK_SKEW)
+        .collect())
+}
+
+/// Redates the feed and, with the account's `key`, grants and a revocation. Returns whether anything
+/// was ahead. The caller vouches for the clock.
+pub(crate) fn run(home: &Home, now: Millis, key: Option<&SecretKey>) -> Result<bool, FriendError> {
+    let mut identity = Identity::load(home)?;
     let (own, device) = (identity.account, identity.device.address());
-    if signed_ahead(&home.store().read()?.heads(own)?, device, now).is_none() {
-        return Ok(false);
-    }
-    let mut rng = rng()?;
     home.write(|writer| {
-        let (mut all, mut authored) = (whole(&writer.feed(own)?)?, writer.authored()?);
-        let mut dates = Dates::new();
-        each_date(&mut all.clone(), &mut |date| {
-            dates.extend((*date > now).then_some((*date, 0)))
-        });
-        for (at, new) in (0..).zip(dates.values_mut().rev()) {
-            *new = now - at;
-        }
-        for changes in [&mut all, &mut authored] {
-            redate(
-                writer.private(),
-                &identity,
-                changes,
-                (&dates, now),
-                &mut rng,
-            )?;
-        }
-        let heads = writer.heads(own)?;
-        let replaced = heads.iter().find(|head| head.signer() == device);
-        let includes = replaced.map_or(&[][..], |head| &head.record().parents);
-        writer.renew_feed(own)?;
-        writer.remove_record(own, device)?;
-        // Like a merge, this is not recorded as authored here.
-        let when = When {
-            merging: Some([0; 32]),
-            includes,
-            ..When::at(now)
+        let has_regranted = match key {
+            Some(key) => regrant(writer, &mut identity, key, now)?,
+            None if identity.grant.get().grant.issued_at > now + CLOCK_SKEW => {
+                return Err(PublishError::AccountOptions(format!(
+                    "this device's authorization starts on {}, and only the account key can correct \
+                     that; enter your password if the key is stored here, or wait until then",
+                    rfc3339(identity.grant.get().grant.issued_at)
+                ))
+                .into());
+            }
+            None => false,
         };
-        publish_as(writer, &identity, when, None, |_| Ok(all))?;
-        writer.forget_authored()?;
-        writer.put_authored(&authored, authored.profile.clone())?;
-        writer.feed_is_renewed(own)?;
+        let heads = writer.heads(own)?;
+        let is_ahead = |signer| signed_ahead(&heads, signer, now).is_some();
+        let revocation = heads.iter().find(|head| head.signer() == own && is_ahead(own)).zip(key);
+        if !is_ahead(device) && revocation.is_none() {
+            return Ok(has_regranted);
+        }
+        if revocation.is_some() {
+            writer.remove_record(own, own)?;
+        }
+        let root = republish(writer, &identity, &heads, now)?;
+        if let Some((old, key)) = revocation {
+            let record = Record { timestamp: now, root, ..old.record().clone() };
+            let signed = devices::sign_record(&record, Consent::Key(key), now)
+                .map_err(|error| PublishError::AccountOptions(error.to_string()))?;
+            writer.remove_record(own, device)?;
+            writer.put_record(&signed)?;
+            writer.put_outgoing(&signed, None)?;
+        }
         receive::all(writer, own, now)?;
         restore_guard::note_redated(writer)?;
         Ok(true)
     })
+}
+
+/// Replaces the future grants with ones that start now, and returns whether there were any.
+fn regrant(
+    writer: &Writer<'_>,
+    identity: &mut Identity,
+    key: &SecretKey,
+    now: Millis,
+) -> Result<bool, PublishError> {
+    let grants = future_grants(writer.private(), identity.account, now)?;
+    for old in &grants {
+        let new = sign_grant(
+            draft_grant(old.account, old.device, old.successor_hash, old.epoch, now),
+            key,
+        )?;
+        writer.put_grant(&new)?;
+        if old.device == identity.device.address() {
+            identity.grant = new;
+        }
+    }
+    Ok(!grants.is_empty())
+}
+
+/// Signs the feed again with corrected dates, in place of this device's head. Returns its root.
+fn republish(
+    writer: &Writer<'_>,
+    identity: &Identity,
+    heads: &Heads,
+    now: Millis,
+) -> Result<Cid, FriendError> {
+    let (own, device, mut rng) = (identity.account, identity.device.address(), rng()?);
+    let (mut all, mut authored) = (whole(&writer.feed(own)?)?, writer.authored()?);
+    let mut dates = Dates::new();
+    each_date(&mut all, &mut |date| {
+        dates.extend((*date > now).then_some((*date, 0)))
+    });
+    for (at, new) in (0..).zip(dates.values_mut().rev()) {
+        *new = now - at;
+    }
+    for changes in [&mut all, &mut authored] {
+        redate(writer.private(), identity, changes, (&dates, now), &mut rng)?;
+    }
+    let replaced = heads.iter().find(|head| head.signer() == device);
+    writer.renew_feed(own)?;
+    writer.remove_record(own, device)?;
+    // Like a merge, this is not recorded as authored here.
+    let when = When {
+        merging: Some([0; 32]),
+        includes: replaced.map_or(&[][..], |head| &head.record().parents),
+        places: heads.newest().map(|head| &head.record().locations[..]),
+        ..When::at(now)
+    };
+    let published = publish_as(writer, identity, when, None, |_| Ok(all))?;
+    writer.forget_authored()?;
+    writer.put_authored(&authored, authored.profile.clone())?;
+    writer.feed_is_renewed(own)?;
+    Ok(published.root)
 }
 
 /// Every version of everything in a feed.

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::{
     nodes::Node,
-    served::{self, Reply},
+    served::{self, Guest, Reply, after},
     support::Place,
 };
 
@@ -73,16 +73,16 @@ fn get(node: &Node, expected: &Value, path: &str) -> Reply {
     let (host, token) = (link.authority(), expected["token"].as_str().unwrap());
     let request =
         format!("GET {path} HTTP/1.0\r\nHost: {host}\r\nAuthorization: Bearer {token}\r\n\r\n");
-    served::send(host, request.as_bytes()).ok()
+    served::send(host, request.as_bytes())
 }
 
 fn assert_media(node: &Node, expected: &Value, path: &str) {
-    let digest = HEXLOWER.encode(&sha256(&get(node, expected, path).body));
+    let digest = HEXLOWER.encode(&sha256(&get(node, expected, path).ok().body));
     assert_eq!(digest, expected["media"][path], "{path}");
 }
 
 fn assert_api(node: &Node, expected: &Value, path: &str) {
-    let reply = get(node, expected, &format!("/api/v1{path}"));
+    let reply = get(node, expected, &format!("/api/v1{path}")).ok();
     let answer = serde_json::from_slice(&reply.body).unwrap();
     assert_extends(&answer, &expected["api"][path], path);
 }
@@ -130,6 +130,12 @@ fn check_backup(release: &str) {
     place.run(&["verify"]).ok();
     let node = Node::of(place);
     assert_eq!(node.account, expected["account"]);
+    // The token may have been revoked since, so it works only once the user enables it.
+    assert_eq!(get(&node, &expected, "/api/v1/me").status, 401);
+    let app = Guest::enter(&node.app);
+    let page = app.page("/settings?tab=system");
+    let made = after(&page, "name=\"enable\" value=\"");
+    app.send("/tokens", &[("revoke", made), ("enable", made)]);
     for (path, _) in entries(&expected["api"]) {
         assert_api(&node, &expected, path);
     }

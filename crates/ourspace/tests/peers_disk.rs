@@ -225,3 +225,23 @@ fn backup_run_and_unfollow_work_on_a_full_disk() {
         "mine"
     );
 }
+
+#[test]
+fn a_full_backup_folder_is_reported_and_keeps_the_last_backup() {
+    let place = Place::new();
+    place.run(&["post", "Backed up"]).ok();
+    let output = on_a_disk(
+        &place,
+        4_000,
+        "rm -r disk/home; export OURSPACE_HOME=$PWD/home; $OURSPACE backups on disk --keep 1; \
+         dd if=/dev/zero of=disk/rest bs=1k 2>/dev/null || ls -A disk > before; \
+         $OURSPACE backups on disk --keep 1 || ls -A disk > after; cmp before after; \
+         $OURSPACE --home restored restore disk/*.backup; $OURSPACE --home restored timeline",
+    );
+    assert!(assert_succeeds(&output).contains("Backed up"));
+    let error = text(&output.stderr);
+    assert!(
+        error.contains("is full") || error.contains("No space left"),
+        "{error}"
+    );
+}

@@ -1,4 +1,4 @@
-//! Theft and wrong clocks, on real nodes. The clocks are set with libfaketime.
+//! Theft, device approval and automatic backups, on real nodes. The clocks are set with libfaketime.
 
 use std::fs;
 
@@ -193,71 +193,6 @@ fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
     away.dial(&friend);
     until("the late move", || reads(&away, &new.account, "Second"));
     assert_eq!(moved(&away, old)["successor"], new.account);
-}
-
-#[test]
-fn a_clock_that_was_ahead_locks_nothing_and_reorders_nothing() {
-    let (mut ada, bea, cy) = (owner::node(), owner::node(), owner::node());
-    befriend(&ada, &bea);
-    cy.follow(&ada.account, &ada);
-    befriend(&ada, &cy);
-    ada.stop();
-    set_clock(&mut ada.place, "+1d");
-    send(&ada, &bea.account, "0");
-    ada.post(&["Public, from the future"]);
-    ada.post(&["--audience", "friends", "Encrypted, from the future"]);
-    set_clock(&mut ada.place, "+0");
-    assert!(
-        ada.place
-            .run(&["post", "Locked"])
-            .refused(1)
-            .contains("repair --clock")
-    );
-    assert!(
-        ada.place
-            .run(&["doctor"])
-            .out
-            .contains("ahead of the clock")
-    );
-    ada.place.run(&["friend", "remove", &cy.account]).ok();
-    let mut sent: Vec<String> = (0..9).map(|number| number.to_string()).collect();
-    sent[1..]
-        .iter()
-        .for_each(|message| send(&ada, &bea.account, message));
-
-    ada.start();
-    ada.dial(&bea);
-    ada.dial(&cy);
-    until("the posts", || {
-        bea.texts(&ada.account) == ["Encrypted, from the future", "Public, from the future"]
-    });
-    until("the messages", || {
-        conversation(&bea, &ada.account, "text") == sent
-    });
-    send(&bea, &ada.account, "An answer");
-    sent.push("An answer".to_owned());
-    until("the answer", || {
-        conversation(&ada, &bea.account, "text") == sent
-    });
-    assert!(!reaches_reader(&ada, &cy, "After the removal"));
-    ada.place.run(&["verify"]).ok();
-}
-
-#[test]
-fn a_node_whose_clock_is_ahead_acknowledges_with_its_peers_time() {
-    let (mut ada, bea) = (owner::node(), owner::node());
-    befriend(&ada, &bea);
-    ada.stop();
-    set_clock(&mut ada.place, "+1d");
-    ada.start();
-    ada.dial(&bea);
-    send(&bea, &ada.account, "Hello");
-    until("the acknowledgement", || {
-        conversation(&bea, &ada.account, "status") == ["delivered"]
-    });
-    ada.stop();
-    set_clock(&mut ada.place, "+0");
-    ada.post(&["Not locked"]);
 }
 
 #[test]

@@ -50,6 +50,7 @@ fn restored_friends_get_no_keys_until_a_mirror_has_told_the_later_removals() {
     let restored = beside(place, &kept);
     assert_eq!(unconfirmed(&restored), 2);
     until("the confirmation", || unconfirmed(&restored) == 0);
+    assert!(owner::is_notified(&restored, "friends_restored"));
     until("the post", || {
         reads(&kept, &lost.account, "Before the sync")
     });

@@ -170,16 +170,28 @@ fn security_warnings(
 ) -> Result<Vec<String>, IdentityError> {
     let (reader, own, mut warnings) = (home.store().read()?, grant.account, Vec::new());
     let private = reader.private()?;
-    if let Some(last) = signed_ahead(&private.heads(own)?, grant.device, now) {
-        warnings.push(format!("this device last signed on {}, which is ahead of the clock, so it publishes nothing. If the clock is right now, run `ourspace repair --clock`", rfc3339(last)));
+    let authorized = Some(grant.issued_at).filter(|at| *at > now.saturating_add(CLOCK_SKEW));
+    if let Some(last) = signed_ahead(&private.heads(own)?, grant.device, now).or(authorized) {
+        warnings.push(format!(
+            "this device last signed on {}, which is ahead of the clock, so it publishes nothing. \
+             If the clock is right now, run `ourspace repair --clock`",
+            rfc3339(last)
+        ));
     }
     let devices = OwnDevices::load(private, own)?;
     for device in device_trust::devices(private, own, devices.epoch)?.into_keys() {
         match devices.entry(device).map(|one| one.state) {
-Some(DeviceApproval::Pending) => warnings.push(format!("a new device has joined your account. If it is yours, run `ourspace device approve {device}`. If not, run `ourspace device deny {device}` and `ourspace recover`: someone has your recovery phrase")),
-Some(DeviceApproval::Denied) => warnings.push(format!("the denied device {device} can still publish and read new messages; revoke it, and see `ourspace recover`")),
-_ => {}
-}
+            Some(DeviceApproval::Pending) => warnings.push(format!(
+                "a new device has joined your account. If it is yours, run `ourspace device \
+                 approve {device}`. If not, run `ourspace device deny {device}` and `ourspace \
+                 recover`: someone has your recovery phrase"
+            )),
+            Some(DeviceApproval::Denied) => warnings.push(format!(
+                "the denied device {device} can still publish and read new messages; revoke it, \
+                 and see `ourspace recover`"
+            )),
+            _ => {}
+        }
     }
     let pinned = private.commitment(own)?.map(|one| one.hash);
     if grant.successor_hash != [0; 32] && pinned.is_some_and(|hash| hash != grant.successor_hash) {

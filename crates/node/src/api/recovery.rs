@@ -149,8 +149,14 @@ impl Node {
 
     /// Corrects the dates of what this device signed while its clock was ahead. The clock must be right
     /// now. Returns whether there were any.
-    pub fn repair_clock(&self) -> Result<bool, FriendError> {
-        self.notified(redate::run(self.home(), self.now()))
+    pub fn repair_clock(&self, key: Option<&SecretKey>) -> Result<bool, FriendError> {
+        self.notified(redate::run(self.home(), self.now(), key))
+    }
+
+    /// Whether [`repair_clock`](Self::repair_clock) needs the account key that is stored here, because
+    /// a device was authorized or revoked while the clock was ahead.
+    pub fn clock_repair_needs_password(&self) -> Result<bool, FriendError> {
+        Ok(self.has_password() && redate::needs_account_key(self.home(), self.now())?)
     }
 
     pub(super) fn notified<T, E>(&self, result: Result<T, E>) -> Result<T, E> {

@@ -4,9 +4,7 @@ use ourspace_protocol::{hash::sha256, time::Millis};
 use serde::{Deserialize, Serialize};
 
 use super::node::Node;
-use crate::home::HomeError;
-
-const TOKENS: &str = "web.tokens";
+use crate::{backup::TOKENS, home::HomeError};
 
 /// What a token allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,6 +48,9 @@ pub struct Token {
     /// Whether it also covers browser logins, the password and the node's service.
     #[serde(default)]
     pub admin: bool,
+    /// Whether it came from a backup and may have been revoked since. It works once the user enables it.
+    #[serde(default)]
+    pub suspended: bool,
     /// When it was created; this also identifies it.
     pub made: Millis,
     hash: [u8; 32],
@@ -65,13 +66,16 @@ impl Node {
         Ok(tokens.unwrap_or_default())
     }
 
-    /// The token that has this secret.
+    /// The token that has this secret, unless it is suspended.
     ///
     /// # Errors
     /// [`HomeError`].
     pub fn token(&self, secret: &str) -> Result<Option<Token>, HomeError> {
         let hash = sha256(secret.as_bytes());
-        Ok(self.tokens()?.into_iter().find(|token| token.hash == hash))
+        Ok(self
+            .tokens()?
+            .into_iter()
+            .find(|token| token.hash == hash && !token.suspended))
     }
 
     /// Stores a token.
@@ -91,6 +95,7 @@ impl Node {
             messages: scopes.messages,
             address_book: scopes.address_book,
             admin: scopes.admin,
+            suspended: false,
             made: self.now(),
             hash: sha256(secret.as_bytes()),
         };
@@ -103,6 +108,18 @@ impl Node {
     /// [`HomeError`].
     pub fn revoke_token(&self, made: Millis) -> Result<(), HomeError> {
         self.change_tokens(|tokens| tokens.retain(|token| token.made != made))
+    }
+
+    /// Enables the suspended token that was created at this time.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub fn enable_token(&self, made: Millis) -> Result<(), HomeError> {
+        self.change_tokens(|tokens| {
+            for token in tokens.iter_mut().filter(|token| token.made == made) {
+                token.suspended = false;
+            }
+        })
     }
 
     fn change_tokens(&self, change: impl FnOnce(&mut Vec<Token>)) -> Result<(), HomeError> {

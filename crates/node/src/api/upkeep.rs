@@ -15,7 +15,7 @@ use crate::{
     backup::automatic,
     device_trust,
     friends::{FriendError, devices},
-    identity::device_key_of,
+    identity::{Identity, device_key_of},
     messages,
     moves::{self, MoveError, inherit},
     successors::{self, Claim},
@@ -128,12 +128,13 @@ impl Node {
             .any(|head| head.record().timestamp > now + CLOCK_SKEW)
             && signed_ahead(&heads, device_key_of(self.home())?.address(), now).is_some();
         if is_ahead
+            && Identity::load(self.home())?.grant.get().grant.issued_at <= now + CLOCK_SKEW
             && self
                 .daemon()
                 .peer_time()
                 .is_some_and(|peers| peers.abs_diff(now) <= CLOCK_SKEW)
         {
-            self.repair_clock()?;
+            self.repair_clock(None)?;
         }
         Ok(())
     }

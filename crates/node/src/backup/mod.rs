@@ -56,7 +56,9 @@ const MANIFEST_BYTES: u64 = 128 << 20;
 /// The keys of a home.
 const KEYS: [&str; 3] = ["account.json", "device.json", "successor.json"];
 /// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
-const LEFT_OUT: [&str; 3] = ["web.tokens", "web.key", automatic::SCHEDULE];
+const LEFT_OUT: [&str; 3] = [TOKENS, "web.key", automatic::SCHEDULE];
+/// The setting with the API tokens.
+pub(crate) const TOKENS: &str = "web.tokens";
 
 /// Bytes of a file of keys, at most.
 const KEY_BYTES: u64 = 64 * 1024;

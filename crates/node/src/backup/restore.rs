@@ -9,11 +9,11 @@ use std::{
 };
 
 use ourspace_protocol::{account::Account, time::Millis};
-use ourspace_store::{Store, StoreError};
+use ourspace_store::{Store, StoreError, Writer};
 use ourspace_wallet::{backup as sealed, device, keystore, successor::Successor};
 
 use super::{
-    BackupError, ENTRIES, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, Manifest, VERSION, pipe,
+    BackupError, ENTRIES, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, Manifest, TOKENS, VERSION, pipe,
     republish, sync_folder,
 };
 use crate::{
@@ -82,6 +82,7 @@ pub fn restore_from(
     )?;
     let restored = check(&place, &manifest)?;
     republish::begin(&restored, Some(password), (now, true))?;
+    restored.store().write(suspend_tokens)?;
     drop(restored);
     sync_all(&place)?;
     move_in(&place, home, staging.path())?;
@@ -91,6 +92,17 @@ pub fn restore_from(
         created: manifest.created,
         media: manifest.media,
     })
+}
+
+/// Backups of releases 0.1.0 and 0.2.0 have API tokens, which may have been revoked since.
+fn suspend_tokens(writer: &Writer<'_>) -> Result<(), StoreError> {
+    let Some(mut tokens) = writer.setting::<Vec<serde_json::Map<_, _>>>(TOKENS)? else {
+        return Ok(());
+    };
+    for token in &mut tokens {
+        token.insert("suspended".to_owned(), true.into());
+    }
+    writer.put_setting(TOKENS, &tokens)
 }
 
 /// The folder in which a home is restored. One that a killed try for the same home has left

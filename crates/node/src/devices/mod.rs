@@ -33,6 +33,7 @@ use crate::{
 
 pub use crate::device_trust::DeviceApproval;
 pub use join::{Joined, ask_no_more, ask_to_join, confirmation_code, join};
+pub(crate) use revoke::sign_record;
 pub use revoke::{Keep, Revocation, draft_revocation, may_revoke, revoke};
 
 /// Why devices could not be changed; nothing was.
@@ -86,7 +87,7 @@ pub enum DevicesError {
     NotWhole(Account),
     /// The clock shows a time before the newest record.
     #[error(
-        "this computer's clock says {}, but the newest record was signed on {}. If the clock is wrong now, correct it. If it was wrong then, revoke from another device on the account, or wait until that time",
+        "this computer's clock says {}, but the newest record was signed on {}. If the clock is wrong now, correct it. If it was wrong then, run `ourspace repair --clock` or revoke from another device on the account",
         rfc3339(*.now), rfc3339(*.newest)
     )]
     ClockBehind {

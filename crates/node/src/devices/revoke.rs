@@ -269,7 +269,7 @@ fn keep(
     writer.remove_setting(REVOCATION)
 }
 
-fn sign_record(
+pub(crate) fn sign_record(
     record: &Record,
     consent: Consent<'_>,
     now: Millis,

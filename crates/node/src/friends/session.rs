@@ -1,9 +1,5 @@
 //! One transaction that collects carriers and publishes them as a single change.
 
-use crate::{
-    device_trust::{self, OwnDevices},
-    stale,
-};
 use ourspace_e2ee::{Invalid, Key, Rng, device::DeviceKey, envelope, message::Message, pair};
 use ourspace_protocol::{
     account::Account,
@@ -15,11 +11,13 @@ use ourspace_store::{CarrierState, Private, Recipient, Stage, Writer};
 
 use super::{FriendError, receive, roster};
 use crate::{
+    alerts,
     attach::rng,
+    device_trust::{self, OwnDevices},
     home::Home,
     identity::Identity,
     publish::{PublishError, Published, When, publish_as},
-    restore_guard,
+    restore_guard, stale,
 };
 
 /// A larger carrier ends its page, so that later posts do not render it again.
@@ -57,6 +55,9 @@ pub(crate) fn run<T>(
         receive::all(writer, own, now)?;
         device_trust::review(writer, own, (now, None))?;
         if roster::is_complete(writer.private(), own)? {
+            if roster::unconfirmed(writer.private(), own)? > 0 {
+                alerts::raise(writer, own, (alerts::FRIENDS_RESTORED, own), now)?;
+            }
             stale::clear(writer)?;
         }
         let mut session = Session {

@@ -194,6 +194,7 @@ struct Schedule {
 #[serde(deny_unknown_fields, default)]
 struct RepairOptions {
     clock: bool,
+    password: Option<Zeroizing<String>>,
 }
 
 fn moves(asked: &Asked) -> Result<Answer, Problem> {
@@ -314,10 +315,13 @@ fn stop_backups(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 fn repair(asked: &Asked) -> Result<Answer, Problem> {
-    let (node, RepairOptions { clock }) = (node(asked)?, asked.sent()?);
+    let (node, RepairOptions { clock, password }) = (node(asked)?, asked.sent()?);
+    let key = password
+        .map(|password| node.unlock(&password, asked.session.browser.channel))
+        .transpose()?;
     let mut report = node
         .repair_files(Repaired::default())
         .map_err(Problem::failed)?;
-    report.redated = clock && node.repair_clock()?;
+    report.redated = clock && node.repair_clock(key.as_ref())?;
     Answer::of(&report)
 }

@@ -67,7 +67,7 @@ pub(super) fn allows(
         Some(_) => Err(Problem::forbidden("this API token is read-only")),
         None => Err(Problem::new(
             StatusCode::UNAUTHORIZED,
-            "this API token is unknown or has been revoked; create a new one in Settings",
+            "this API token is unknown or has been revoked, or a restore has suspended it; see Settings",
         )),
     }
 }

@@ -193,7 +193,7 @@ fn alert(
 fn page_of(reason: &str, account: Account) -> Option<String> {
     let page = match reason {
         "contact" => "/contacts",
-        "friend_request" | "friend_accept" => "/friends",
+        "friend_request" | "friend_accept" | "friends_restored" => "/friends",
         "friend_device" => return Some(format!("/messages/{account}")),
         "moved" | "move_conflict" | "recovered" => "/moves",
         "new_device" => "/devices",

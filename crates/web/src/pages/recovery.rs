@@ -80,6 +80,7 @@ struct Page {
     shell: Shell,
     tabs: Vec<Tab>,
     has_key: bool,
+    clock_needs_password: bool,
     backups: BackupSchedule,
     vault: VaultState,
     guardians: Guardians,
@@ -101,6 +102,7 @@ impl Page {
             shell: request.shell(&view, "settings", request.words.t("settings"))?,
             tabs: settings::tabs(request.words, "recovery"),
             has_key: request.node().has_password(),
+            clock_needs_password: request.node().clock_repair_needs_password()?,
             backups: snapshot.backups()?,
             vault: snapshot.vault()?,
             guardians: snapshot.guardians()?,
@@ -215,7 +217,13 @@ async fn repair(request: PageRequest, Form(sent): Form<Fields>) -> Response {
                 .node()
                 .repair_files(Repaired::default())
                 .map_err(PageError::failed)?;
-            report.redated = sent.checked.contains_key("clock") && request.node().repair_clock()?;
+            if sent.checked.contains_key("clock") {
+                let needs_key = request.node().clock_repair_needs_password()?;
+                let key = needs_key
+                    .then(|| request.unlock(&sent.password))
+                    .transpose()?;
+                report.redated = request.node().repair_clock(key.as_ref())?;
+            }
             html(&Page {
                 repaired: Some(report),
                 ..Page::new(request)?

@@ -363,7 +363,7 @@ pub(super) async fn storage(request: PageRequest, Fields(sent): Fields<Storage>)
         .await
 }
 
-/// A token that is to be made, or taken back.
+/// Creates, revokes or enables an API token.
 #[derive(Debug, Deserialize)]
 pub(super) struct TokenForm {
     #[serde(default)]
@@ -376,8 +376,10 @@ pub(super) struct TokenForm {
     messages: Option<String>,
     address_book: Option<String>,
     admin: Option<String>,
-    /// When the one was made that is taken back.
+    /// The creation time of the token to revoke.
     revoke: Option<Millis>,
+    /// The creation time of the suspended token to enable.
+    enable: Option<Millis>,
 }
 
 #[derive(Template)]
@@ -390,6 +392,10 @@ struct Made {
 pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>) -> Response {
     request
         .answer(move |request| {
+            if let Some(made) = sent.enable {
+                request.node().enable_token(made)?;
+                return Ok(request.back("/settings"));
+            }
             if let Some(made) = sent.revoke {
                 request.node().revoke_token(made)?;
                 return Ok(request.back("/settings"));

@@ -158,7 +158,10 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
     };
     context.output.say(advice);
     if !context.read_only_node()?.tokens()?.is_empty() {
-        context.output.say("warning: this backup is from an older release and has API tokens; revoke those that you no longer use in Settings");
+        context.output.say(
+            "The API tokens in this backup are suspended, in case you have revoked them since. \
+             Enable those that you still use in Settings > System.",
+        );
     }
     Ok(ExitCode::SUCCESS)
 }

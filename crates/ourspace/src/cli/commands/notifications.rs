@@ -85,6 +85,9 @@ fn text(
         }
         "recovered" => "was recovered with its successor phrase (see `ourspace moves`)",
         "new_device" => "has a new device (see `ourspace device list`)",
+        "friends_restored" => {
+            "has its friend list back; check it for anyone you had removed (`ourspace friend list`)"
+        }
         "friend_device" => "added a device",
         "vault_on" => {
             "had its vault turned on from another device (if that was you, run `ourspace vault on` here too)"

@@ -3,10 +3,16 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::repair::{self, Database, Repaired};
+use ourspace_node::{
+    access::Channel,
+    repair::{self, Database, Repaired},
+};
 
 use super::Outcome;
-use crate::cli::{context::Context, format::counted, password::PasswordArgs};
+use crate::{
+    cli::{context::Context, format::counted, password::PasswordArgs},
+    failure::Failure,
+};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -47,9 +53,20 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         )?;
     }
     report = context.read_only_node()?.repair_files(report)?;
-    report.redated = arguments.clock && context.signing_node()?.repair_clock()?;
+    report.redated = arguments.clock && repair_clock(arguments, context)?;
     context.output.done(&report, &describe(&report))?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn repair_clock(arguments: &Arguments, context: &Context) -> Result<bool, Failure> {
+    let node = context.read_only_node()?;
+    let key = if node.clock_repair_needs_password()? {
+        let password = arguments.password.existing(context, "Account password: ")?;
+        Some(node.unlock(&password, Channel::Loopback)?)
+    } else {
+        None
+    };
+    Ok(context.signing_node()?.repair_clock(key.as_ref())?)
 }
 
 fn describe(report: &Repaired) -> String {

@@ -4,8 +4,13 @@
 
 mod forwarded;
 mod network;
+mod restart;
 
-use std::{path::Path, process::ExitCode, sync::Arc};
+use std::{
+    path::Path,
+    process::{Command, ExitCode},
+    sync::Arc,
+};
 
 use crate::daemon::messages::ToxOptions;
 use clap::Args;
@@ -111,7 +116,7 @@ impl Arguments {
 
     fn app_port(&self) -> Port {
         Port {
-            requested: self.port,
+            requested: restart::previous_port().or(self.port),
             usual: APP,
         }
     }
@@ -157,7 +162,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         .worker_threads(2)
         .enable_all()
         .build()?;
-    runtime.block_on(serve(arguments, &options, context, opened))
+    let again = runtime.block_on(serve(arguments, &options, context, opened))?;
+    drop(runtime);
+    again.map_or(Ok(ExitCode::SUCCESS), |command| Err(restart::exec(command)))
 }
 
 /// A home, and the right to be its node; none where it can only be read.
@@ -196,14 +203,16 @@ fn begins_in_browser(home: &Path) -> Result<bool, Failure> {
     })
 }
 
+/// Runs the node. Returns the command that starts it again, if it has to restart.
 async fn serve(
     arguments: &Arguments,
     options: &NetworkOptions,
     context: &Context,
     opened: Option<Opened>,
-) -> Outcome {
-    // Listened for before anything is told, so that no signal is missed.
-    let stop = stopping()?;
+) -> Result<Option<Command>, Failure> {
+    // Before any output, so that no signal is missed.
+    let signaled = stopping()?;
+    let stop = signaled.child_token();
     let home = opened.as_ref().map(|(home, _)| &**home);
     let mut pages = listen(arguments, context, home, &stop).await?;
     let opened = match opened {
@@ -212,24 +221,19 @@ async fn serve(
     };
     let Some((home, running)) = opened else {
         pages.ended().await;
-        return Ok(ExitCode::SUCCESS);
+        return Ok(None);
     };
     arguments.app_port().remember(home.path(), pages.port());
     if home.is_tor_only()? {
         arguments.check_tor_only()?;
     }
-    let node = match running {
-        Some(_) => Some(wiring::start(&home, options)?),
-        None => None,
-    };
+    let restart = tokio::spawn(restart::stop_when_needed(pages.port(), stop.clone()));
+    let node = running.as_ref().map(|_| wiring::start(&home, options));
+    let node = node.transpose()?;
     let gittorrent = super::gittorrent::start(context, node.as_ref()).await?;
+    let (port, tox) = (arguments.feed_port(), arguments.tox()?);
     let url = pages
-        .open(
-            Arc::clone(&home),
-            node.as_ref(),
-            arguments.feed_port(),
-            arguments.tox()?,
-        )
+        .open(Arc::clone(&home), node.as_ref(), port, tox)
         .await?;
     let link = pages.link();
     if let Some(running) = &running {
@@ -245,7 +249,7 @@ async fn serve(
         onion: tor.and_then(TorSwitch::address).map(Onion::url),
         gittorrent,
     };
-    if !arguments.background {
+    if !arguments.background && restart::previous_port().is_none() {
         tell(context, &answer)?;
     }
     if let Some(tor) = tor {
@@ -256,7 +260,7 @@ async fn serve(
     if let Some(node) = node {
         shut_down(node, &home).await;
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(restart.await?.filter(|_| !signaled.is_cancelled()))
 }
 
 /// Opens the app's port.
@@ -266,7 +270,7 @@ async fn listen(
     home: Option<&Home>,
     stop: &CancellationToken,
 ) -> Result<WebServer, Failure> {
-    if let Some(home) = home.filter(|_| arguments.new_link) {
+    if let Some(home) = home.filter(|_| arguments.new_link && restart::previous_port().is_none()) {
         new_key()?.replace(home)?;
         ourspace_node::access::sign_out_all(home.path())?;
     }

@@ -1,0 +1,176 @@
+//! Wrong clocks, on real nodes. The clocks are set with libfaketime.
+
+use std::{fs, net::TcpListener, thread, time::Duration};
+
+use crate::{
+    messages::{catches_up, second_device, without_tox},
+    nodes::until,
+    observed::befriend,
+    owner::{self, reaches_reader, reads, set_clock},
+    served::Guest,
+    support::{PASSWORD, Place},
+    tox::{conversation, send},
+};
+
+#[test]
+fn a_clock_that_was_ahead_locks_nothing_and_reorders_nothing() {
+    let (mut ada, bea, cy) = (owner::node(), owner::node(), owner::node());
+    befriend(&ada, &bea);
+    cy.follow(&ada.account, &ada);
+    befriend(&ada, &cy);
+    ada.stop();
+    set_clock(&mut ada.place, "+1d");
+    send(&ada, &bea.account, "0");
+    ada.post(&["Public, from the future"]);
+    ada.post(&["--audience", "friends", "Encrypted, from the future"]);
+    set_clock(&mut ada.place, "+0");
+    assert!(
+        ada.place
+            .run(&["post", "Locked"])
+            .refused(1)
+            .contains("repair --clock")
+    );
+    assert!(
+        ada.place
+            .run(&["doctor"])
+            .out
+            .contains("ahead of the clock")
+    );
+    ada.place.run(&["friend", "remove", &cy.account]).ok();
+    let mut sent: Vec<String> = (0..9).map(|number| number.to_string()).collect();
+    sent[1..]
+        .iter()
+        .for_each(|message| send(&ada, &bea.account, message));
+
+    ada.start();
+    ada.dial(&bea);
+    ada.dial(&cy);
+    until("the posts", || {
+        bea.texts(&ada.account) == ["Encrypted, from the future", "Public, from the future"]
+    });
+    until("the messages", || {
+        conversation(&bea, &ada.account, "text") == sent
+    });
+    send(&bea, &ada.account, "An answer");
+    sent.push("An answer".to_owned());
+    until("the answer", || {
+        conversation(&ada, &bea.account, "text") == sent
+    });
+    assert!(!reaches_reader(&ada, &cy, "After the removal"));
+    ada.place.run(&["verify"]).ok();
+}
+
+/// A data directory whose clock [`step_clock`] changes while its node runs.
+fn with_adjustable_clock(offset: &str) -> Place {
+    let mut place = Place::new();
+    let file = place.folder().join("offset");
+    fs::write(&file, offset).unwrap();
+    set_clock(&mut place, "");
+    place.env.retain(|(name, _)| *name != "FAKETIME");
+    place.env.extend([
+        ("FAKETIME_TIMESTAMP_FILE", file.display().to_string()),
+        ("FAKETIME_CACHE_DURATION", "1".to_owned()),
+    ]);
+    place
+}
+
+fn step_clock(place: &Place, offset: &str) {
+    fs::write(place.folder().join("offset"), offset).unwrap();
+    // Until libfaketime's cache has expired.
+    thread::sleep(Duration::from_millis(2_100));
+}
+
+#[test]
+fn a_node_whose_clock_is_ahead_acknowledges_with_its_peers_time() {
+    let (mut ada, bea) = (without_tox(with_adjustable_clock("+0d")), owner::node());
+    befriend(&ada, &bea);
+    step_clock(&ada.place, "+1d");
+    send(&bea, &ada.account, "Hello");
+    until("the acknowledgement", || {
+        conversation(&bea, &ada.account, "status") == ["delivered"]
+    });
+    ada.stop();
+    set_clock(&mut ada.place, "+0");
+    ada.post(&["Not locked"]);
+}
+
+#[test]
+fn a_running_node_keeps_redialing_after_its_clock_is_set_back() {
+    // A peer that hangs up on every connection.
+    let peer = TcpListener::bind("127.0.0.1:0").unwrap();
+    peer.set_nonblocking(true).unwrap();
+    let (port, other) = (
+        peer.local_addr().unwrap().port(),
+        owner::node().listen.clone(),
+    );
+    let address = format!(
+        "/ip4/127.0.0.1/tcp/{port}/p2p/{}",
+        other.rsplit('/').next().unwrap()
+    );
+    let mut place = with_adjustable_clock("+1d");
+    place.run_options = vec!["--new-link".to_owned(), format!("--peer={address}")];
+    let mut ada = without_tox(place);
+    let app = Guest::enter(&ada.app);
+    until("the first dial", || peer.accept().is_ok());
+    step_clock(&ada.place, "+0d");
+    // One may have started before the step.
+    for _ in 0..3 {
+        until("another dial", || peer.accept().is_ok());
+    }
+    ada.post(&["Still signed in"]);
+    assert!(app.page("/").contains("Still signed in"));
+    ada.stop();
+}
+
+#[test]
+fn an_account_that_was_created_in_the_future_is_repaired_in_the_app() {
+    let mut place = Place::empty();
+    set_clock(&mut place, "+30d");
+    place.run(&["init", "--yes"]).ok();
+    place.run(&["post", "First"]).ok();
+    set_clock(&mut place, "+0");
+    let (ada, bea) = (without_tox(place), owner::node());
+    ada.place.run(&["post", "Locked"]).refused(1);
+    let app = Guest::enter(&ada.app);
+    let repair = |password| {
+        app.send(
+            "/settings/repair",
+            &[("clock", "1"), ("password", password)],
+        )
+    };
+    assert_ne!(repair("wrong").status, 200);
+    assert!(repair(PASSWORD).text().contains("The dates were corrected"));
+    befriend(&ada, &bea);
+    assert!(reaches_reader(&ada, &bea, "Second") && reads(&bea, &ada.account, "First"));
+    ada.place.run(&["verify"]).ok();
+}
+
+#[test]
+fn a_revocation_that_was_dated_in_the_future_takes_effect_after_the_repair() {
+    let (mut ada, bea) = (owner::node(), owner::node());
+    befriend(&ada, &bea);
+    let stolen = second_device(&ada);
+    stolen.dial(&bea);
+    catches_up(&stolen, &ada, "First");
+    catches_up(&bea, &stolen, "Second");
+    assert!(reaches_reader(&bea, &stolen, "Before the revocation"));
+    until("the other device's post", || {
+        reads(&ada, &ada.account, "Second")
+    });
+    ada.stop();
+    set_clock(&mut ada.place, "+30d");
+    ada.place
+        .run(&["device", "revoke", &owner::device(&stolen.place)])
+        .ok();
+    ada.post(&["--audience", "friends", "Third"]);
+    set_clock(&mut ada.place, "+0");
+    assert_eq!(ada.place.json(&["repair", "--clock"])["redated"], true);
+    ada.place.run(&["verify"]).ok();
+    ada.start();
+    ada.dial(&bea);
+    until("the posts", || {
+        bea.texts(&ada.account) == ["Third", "Second", "First"]
+    });
+    assert!(!reaches_reader(&bea, &stolen, "After the revocation"));
+    assert!(reaches_reader(&bea, &ada, "For the owner"));
+}

@@ -1,0 +1,97 @@
+//! The messages that wait in a feed: when the outbox is full, and when its device is revoked.
+
+use ourspace_node::Home;
+use ourspace_protocol::{carrier::Carrier, feed::model::ItemId};
+
+use crate::{
+    messages::catches_up,
+    nodes::{Node, until},
+    observed::befriend,
+    owner::{self, Phrases, beside, set_clock},
+    tox::{Network, conversation, send, wait},
+};
+
+/// The payload of the first outbox carrier of one of the node's devices.
+fn outbox(node: &Node, device: &str) -> Vec<u8> {
+    let home = Home::open_reader(&node.place.home()).unwrap();
+    let id = (
+        home.account().unwrap(),
+        ItemId::of_import(&format!("outbox/0/{device}")),
+    );
+    let reader = home.store().read().unwrap();
+    let item = reader.private().unwrap().carrier(id).unwrap().unwrap();
+    Carrier::read(&item).unwrap().payload
+}
+
+fn offline_friend(of: &Node) -> String {
+    let friend = owner::node();
+    friend.follow(&of.account, of);
+    befriend(of, &friend);
+    of.wait_for_feed(&friend);
+    friend.account.clone()
+}
+
+fn count_sent(from: &Node, to: &str) -> usize {
+    conversation(from, to, "status")
+        .iter()
+        .filter(|one| *one == "sent")
+        .count()
+}
+
+/// Sends messages of which four fill a carrier, and waits until they are in the feed.
+fn send_long(from: &Node, to: &str, count: usize) {
+    let before = count_sent(from, to);
+    (0..count).for_each(|_| send(from, to, &"x".repeat(7_900)));
+    until("the outbox", || count_sent(from, to) == before + count);
+}
+
+#[test]
+fn a_full_carrier_is_not_rewritten_and_a_displaced_message_waits_again() {
+    let ada = owner::node();
+    let (bea, cy, device) = (
+        offline_friend(&ada),
+        offline_friend(&ada),
+        owner::device(&ada.place),
+    );
+    send_long(&ada, &bea, 6);
+    let first = outbox(&ada, &device);
+    send_long(&ada, &bea, 10);
+    assert!(outbox(&ada, &device) == first);
+    send_long(&ada, &cy, 4);
+    assert_eq!(conversation(&ada, &bea, "status")[12..], ["waiting"; 4]);
+}
+
+#[test]
+fn a_revoked_devices_tox_id_is_replaced_and_its_outbox_is_emptied_later() {
+    let network = Network::start();
+    let (phrases, mut place) = Phrases::create();
+    place.run_options = vec![format!("--tox-node={}", network.0.address())];
+    let mut stolen = Node::of(place);
+    let tox_id = |node: &Node| node.place.json(&["profile"])["tox"].clone();
+    wait("the Tox ID", || tox_id(&stolen).is_string());
+    let (old_id, device) = (tox_id(&stolen), owner::device(&stolen.place));
+    send_long(&stolen, &offline_friend(&stolen), 1);
+    let mut kept = beside(phrases.restore().1, &stolen);
+    catches_up(&kept, &stolen, "Synced");
+    kept.wait_for_feed(&stolen);
+    stolen.kill();
+    kept.place
+        .run(&["device", "revoke", "--as-here", &device])
+        .ok();
+    until("the removal", || tox_id(&kept).is_null());
+    assert!(outbox(&kept, &device).len() > 7_900);
+
+    kept.stop();
+    kept.place.run_options.clone_from(&stolen.place.run_options);
+    kept.start();
+    wait("the new Tox ID", || {
+        tox_id(&kept).as_str().is_some_and(|id| old_id != id)
+    });
+
+    kept.stop();
+    set_clock(&mut kept.place, "+91d");
+    kept.start();
+    until("the empty outbox", || {
+        outbox(&kept, &device)[1..].iter().all(|byte| *byte == 0)
+    });
+}
