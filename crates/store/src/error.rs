@@ -83,7 +83,7 @@ pub enum StoreError {
         what: String,
     },
     /// A block's bytes are not those that its CID names.
-    #[error("block {0} is damaged on disk; download or add the file again")]
+    #[error("block {0} is damaged on disk; run `ourspace repair` to fetch it again")]
     DamagedBlock(Cid),
     /// An instant that does not fit: the caller must check items before storing them.
     #[error("the date {0} is out of range")]

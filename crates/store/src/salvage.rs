@@ -2,7 +2,6 @@
 
 use std::{
     fs,
-    os::unix::fs::FileExt as _,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -17,7 +16,7 @@ use rusqlite::{Connection, params_from_iter, types::Value};
 use crate::{
     db::{
         lock::{HomeLock, Residence},
-        schema, shared,
+        root_pages, schema, shared,
     },
     error::StoreError,
     tables::{
@@ -52,10 +51,6 @@ const FEED_TABLES: [&str; 22] = [
     "last_whole",
 ];
 
-/// The size of SQLite's file header, and the offset of its page count.
-const HEADER_BYTES: usize = 100;
-const PAGE_COUNT: usize = 28;
-
 /// Keeps other programs out of a data directory whose database cannot be opened.
 #[derive(Debug)]
 pub struct Salvage {
@@ -89,21 +84,21 @@ impl Salvage {
         let (path, copy) = (shared::database(into), into.join("damaged.db"));
         let mut new = schema::open_writer(&path, &crate::steps::Nobody)?;
         new.execute_batch("PRAGMA wal_checkpoint(TRUNCATE); PRAGMA foreign_keys = OFF")?;
-        for (from, to) in [
-            ("store.db", "damaged.db"),
-            ("store.db-wal", "damaged.db-wal"),
-        ] {
-            let from = self.home.join(from);
-            if from.exists() {
-                fs::copy(&from, into.join(to)).map_err(StoreError::file("copy", &from))?;
-            }
-        }
-        let old = open_damaged(&copy, &path)?;
         // The search index is rebuilt, and triggers fill `followed`.
         let sql = "SELECT name FROM sqlite_schema WHERE type = 'table'
                    AND name NOT GLOB 'search*' AND name NOT GLOB 'sqlite_*' AND name <> 'followed'";
+        let tables = texts(&new, sql)?;
+        let mut old = self.open_copy(&copy, &path)?;
+        if tables
+            .iter()
+            .any(|table| old.prepare(&format!("SELECT 1 FROM {table}")).is_err())
+        {
+            drop(old);
+            old = root_pages::restore(&copy, &path, &tables)
+                .or_else(|_| self.open_copy(&copy, &path))?;
+        }
         let (tx, mut damaged) = (new.transaction()?, Vec::new());
-        for table in texts(&tx, sql)? {
+        for table in tables {
             if !copy_table(&old, &tx, &table)? {
                 damaged.push(table);
             }
@@ -116,6 +111,19 @@ impl Salvage {
         drop(old);
         drop(fs::remove_file(copy));
         Ok(damaged)
+    }
+
+    /// Copies the damaged database with its log, and opens the copy.
+    fn open_copy(&self, copy: &Path, intact: &Path) -> Result<Connection, StoreError> {
+        for extension in ["db", "db-wal"] {
+            let from = shared::database(&self.home).with_extension(extension);
+            let to = copy.with_extension(extension);
+            drop(fs::remove_file(&to));
+            if from.exists() {
+                fs::copy(&from, to).map_err(StoreError::file("copy", &from))?;
+            }
+        }
+        open_damaged(copy, intact)
     }
 
     /// Empties every feed of the database in `folder`, and returns what could be read of one.
@@ -176,16 +184,7 @@ fn open_damaged(copy: &Path, intact: &Path) -> Result<Connection, StoreError> {
     if let (conn, true) = open()? {
         return Ok(conn);
     }
-    let patch = || {
-        let mut header = [0; HEADER_BYTES];
-        fs::File::open(intact)?.read_exact_at(&mut header, 0)?;
-        header[PAGE_COUNT..PAGE_COUNT + 4].fill(0);
-        fs::File::options()
-            .write(true)
-            .open(copy)?
-            .write_all_at(&header, 0)
-    };
-    patch().map_err(StoreError::file("write", copy))?;
+    root_pages::replace_header(copy, intact).map_err(StoreError::file("write", copy))?;
     Ok(open()?.0)
 }
 

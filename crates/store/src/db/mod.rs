@@ -6,6 +6,7 @@ pub(crate) mod holdings;
 pub(crate) mod integrity;
 pub(crate) mod lock;
 pub(crate) mod reader;
+pub(crate) mod root_pages;
 pub(crate) mod schema;
 pub(crate) mod settings;
 pub(crate) mod shared;

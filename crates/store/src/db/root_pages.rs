@@ -1,0 +1,82 @@
+//! A second copy of each table's root page number. SQLite keeps them only in `sqlite_schema`, so one
+//! damaged page of that would make intact tables unreadable.
+
+use std::{fs::File, io, os::unix::fs::FileExt as _, path::Path};
+
+use rusqlite::{Connection, params};
+
+use crate::error::StoreError;
+
+/// The root page of the table `setting`, which holds the copy. The first migration fixes it.
+const SETTING_ROOT: u32 = 4;
+/// The size of SQLite's file header.
+const HEADER_BYTES: usize = 100;
+/// The header's page count and free list.
+const PAGE_COUNTS: std::ops::Range<usize> = 28..40;
+/// The page type of a table's leaf.
+const TABLE_LEAF: u8 = 13;
+
+/// Updates the copy. It writes only after a migration or a restore, which move tables.
+pub(crate) fn save(conn: &Connection) -> Result<(), StoreError> {
+    let sql = "SELECT json_group_object(name, rootpage),
+                      (SELECT value FROM setting WHERE name = 'store.roots')
+               FROM sqlite_schema WHERE type = 'table' AND rootpage > 0";
+    let (roots, saved): (String, Option<String>) =
+        conn.query_row(sql, [], |row| Ok((row.get(0)?, row.get(1)?)))?;
+    if saved.as_ref() != Some(&roots) {
+        conn.execute(
+            "INSERT OR REPLACE INTO setting VALUES ('store.roots', ?)",
+            [roots],
+        )?;
+    }
+    Ok(())
+}
+
+/// Gives a scratch copy of a damaged database the file header of an `intact` one, and returns it.
+pub(crate) fn replace_header(copy: &Path, intact: &Path) -> io::Result<[u8; HEADER_BYTES]> {
+    let mut header = [0; HEADER_BYTES];
+    File::open(intact)?.read_exact_at(&mut header, 0)?;
+    header[PAGE_COUNTS].fill(0);
+    File::options()
+        .write(true)
+        .open(copy)?
+        .write_all_at(&header, 0)?;
+    Ok(header)
+}
+
+/// Replaces the schema of a scratch copy with these `tables`, as the `intact` database defines them.
+/// It fails, and leaves the copy useless, if the saved root pages cannot be read.
+pub(crate) fn restore(
+    copy: &Path,
+    intact: &Path,
+    tables: &[String],
+) -> Result<Connection, StoreError> {
+    let empty_schema = || {
+        let header = replace_header(copy, intact)?;
+        // No cells, and a content area that starts at the page size.
+        let leaf = [TABLE_LEAF, 0, 0, 0, 0, header[16], header[17], 0];
+        File::options()
+            .write(true)
+            .open(copy)?
+            .write_all_at(&leaf, HEADER_BYTES as u64)
+    };
+    empty_schema().map_err(StoreError::file("write", copy))?;
+    let (conn, model) = (Connection::open(copy)?, Connection::open(intact)?);
+    conn.execute_batch("PRAGMA writable_schema = ON")?;
+    let define = |table: &str, root: u32| {
+        let find = "SELECT sql FROM sqlite_schema WHERE name = ?";
+        let sql: String = model.query_row(find, [table], |row| row.get(0))?;
+        let insert = "INSERT INTO sqlite_schema VALUES ('table', ?1, ?1, ?2, ?3)";
+        conn.execute(insert, params![table, root, sql])?;
+        conn.execute_batch("PRAGMA writable_schema = RESET; PRAGMA writable_schema = ON")
+    };
+    define("setting", SETTING_ROOT)?;
+    let find = "SELECT value FROM setting WHERE name = 'store.roots'";
+    let roots: String = conn.query_row(find, [], |row| row.get(0))?;
+    for table in tables.iter().filter(|table| *table != "setting") {
+        let root: Option<u32> =
+            model.query_row("SELECT ? ->> ?", [&roots, table], |row| row.get(0))?;
+        root.map_or(Ok(()), |root| define(table, root))?;
+    }
+    Ok(conn)
+}
