@@ -21,7 +21,7 @@ use crate::home::Home;
 
 /// The setting that holds the statement, encoded, in hex: every export writes it beside the
 /// feed.
-const SUCCESSION: &str = "node.succession";
+pub(crate) const SUCCESSION: &str = "node.succession";
 
 /// The setting with the time after which the old account's posts are a thief's.
 pub(crate) const UNTIL: &str = "succession.until";
@@ -55,7 +55,7 @@ pub enum RecoverError {
     NotTheSuccessor(Account),
     /// The lost account is the successor itself.
     #[error(
-        "this is the recovery phrase of {0}, so the account is not lost; use it with `ourspace init --mnemonic -`"
+        "this is the recovery phrase of {0}, so the account is not lost; use it with `ourspace init --mnemonic -`. If it was stolen, enter the successor phrase here instead"
     )]
     NotLost(Account),
     /// A statement of another account.

@@ -256,6 +256,34 @@ mod since_0_2 {
     }
 
     #[test]
+    fn an_upgraded_node_offers_the_vault_and_reports_a_friends_new_device() {
+        let (phrases, place) = Phrases::create();
+        let (mut ada, mut old) = (without_tox(place), without_tox(released()));
+        observed::befriend(&ada, &old);
+        assert!(reaches_reader(&ada, &old, "Before the upgrade"));
+        ada.kill();
+        old.stop();
+        let mut place = Place::empty();
+        place
+            .env
+            .push(("OURSPACE_HOME", old.place.home().display().to_string()));
+        let new = without_tox(place);
+        assert!(owner::has_banner(&new, "Turn the vault on"));
+        let home = ourspace_node::Home::open_reader(&old.place.home()).unwrap();
+        let known = format!("friends.devices/{}", ada.account);
+        until("the list of devices", || {
+            home.store()
+                .read()
+                .unwrap()
+                .setting::<serde_json::Value>(&known)
+                .unwrap()
+                .is_some()
+        });
+        let _second = beside(phrases.restore().1, &new);
+        until("the alert", || owner::is_notified(&new, "friend_device"));
+    }
+
+    #[test]
     fn a_released_device_and_a_current_one_share_friends_and_messages() {
         let (old, bea) = (without_tox(released()), owner::node());
         observed::befriend(&old, &bea);

@@ -10,11 +10,18 @@ use crate::{
     nodes::{self, Node, until},
     observed::{befriend, reaches},
     owner::{
-        self, Phrases, beside, follow_of, is_notified, moved, reaches_reader, reads, set_clock,
+        self, Phrases, beside, follow_of, has_banner, is_notified, moved, reaches_reader, reads,
+        set_clock,
     },
     served::Guest,
     tox::{conversation, send},
 };
+
+fn shows_venmo(node: &Node, account: &str) -> bool {
+    Guest::enter(&node.app)
+        .page(&format!("/at/{account}"))
+        .contains("venmo.com")
+}
 
 /// Joins with the recovery phrase and another successor, revokes the owner's device, and posts.
 fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) {
@@ -31,6 +38,7 @@ fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) 
         .ok();
     let thief = beside(place, friend);
     until("the owner's alert", || is_notified(owner, "new_device"));
+    assert!(has_banner(owner, "A new device has joined"));
     until("the friend's alert", || {
         is_notified(friend, "friend_device")
     });
@@ -39,11 +47,13 @@ fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) 
     let revoke = ["device", "revoke", &owner::device(&owner.place)];
     until("the revocation", || thief.place.run(&revoke).code == 0);
     thief.place.run(&["friend", "confirm"]).ok();
+    thief.place.run(&["profile", "--pay", "venmo=thief"]).ok();
     thief.post(&["Send me money"]);
     until("the thief's post", || {
         reads(friend, &phrases.account, "Send me money")
     });
     friend.wait_for_feed(&thief);
+    assert!(shows_venmo(friend, &phrases.account));
     assert!(reaches_reader(friend, &thief, "Before the recovery"));
     (stolen, thief)
 }
@@ -51,7 +61,7 @@ fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) 
 /// A friend stops encrypting at once, and gets everything back with one confirmation.
 fn friend_confirms(friend: &Node, heir: &Node, thief: &Node) {
     let old = &thief.account;
-    assert!(is_notified(friend, "moved"));
+    assert!(is_notified(friend, "moved") && !shows_venmo(friend, old));
     assert!(!reaches_reader(friend, thief, "After the recovery"));
     let refused = friend.place.run(&["message", "send", old, "Hello?"]);
     assert!(
@@ -309,10 +319,9 @@ fn backups_are_made_daily_and_rotated_and_a_missing_folder_is_reported() {
     until("the problem", || {
         ada.place.json(&["backups"])["problem"].is_string()
     });
-    assert!(
-        text(&ada.place.json(&["backups"])["problem"]).contains("does not exist")
-            && !folder.exists()
-    );
+    let problem = ada.place.json(&["backups"])["problem"].take();
+    assert!(text(&problem).contains("does not exist") && !folder.exists());
+    assert!(has_banner(&ada, "automatic backup failed"));
     assert!(
         ada.place
             .run(&["doctor"])

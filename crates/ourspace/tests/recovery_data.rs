@@ -4,11 +4,13 @@ use std::{fs, os::unix::fs::FileExt as _, path::Path};
 
 use crate::{
     chain::list,
+    messages::{second_device, without_tox},
     nodes::{self, Node, until},
     observed::befriend,
-    owner::{self, beside, reaches_reader, reads},
+    owner::{self, Phrases, beside, has_banner, reaches_reader, reads},
     schema,
-    support::Place,
+    served::Guest,
+    support::{PASSWORD, Place},
     tox::{conversation, send},
 };
 
@@ -68,6 +70,20 @@ fn overwrite(path: &Path, at: u64, length: usize) {
         .unwrap();
 }
 
+/// Damages the pages of a database that contain a text, in any letter case.
+fn overwrite_pages(database: &Path, text: &str) {
+    let bytes = fs::read(database).unwrap();
+    let size = usize::from(u16::from_be_bytes([bytes[16], bytes[17]]));
+    for (at, page) in bytes.chunks(size).enumerate() {
+        if page
+            .windows(text.len())
+            .any(|word| word.eq_ignore_ascii_case(text.as_bytes()))
+        {
+            overwrite(database, (at * size) as u64, size);
+        }
+    }
+}
+
 /// An account with a sound, a friend who mirrors it, a friends-only post and a message.
 fn mirrored() -> (Node, Node) {
     let (ada, bea) = (owner::node(), owner::node());
@@ -124,15 +140,7 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
             .unwrap();
         match damage {
             "header" => overwrite(&database, 0, 40),
-            "posts" => {
-                let bytes = fs::read(&database).unwrap();
-                let size = usize::from(u16::from_be_bytes([bytes[16], bytes[17]]));
-                let pages = bytes.chunks(size).enumerate().filter(|(_, page)| {
-                    page.windows(6)
-                        .any(|word| word == b"Theirs" || word == b"theirs")
-                });
-                pages.for_each(|(at, _)| overwrite(&database, (at * size) as u64, size));
-            }
+            "posts" => overwrite_pages(&database, "Theirs"),
             _ => fs::remove_file(&database).unwrap(),
         }
         let said = ada.place.run(&["verify"]);
@@ -156,4 +164,67 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
         assert!(reaches_reader(&ada, &bea, damage));
     }
     assert!(ada.place.home().join("damaged-1/store.db").exists());
+}
+
+#[test]
+fn a_damaged_schema_loses_no_table_of_a_new_or_a_restored_database() {
+    let (new, restored, other) = (Place::new(), Place::empty(), crate::chain::STRANGER);
+    new.run(&["message", "send", other, "Only here"]).ok();
+    new.run(&["backup", "a.backup"]).ok();
+    restored
+        .run(&["restore", new.folder().join("a.backup").to_str().unwrap()])
+        .ok();
+    for (place, marker) in [
+        (&new, "CREATE TABLE message "),
+        (&restored, "SQLite format 3"),
+    ] {
+        ourspace_store::Store::open(&place.home())
+            .unwrap()
+            .empty_log()
+            .unwrap();
+        overwrite_pages(&place.home().join("store.db"), marker);
+        assert_eq!(place.json(&["repair"])["database"], "copied", "{marker}");
+        assert_eq!(
+            place.json(&["message", "list", other])[0]["text"],
+            "Only here"
+        );
+    }
+}
+
+#[test]
+fn the_app_renews_a_device_from_the_phrase_after_an_earlier_revocation() {
+    let (phrases, place) = Phrases::create();
+    let ada = without_tox(place);
+    ada.post(&["Hello"]);
+    let lost = owner::device(&second_device(&ada).place);
+    ada.place.run(&["device", "revoke", &lost]).ok();
+    let new = beside(phrases.restore().1, &ada);
+    until("the banner", || has_banner(&new, "has to be renewed"));
+    let (app, device) = (Guest::enter(&new.app), owner::device(&new.place));
+    assert!(
+        app.page("/devices")
+            .contains(&format!("value=\"{device}\""))
+    );
+    let fields = [
+        ("what", "renew"),
+        ("device", &device),
+        ("password", PASSWORD),
+    ];
+    assert_eq!(app.send("/devices", &fields).status, 303);
+    until("the posts", || reads(&new, &ada.account, "Hello"));
+    assert!(!has_banner(&new, "has to be renewed"));
+}
+
+#[test]
+fn a_second_recovery_learns_that_the_first_successor_phrase_counts() {
+    let phrases = Phrases::create().0;
+    let first = without_tox(phrases.recover().1);
+    until("the banner", || {
+        has_banner(&first, "has not been found and verified")
+    });
+    let second = beside(phrases.recover().1, &first);
+    until("the banner", || {
+        has_banner(&second, "already had a successor phrase")
+    });
+    assert!(!has_banner(&first, "already had a successor phrase"));
 }

@@ -335,6 +335,13 @@ pub fn note_existing(home: &Home, has_successor: bool) -> Result<(), InitError> 
 pub(crate) fn begin_device(writer: &Writer<'_>, grant: &Grant) -> Result<(), StoreError> {
     device_trust::begin(writer, grant.account, grant.device)?;
     preferences::begin(writer)?;
+    // An earlier recovery with the same phrase may have committed to another successor.
+    if writer
+        .setting::<String>(crate::recover::SUCCESSION)?
+        .is_some()
+    {
+        writer.private().set_commitment_provisional(grant.account)?;
+    }
     let Some(has_successor) = writer.setting::<bool>(EXISTING)? else {
         return Ok(());
     };

@@ -29,6 +29,7 @@ mod podcast;
 mod posts;
 mod preferences;
 mod private;
+mod problems;
 mod public;
 mod read_position;
 mod recovery;
@@ -62,6 +63,7 @@ pub use ourspace_store::{
 pub use podcast::PodcastFiles;
 pub use posts::{Reaction, ReactionError};
 pub use private::EncryptedFile;
+pub use problems::AccountProblem;
 pub use public::{Content, FindError, Found, PublicFiles, Resource};
 pub use read_position::{ReadPosition, Visit};
 pub use snapshot::Snapshot;

@@ -7,6 +7,7 @@ use std::{
 };
 
 use ourspace_protocol::{limits::CLOCK_SKEW, time::Millis};
+use ourspace_store::CarrierState;
 use tokio::time::sleep;
 
 use super::{Node, Wake};
@@ -219,12 +220,14 @@ impl Node {
             Some(reader.private()?.generation()?),
             Some(reader.heads(own)?.epoch()),
         );
+        // The review skips accounts with unread carriers, and reading them need not change the generation.
+        let is_final = reader.private()?.carriers(CarrierState::Due, 1)?.is_empty();
         drop(reader);
         if memory.generation != generation {
             if devices::review(home, own, now)? {
                 self.notified(Ok::<_, FriendError>(()))?;
             }
-            memory.generation = generation;
+            memory.generation = generation.filter(|_| is_final);
         }
         if memory.tidied != epoch || memory.round.is_multiple_of(TIDY_ROUNDS) {
             if messages::tidy_retired_devices(home, own, self.safe_time())? {

@@ -9,6 +9,7 @@ use crate::{
     messages::without_tox,
     nodes::{Node, until},
     schema,
+    served::Guest,
     support::{Done, Place},
 };
 
@@ -135,6 +136,10 @@ pub(crate) fn follow_of(node: &Node, account: &str) -> Value {
 
 pub(crate) fn is_notified(node: &Node, reason: &str) -> bool {
     node.unread().iter().any(|one| one["reason"] == reason)
+}
+
+pub(crate) fn has_banner(node: &Node, text: &str) -> bool {
+    Guest::enter(&node.app).page("/").contains(text)
 }
 
 pub(crate) fn reads(node: &Node, author: &str, post: &str) -> bool {

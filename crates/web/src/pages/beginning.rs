@@ -215,7 +215,7 @@ impl Beginning {
             recover::keep(&home, statement)?;
         }
         account::finish(&home, &prepared, key, password, self.now())?;
-        if returns {
+        if returns || person.continues.is_some() {
             note_return(&home)?;
         }
         person.introduce(&home, self.now());

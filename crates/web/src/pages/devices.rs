@@ -78,6 +78,7 @@ impl Page {
             DeviceState::Valid if device.this => words.t("device-this"),
             DeviceState::Valid => words.t("device-valid"),
             DeviceState::Expired => words.t("device-ended"),
+            DeviceState::Revoked if device.this => words.t("problem-revoked"),
             DeviceState::Revoked => words.t("device-revoked"),
         }
     }

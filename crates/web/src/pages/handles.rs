@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::{Form, response::Response};
-use ourspace_node::compose::ProfileEdit;
+use ourspace_node::{compose::ProfileEdit, warning::Warning};
 use ourspace_protocol::{
     feed::model::{Payment, Profile},
     payment::handle::{SERVICES, Service},
@@ -21,7 +21,14 @@ pub(super) struct Handle {
     pub(super) link: Option<String>,
 }
 
-pub(super) fn of(profile: &Profile) -> Vec<Handle> {
+/// The entries to show. A moved account has none, because a thief may have changed them.
+pub(super) fn of(profile: &Profile, warnings: &[Warning]) -> Vec<Handle> {
+    if warnings
+        .iter()
+        .any(|one| matches!(one, Warning::Successor { .. }))
+    {
+        return Vec::new();
+    }
     let handles = profile.payments.value.iter().map(|payment| {
         let service = Service::of(&payment.kind);
         Handle {

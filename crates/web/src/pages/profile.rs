@@ -254,7 +254,7 @@ pub(super) async fn profile(
                     .iter()
                     .map(|one| warning_text(request.words, one))
                     .collect(),
-                handles: handles::of(&profile),
+                handles: handles::of(&profile, &warnings),
                 shell: request.shell(&view, part, person.name.clone())?,
                 about: about(&view, &person, &profile, tab)?,
                 tab,

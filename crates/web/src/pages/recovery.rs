@@ -1,6 +1,6 @@
 //! The settings for backups, the vault, guardians and repairs.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use askama::Template;
 use axum::{
@@ -85,9 +85,15 @@ struct Page {
     vault: VaultState,
     guardians: Guardians,
     friends: Vec<Person>,
-    /// The results of the form that was just sent.
-    release: Option<Release>,
-    repaired: Option<Repaired>,
+    /// The data directory.
+    folder: PathBuf,
+    outcome: Option<Outcome>,
+}
+
+/// The result of the form that was just sent.
+enum Outcome {
+    Released(Release),
+    Repaired(Repaired),
 }
 
 impl Page {
@@ -107,8 +113,8 @@ impl Page {
             vault: snapshot.vault()?,
             guardians: snapshot.guardians()?,
             friends: view.people(friends.map(|one| one.account))?,
-            release: None,
-            repaired: None,
+            folder: std::path::absolute(request.home().path())?,
+            outcome: None,
         })
     }
 
@@ -201,9 +207,9 @@ async fn release(request: PageRequest, Form(sent): Form<Fields>) -> Response {
                 node.cancel_release(friend)?;
                 return Ok(go(PATH));
             }
-            let release = Some(node.release_share(friend, sent.checked.contains_key("in_person"))?);
+            let release = node.release_share(friend, sent.checked.contains_key("in_person"))?;
             html(&Page {
-                release,
+                outcome: Some(Outcome::Released(release)),
                 ..Page::new(request)?
             })
         })
@@ -225,7 +231,7 @@ async fn repair(request: PageRequest, Form(sent): Form<Fields>) -> Response {
                 report.redated = request.node().repair_clock(key.as_ref())?;
             }
             html(&Page {
-                repaired: Some(report),
+                outcome: Some(Outcome::Repaired(report)),
                 ..Page::new(request)?
             })
         })

@@ -126,6 +126,8 @@ pub(super) struct Shell {
 /// What is shown above a page's content.
 #[derive(Clone, Debug)]
 pub(super) struct Banners {
+    /// The account's problems, each as the key of a text and the page that solves it.
+    pub(super) problems: Vec<(&'static str, &'static str)>,
     pub(super) posted: Option<Posted>,
     /// A lack of disk space.
     pub(super) disk: Option<String>,
@@ -301,6 +303,7 @@ impl PageRequest {
             look: view.snapshot.setting(&THEME)?,
             heard: self.heard.clone(),
             banners: Banners {
+                problems: Vec::new(),
                 autostart: self.app.offers_autostart.load(Ordering::Relaxed),
                 posted: self.posted(view)?,
                 disk: DiskProblem::noticed(self.home())?.map(|problem| match problem {

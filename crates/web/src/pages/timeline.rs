@@ -4,7 +4,7 @@ use askama::Template;
 use axum::{extract::Query, response::Response};
 use ourspace_node::{
     api::{
-        Cursor, Hit, Snapshot,
+        AccountProblem, Cursor, Hit, Snapshot,
         settings::{DEMO_ACCOUNTS, RESTORED},
     },
     read::ReadError,
@@ -154,8 +154,12 @@ pub(super) async fn timeline(request: PageRequest, Query(place): Query<Where>) -
             };
             let neighbours = !snapshot.setting(&DEMO_ACCOUNTS)?.is_empty();
             let returned = snapshot.setting(&RESTORED)?;
+            let mut shell = request.shell(&view, "timeline", request.words.t("timeline"))?;
+            // Reading works without a device key, too.
+            let problems = request.node().account_problems().unwrap_or_default();
+            shell.banners.problems = problems.into_iter().filter_map(banner).collect();
             html(&Page {
-                shell: request.shell(&view, "timeline", request.words.t("timeline"))?,
+                shell,
                 tabs: Tab::all(request.words, &snapshot, &at)?,
                 posts,
                 newest,
@@ -176,6 +180,19 @@ pub(super) async fn timeline(request: PageRequest, Query(place): Query<Where>) -
             })
         })
         .await
+}
+
+fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
+    Some(match problem {
+        AccountProblem::Revoked => ("problem-revoked", "/devices"),
+        AccountProblem::PendingDevice => ("problem-new-device", "/devices"),
+        AccountProblem::DeniedDevice => ("problem-denied-device", "/settings/recovery#recover"),
+        AccountProblem::EarlierSuccessor => ("problem-successor", "/devices"),
+        AccountProblem::UnprovenRecovery => ("move-own-waiting", "/moves"),
+        AccountProblem::BackupFailed => ("backups-failed", "/settings/recovery"),
+        AccountProblem::NoVault => ("problem-no-vault", "/settings/recovery#vault"),
+        _ => return None,
+    })
 }
 
 fn posts(request: &PageRequest, view: &View<'_>, place: &Where) -> Result<Posts, PageError> {

@@ -46,6 +46,11 @@ Friends confirm the new account and send you a request.
 It also writes a succession statement: public proof that the new account continues the old one.
 Funds and other on-chain assets at the old address are not recovered.";
 
+const NEXT: &str = "\
+Start your node (`ourspace`), so that your followers move and your posts come back. After a theft,
+check your profile and posts for what the thief added. If you have recovered with this phrase
+before, keep the successor phrase from then too: only the first that followers saw counts.";
+
 const FROM_CODES: &str = "\
 Your guardians together know the new account's recovery phrase. Before you keep money in it, recover
 once more with its new successor phrase.";
@@ -352,9 +357,7 @@ impl Recovering<'_> {
             );
         }
         self.context.output.answer(&value, text)?;
-        self.context.output.say(
-            "Start your node (`ourspace`), so that your followers move and your posts come back.",
-        );
+        self.context.output.say(NEXT);
         if !value.checked && value.words.is_none() {
             self.context.output.say(UNCHECKED);
         }

@@ -1,0 +1,89 @@
+//! The states of an account that the user has to act on, for as long as they last.
+
+use super::Node;
+use crate::{
+    backup::automatic,
+    device_trust::{self, DeviceApproval, OwnDevices},
+    identity::{Identity, IdentityError},
+    recover, successors,
+    vault::{self, VaultState},
+};
+
+/// Something that puts the account at risk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum AccountProblem {
+    /// A revocation has ended this device's authorization.
+    Revoked,
+    /// A new device waits for approval.
+    PendingDevice,
+    /// A denied device is still authorized.
+    DeniedDevice,
+    /// The account had a successor phrase before this device showed one.
+    EarlierSuccessor,
+    /// The account that this one continues has not been found.
+    UnprovenRecovery,
+    /// The last automatic backup failed.
+    BackupFailed,
+    /// The account has friends, and the user has not decided about the vault.
+    NoVault,
+}
+
+impl Node {
+    /// The current problems, the most urgent first.
+    ///
+    /// # Errors
+    /// [`IdentityError`] if the device key or the store cannot be read.
+    pub fn account_problems(&self) -> Result<Vec<AccountProblem>, IdentityError> {
+        let (own, identity) = (self.account(), Identity::load(self.home())?);
+        let (grant, reader) = (&identity.grant.get().grant, self.home().store().read()?);
+        let private = reader.private()?;
+        let trust = OwnDevices::load(private, own)?;
+        let devices = device_trust::devices(private, own, trust.epoch)?;
+        let has_device = |state| {
+            devices
+                .keys()
+                .filter_map(|device| trust.entry(*device))
+                .any(|one| one.state == state)
+        };
+        let has_earlier = grant.successor_hash != [0; 32]
+            && private
+                .commitment(own)?
+                .is_some_and(|one| one.hash != grant.successor_hash);
+        let is_unproven = match recover::kept_in(&reader)? {
+            // Unfollowing the old account ends the search.
+            Some(statement) => {
+                let old = statement.succession.account;
+                reader.follow(old)?.is_some()
+                    && !successors::get(private, old)?.is_some_and(|one| one.is_proven())
+            }
+            None => false,
+        };
+        let lacks_vault = vault::state(private, own)? == VaultState::NotSetUp
+            && grant.epoch == trust.epoch
+            && self.has_password()
+            && !private.added_friends()?.is_empty();
+        let all = [
+            (AccountProblem::Revoked, grant.epoch < trust.epoch),
+            (
+                AccountProblem::PendingDevice,
+                has_device(DeviceApproval::Pending),
+            ),
+            (
+                AccountProblem::DeniedDevice,
+                has_device(DeviceApproval::Denied),
+            ),
+            (AccountProblem::EarlierSuccessor, has_earlier),
+            (AccountProblem::UnprovenRecovery, is_unproven),
+            (
+                AccountProblem::BackupFailed,
+                automatic::schedule(&reader)?.problem.is_some(),
+            ),
+            (AccountProblem::NoVault, lacks_vault),
+        ];
+        Ok(all
+            .into_iter()
+            .filter_map(|(problem, applies)| applies.then_some(problem))
+            .collect())
+    }
+}
