@@ -1,4 +1,4 @@
-//! Blocks and trees of strangers.
+//! Fuzz targets for untrusted blocks and trees.
 
 use std::{collections::HashMap, ops::ControlFlow, str};
 
@@ -12,13 +12,13 @@ use ourspace_protocol::dag::{
     walk::{WalkLimits, walk},
 };
 
-/// What a target may read or visit: enough to reach every rule.
+/// Traversal limits, high enough to exercise every rule.
 const FEW: WalkLimits = WalkLimits {
     entries: 4096,
     nodes: 4096,
 };
 
-/// A CID in bytes and in text.
+/// A CID in binary and text form.
 pub fn cid(bytes: &[u8]) {
     if let Ok(cid) = Cid::from_bytes(bytes) {
         assert_eq!(cid.to_bytes().as_slice(), bytes, "one CID, two encodings");
@@ -29,7 +29,7 @@ pub fn cid(bytes: &[u8]) {
     if let Ok(cid) = text.parse::<Cid>() {
         assert_eq!(cid.to_string(), text, "one CID, two texts");
     }
-    // The older spelling is only ever read, and never written.
+    // CIDv0 is parsed but never written.
     if let Ok(cid) = Cid::parse_v0_compat(text) {
         assert!(text.starts_with("Qm") && cid.to_string().starts_with('b'));
     }
@@ -45,8 +45,7 @@ pub fn node(bytes: &[u8]) {
     }
 }
 
-/// A tree of several blocks: each begins with its length in two bytes, little-endian; the
-/// last one is the root.
+/// A tree of blocks, each with a two-byte little-endian length prefix. The last is the root.
 pub fn tree(bytes: &[u8]) {
     let mut blocks: HashMap<Cid, Vec<u8>> = HashMap::new();
     let mut rest = bytes;

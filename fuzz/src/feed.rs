@@ -31,7 +31,7 @@ pub fn page(bytes: &[u8]) {
     }
 }
 
-/// `profile.json`: read and written again it is the same.
+/// `profile.json`, which must round-trip.
 pub fn profile(bytes: &[u8]) {
     if let Ok((account, profile)) = parse_profile(bytes) {
         assert_eq!(check::profile(&profile), Ok(()));
@@ -65,8 +65,7 @@ pub fn lists(bytes: &[u8]) {
     }
 }
 
-/// The text of an item: whatever a person or an import writes, the renderings hold
-/// nothing that a browser would run.
+/// An item's text. No input, typed or imported, may render to anything that a browser executes.
 pub fn item(bytes: &[u8]) {
     let Ok(text) = str::from_utf8(bytes) else {
         return;
@@ -94,7 +93,7 @@ fn check_renderings(item: &Item) {
     }
 }
 
-/// No element, attribute or address that runs something.
+/// Asserts that no element, attribute or URL can run a script.
 fn check_harmless(html: &str) {
     let small = html.to_ascii_lowercase();
     for tag in [
@@ -102,7 +101,7 @@ fn check_harmless(html: &str) {
     ] {
         assert!(!small.contains(tag), "{tag} in {html}");
     }
-    // Inside of a tag, text cannot hold "<" or ">": they are escaped.
+    // Text inside a tag cannot contain "<" or ">": they are escaped.
     for tag in small
         .split('<')
         .skip(1)
@@ -113,7 +112,7 @@ fn check_harmless(html: &str) {
             "a script address in <{tag}>"
         );
         assert!(!tag.contains("=\"data:"), "a data address in <{tag}>");
-        // What stands outside of quotes is names.
+        // Only tag and attribute names appear outside quotes.
         let names: String = tag.split('"').step_by(2).collect();
         assert!(!names.contains(" on"), "an event handler in <{tag}>");
     }

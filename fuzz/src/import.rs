@@ -1,12 +1,12 @@
-//! What people bring from elsewhere: feeds and archives.
+//! Fuzz target for imported feeds and archives.
 
 use ourspace_node::import::{Source, preview};
 use ourspace_protocol::{account::Account, feed::check};
 
-/// When everything happens.
+/// A fixed current time.
 const NOW: u64 = 1_764_000_000_000;
 
-/// A feed or an archive: whatever is taken from it may stand in a feed.
+/// A feed or archive. Every imported item must pass validation.
 pub fn import(mut bytes: &[u8]) {
     let account = Account([0x42; 20]);
     let source = Source::Pipe(&mut bytes);

@@ -19,12 +19,12 @@ pub mod recovery;
 pub mod signed;
 pub mod web;
 
-/// A parser with a name.
+/// A named fuzz target.
 #[derive(Debug, Clone, Copy)]
 pub struct Target {
     /// Its name, and that of its corpus folder.
     pub name: &'static str,
-    /// Feeds it.
+    /// Runs the target on one input.
     pub run: fn(&[u8]),
 }
 

@@ -1,13 +1,13 @@
-//! Pictures, sound and video of strangers.
+//! Fuzz targets for untrusted images, audio and video.
 
 use std::io::Cursor;
 
 use ourspace_media::{Heif, clean as clean_stream, picture as make_picture, sniff};
 
-/// Larger pictures are for the tests of the media crate.
+/// Larger images are left to the media crate's tests.
 const LARGEST: usize = 64 * 1024;
 
-/// A picture: what comes out is a picture of the sizes that feeds hold.
+/// An image. The output must be an image of a size that feeds allow.
 pub fn picture(bytes: &[u8]) {
     if bytes.len() > LARGEST {
         return;
@@ -32,7 +32,7 @@ pub fn picture(bytes: &[u8]) {
     }
 }
 
-/// Sound or video: what is clean stays as it is when it is cleaned again.
+/// Audio or video. Cleaning must be idempotent.
 pub fn stream(bytes: &[u8]) {
     let mut once = Vec::new();
     let Ok(first) = clean_stream(Cursor::new(bytes), &mut once) else {
@@ -40,7 +40,7 @@ pub fn stream(bytes: &[u8]) {
     };
     assert_eq!(first.size, once.len() as u64);
     let mut twice = Vec::new();
-    // A broken file may be noticed only now, where it is read from another place.
+    // The second pass reads at different offsets, so it may be the first to detect corruption.
     if clean_stream(Cursor::new(&once), &mut twice).is_err() {
         return;
     }

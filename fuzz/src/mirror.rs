@@ -1,4 +1,4 @@
-//! Directories of feeds that others have signed.
+//! Fuzz target for the directories of mirrored feeds.
 
 use ourspace_protocol::{
     dag::{Cid, Codec},
@@ -6,12 +6,12 @@ use ourspace_protocol::{
 };
 use ourspace_store::Branch;
 
-/// One directory block, as whoever fetches a tree goes down by it: from the top, and from
-/// every directory that it leads to.
+/// One directory block, traversed as in a tree download: as the root, and as every directory that
+/// it links to.
 pub fn branch(bytes: &[u8]) {
     let cid = Cid::of(Codec::DagPb, bytes);
     let mut level = vec![Branch::top(&cid)];
-    // A stranger may link the same bytes again and again, but no deeper than a feed goes.
+    // An attacker can link the same block repeatedly, but no deeper than a feed's tree allows.
     for depth in 0.. {
         let mut next = Vec::new();
         for branch in &level {

@@ -1,4 +1,4 @@
-//! What other nodes send.
+//! Fuzz targets for data received from peers.
 
 use ourspace_p2p::bitswap::{
     message::{Message, Version},
@@ -12,7 +12,7 @@ use ourspace_protocol::{
     time::MAX_MILLIS,
 };
 
-/// A message of bitswap, without the length before it.
+/// A Bitswap message without its length prefix.
 pub fn bitswap(bytes: &[u8]) {
     let Ok(message) = Message::decode(bytes.to_vec().into()) else {
         return;
@@ -37,12 +37,12 @@ pub fn bitswap(bytes: &[u8]) {
 
 fn read_back(message: &Message, version: Version) -> Option<Message> {
     let bytes = message.encode(version).concat();
-    // The length is the only number in front, and its last byte has no mark.
+    // Skip the varint length prefix, whose last byte has no continuation bit.
     let start = bytes.iter().position(|byte| byte & 0x80 == 0)? + 1;
     Message::decode(bytes.get(start..)?.to_vec().into()).ok()
 }
 
-/// What a peer sends on one stream of bitswap: messages with their lengths.
+/// A Bitswap stream of length-prefixed messages.
 pub fn messages(bytes: &[u8]) {
     let all = messages_of(bytes);
     let again: Vec<u8> = all
@@ -55,7 +55,7 @@ pub fn messages(bytes: &[u8]) {
     assert_eq!(messages_of(&again), all, "some messages, two readings");
 }
 
-/// What a node sends on its line: frames with their lengths.
+/// A peer protocol stream of length-prefixed frames.
 pub fn frames(bytes: &[u8]) {
     let Ok(frames) = ourspace_p2p::frames(bytes) else {
         return;
@@ -111,7 +111,7 @@ pub fn message(bytes: &[u8]) {
     }
 }
 
-/// A row of the DHT: what is taken is given back as the same bytes to whoever asks.
+/// A DHT entry. Once accepted, it must read back as the same entry.
 pub fn row(bytes: &[u8]) {
     let Some((first, rest)) = bytes.split_first_chunk::<20>() else {
         return;
@@ -131,7 +131,7 @@ pub fn row(bytes: &[u8]) {
     }
 }
 
-/// A link to an account: what is read is written again as a link that says the same.
+/// An invite link, which must round-trip.
 pub fn link(bytes: &[u8]) {
     let Ok(text) = core::str::from_utf8(bytes) else {
         return;

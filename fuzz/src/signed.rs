@@ -1,4 +1,4 @@
-//! What is signed: records, grants, successions, deltas.
+//! Fuzz targets for signed data: records, grants, successions and deltas.
 
 use ourspace_protocol::{
     account::Account,
@@ -46,7 +46,7 @@ pub fn grant(bytes: &[u8]) {
     }
 }
 
-/// A succession on the wire, for the account and commitment that it names itself.
+/// A succession on the wire, verified against its own account and commitment.
 pub fn succession(bytes: &[u8]) {
     let zero = Account([0; 20]);
     assert!(verify_succession(bytes, &zero, &[0; 32], MAX_MILLIS).is_err());
@@ -72,7 +72,7 @@ pub fn delta(bytes: &[u8]) {
         "one delta, two encodings"
     );
     for item in &delta.changes.items {
-        // A verdict, never a panic; what it says is another vector's matter.
+        // Validation must not panic. Other vectors check its result.
         drop(check::item(item));
     }
 }

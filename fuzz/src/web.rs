@@ -1,4 +1,4 @@
-//! Answers of web hosts, and their pages.
+//! Fuzz targets for HTTP responses and web pages.
 
 use std::{
     io,
@@ -13,10 +13,10 @@ use ourspace_node::webfeeds::{self, Chapter};
 use ourspace_protocol::seams::{BoxFuture, Dial, Net, Stream};
 use url::Url;
 
-/// Bytes that an answer may have, unpacked.
+/// Maximum decompressed response size in bytes.
 const LIMIT: u64 = 64 * 1024;
 
-/// A host that hears a question and says these bytes, whatever it was.
+/// A mock host that responds to any request with fixed bytes.
 struct Host {
     says: Vec<u8>,
     said: usize,
@@ -67,7 +67,7 @@ impl AsyncWrite for Host {
     }
 }
 
-/// A network in which there is only that host.
+/// A mock network that connects every dial to `Host`.
 struct Nowhere(Vec<u8>);
 
 impl Net for Nowhere {
@@ -82,14 +82,14 @@ impl Net for Nowhere {
     }
 }
 
-/// An answer of a web host.
+/// An HTTP response.
 pub fn answer(bytes: &[u8]) {
     if let Some(body) = body_of(bytes) {
         assert!(body.len() as u64 <= LIMIT, "more than was allowed");
     }
 }
 
-/// The body of an answer, if it is one.
+/// The response body, if the bytes are a valid response.
 fn body_of(bytes: &[u8]) -> Option<Vec<u8>> {
     let mut builder = tokio::runtime::Builder::new_current_thread();
     let runtime = builder.enable_time().build().ok()?;
@@ -115,7 +115,7 @@ pub fn chapters(bytes: &[u8]) {
     }
 }
 
-/// A page, which may name feeds.
+/// A web page that may link to feeds.
 pub fn page(bytes: &[u8]) {
     let Ok(base) = Url::parse("https://a.example/b/") else {
         return;

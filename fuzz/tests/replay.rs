@@ -1,4 +1,4 @@
-//! Every corpus goes through its target, as it is and broken in many ways.
+//! Replays each target's corpus, intact and mutated.
 
 #![expect(
     clippy::unwrap_used,
@@ -11,7 +11,7 @@ use std::{collections::BTreeSet, fs, path::Path};
 use ourspace_fuzz::TARGETS;
 use ourspace_testkit::random::Random;
 
-/// Broken copies of a corpus, spread over its files.
+/// Mutations per corpus, spread over its files.
 const MUTANTS: usize = 3000;
 
 fn corpus(name: &str) -> Vec<Vec<u8>> {
