@@ -1,4 +1,4 @@
-//! Accounts of the simulation: real keys, real records, real signatures.
+//! Simulated accounts, with real keys, records and signatures.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -16,37 +16,37 @@ use ourspace_testkit::signing::{DAY, NOW, TestKey, record, sign_record};
 
 use crate::keys::{self, Place};
 
-/// When the simulation begins.
+/// The simulation's start time.
 pub const BEGIN: Millis = NOW;
 
 /// An author.
 #[derive(Debug)]
 pub struct Author {
     key: TestKey,
-    /// Whose.
+    /// The author's account.
     pub account: Account,
-    /// The key of the row.
+    /// Key of the DHT entry.
     pub row: Key,
-    /// Where the row stands.
+    /// Keyspace position of the DHT entry.
     pub place: Place,
-    /// The newest row, and when it was signed.
+    /// The newest DHT entry and its timestamp.
     pub newest: Option<(Arc<[u8]>, Millis)>,
-    /// A row of a day before the first one: what liars tell.
+    /// The stale entry that hostile nodes serve, dated a day before the first.
     pub old: Option<Arc<[u8]>>,
-    /// The nodes that follow them.
+    /// The nodes that follow this author.
     pub followers: Vec<u32>,
 }
 
 /// All authors.
 #[derive(Debug, Default)]
 pub struct Accounts {
-    /// By number.
+    /// Authors by index.
     pub authors: Vec<Author>,
     numbers: BTreeMap<Account, usize>,
 }
 
 impl Accounts {
-    /// So many.
+    /// Creates `number` authors.
     #[must_use]
     pub fn new(number: usize) -> Self {
         let mut all = Self::default();
@@ -68,13 +68,13 @@ impl Accounts {
         all
     }
 
-    /// The author of an account.
+    /// The author index of an account.
     #[must_use]
     pub fn number(&self, account: Account) -> Option<usize> {
         self.numbers.get(&account).copied()
     }
 
-    /// Signs a newer record of an author; its row becomes the newest.
+    /// Signs a new record and makes it the author's newest DHT entry.
     pub fn publish(&mut self, author: usize, now: Millis) {
         let row = self.row_at(author, now);
         if self.authors[author].newest.is_none() {
@@ -84,7 +84,7 @@ impl Accounts {
         self.authors[author].newest = Some((row.into(), now));
     }
 
-    /// The row that an author would have signed at a time.
+    /// The DHT entry that an author would have signed at `now`.
     #[must_use]
     pub fn row_at(&self, author: usize, now: Millis) -> Vec<u8> {
         let signed = self.signed(author, now).to_bytes();
@@ -105,16 +105,16 @@ impl Accounts {
     /// The announcement of a record, without a delta.
     ///
     /// # Errors
-    /// When the record is not believed.
+    /// If the record fails verification.
     pub fn news(&self, author: usize, now: Millis) -> Result<Arc<Announcement>> {
         let record = self.verified(author, now)?;
         Ok(Arc::new(Announcement::of(record, None)?))
     }
 
-    /// The heads of an account that signed at a time.
+    /// An author's heads, with one record signed at `now`.
     ///
     /// # Errors
-    /// When the record is not believed.
+    /// If the record fails verification.
     pub fn heads(&self, author: usize, now: Millis) -> Result<Heads> {
         let mut heads = Heads::new();
         heads.insert(self.verified(author, now)?);

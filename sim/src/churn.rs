@@ -1,25 +1,25 @@
-//! How long nodes stay, and stay away.
+//! Churn model: the lengths of online sessions and offline periods.
 //!
-//! Both are Weibull distributed, as measured over months in KAD, a Kademlia of people's own
-//! computers (Steiner, En-Najjary, Biersack, "Long term study of peer behavior in the KAD
-//! DHT", IEEE/ACM Transactions on Networking 17, 2009): sessions with scale 169.5 minutes and
-//! shape 0.615, a mean of about four hours, many of minutes and few of days. The time away
-//! has the same distribution here, so that half of all nodes are there.
+//! Both are Weibull distributed, as measured over months in KAD, a Kademlia network of personal
+//! computers (Steiner, En-Najjary, Biersack, "Long term study of peer behavior in the KAD DHT",
+//! IEEE/ACM Transactions on Networking 17, 2009). Sessions have scale 169.5 minutes and shape
+//! 0.615: the mean is about four hours, many last minutes and few last days. Offline periods use
+//! the same distribution here, so half of all nodes are online.
 
 use ourspace_protocol::{machine::rng::Rng, time::Millis};
 
 const SCALE_MINUTES: f64 = 169.5;
 const SHAPE: f64 = 0.615;
 
-/// How long this session, or this absence, lasts.
+/// Samples the length of a session or offline period.
 pub fn span(dice: &mut Rng) -> Millis {
-    // Of 53 bits; never zero.
+    // 53 random bits; never zero.
     let chance = ((dice.roll() >> 11) as f64 + 1.0) / (1_u64 << 53) as f64;
     let minutes = SCALE_MINUTES * (-chance.ln()).powf(1.0 / SHAPE);
     (minutes * 60_000.0) as Millis + 1_000
 }
 
-/// How much of a span that is under way is left: spans that last long are met more often.
+/// Samples the remainder of a period in progress. Long periods are more likely to be in progress.
 pub fn rest(dice: &mut Rng) -> Millis {
     let longest = (0..8).map(|_| span(dice)).max().unwrap_or(0);
     dice.below(longest) + 1_000

@@ -1,9 +1,9 @@
-//! One node among millions of accounts: which of its follows its neighbours cover, and how many
-//! leases the others take.
+//! Follow coverage of one node among millions of accounts: how many follows its peers cover, and
+//! how many leases the rest need.
 //!
-//! Everybody follows as many, and whose number is n is followed 1/n as often as the first. There are
-//! no circles of friends, which is the worst case for overlap. Only the nodes that this one meets
-//! are made, so the size of the network costs nothing; each of them has room for it.
+//! All nodes follow equally many accounts, and account n is followed 1/n as often as the first.
+//! There is no social clustering, which is the worst case for overlap. Only this node's peers are
+//! generated, so network size does not affect the cost. Each peer has capacity for the connection.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,23 +18,23 @@ use crate::{
 };
 
 const FOLLOWS: usize = 500;
-/// Nodes that are tried for each size.
+/// Nodes sampled per network size.
 const TRIED: u64 = 100;
 
 /// How the follows of one node are covered.
 #[derive(Clone, Copy, Debug)]
 pub struct Cover {
-    /// Follows of which a neighbour by chance brings news.
+    /// Follows whose announcements arrive from a random peer.
     pub by_neighbours: usize,
-    /// Keepers that had to be searched for, for the others.
+    /// Providers that had to be looked up for the remaining follows.
     pub searched: usize,
-    /// Connections that are kept beside the budget.
+    /// Connections held beyond the connection limit.
     pub leases: usize,
-    /// Follows of which one of these brings news.
+    /// Follows whose announcements arrive over a lease.
     pub by_leases: usize,
 }
 
-/// One of so many accounts, by how often they are followed: the logarithm of its number is spread evenly.
+/// Samples an account by popularity: its index is log-uniform.
 pub fn popular(dice: &mut Rng, accounts: u64) -> u64 {
     let chance = (dice.roll() >> 11) as f64 / (1_u64 << 53) as f64;
     ((accounts as f64).powf(chance) as u64 - 1).min(accounts - 1)
@@ -48,7 +48,7 @@ fn follows(dice: &mut Rng, accounts: u64) -> BTreeSet<u64> {
     all
 }
 
-/// A node of 500 follows in a network of so many accounts, a thousand at least.
+/// Simulates a node with 500 follows among `accounts` accounts (at least 1,000).
 #[must_use]
 pub fn cover(accounts: u64, dice: &mut Rng) -> Cover {
     type Members = BTreeMap<u64, Vec<(Claim, usize)>>;

@@ -1,28 +1,28 @@
-//! Figures and tables of them.
+//! Summary statistics and report tables.
 
-/// Values of which the order matters.
+/// A set of samples for computing quantiles.
 #[derive(Clone, Debug, Default)]
 pub struct Values(Vec<f64>);
 
 impl Values {
-    /// One more.
+    /// Adds a sample.
     pub fn push(&mut self, value: f64) {
         self.0.push(value);
     }
 
-    /// How many.
+    /// Number of samples.
     #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether there are none.
+    /// Whether there are no samples.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// The value below which this share of them is; 0 when there are none.
+    /// The `share` quantile, or 0 if empty.
     #[must_use]
     pub fn at(&self, share: f64) -> f64 {
         let mut all = self.0.clone();
@@ -31,7 +31,7 @@ impl Values {
         all.get(at).copied().unwrap_or(0.0)
     }
 
-    /// The mean; 0 when there are none.
+    /// The mean, or 0 if empty.
     #[must_use]
     pub fn mean(&self) -> f64 {
         match self.0.len() {
@@ -47,28 +47,28 @@ impl FromIterator<f64> for Values {
     }
 }
 
-/// A line of a table: what, and a value for each column.
+/// A table row: a label and a value for each column.
 #[derive(Clone, Debug)]
 pub struct Line {
     /// What was measured.
     pub what: String,
-    /// The values, as they are to be read.
+    /// The formatted values.
     pub values: Vec<String>,
 }
 
-/// A table of Markdown.
+/// A Markdown table.
 #[derive(Clone, Debug)]
 pub struct Report {
-    /// What it is about.
+    /// The table's heading.
     pub title: String,
     /// The names of the columns.
     pub columns: Vec<String>,
-    /// The lines.
+    /// The table's rows.
     pub lines: Vec<Line>,
 }
 
 impl Report {
-    /// An empty one.
+    /// Creates an empty table.
     #[must_use]
     pub fn new(title: &str, columns: &[&str]) -> Self {
         Self {
@@ -78,7 +78,7 @@ impl Report {
         }
     }
 
-    /// One more line.
+    /// Appends a row.
     pub fn line(&mut self, what: &str, values: &[String]) {
         self.lines.push(Line {
             what: what.to_owned(),
@@ -99,13 +99,13 @@ impl std::fmt::Display for Report {
     }
 }
 
-/// A number with so many digits behind the point.
+/// Formats a number with `digits` decimal places.
 #[must_use]
 pub fn number(value: f64, digits: usize) -> String {
     format!("{value:.digits$}")
 }
 
-/// A share in percent.
+/// Formats a fraction as a percentage.
 #[must_use]
 pub fn percent(part: usize, of: usize) -> String {
     match of {

@@ -1,4 +1,4 @@
-//! What lookups are for, and what came of them.
+//! Goals and results of lookups.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -10,103 +10,103 @@ use ourspace_protocol::{
 
 use crate::table::Id;
 
-/// Why somebody looks for a row.
+/// The reason for looking up a DHT entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wanted {
-    /// They follow the account.
+    /// Maintenance of a followed account.
     Upkeep,
-    /// A person wants to see it; the newest one there is was signed then.
+    /// A user's request, with the timestamp of the newest existing record.
     Sample(Millis),
 }
 
 /// The first valid record of a lookup.
 #[derive(Clone, Copy, Debug)]
 pub struct First {
-    /// After how long.
+    /// Time since the lookup started.
     pub after: Millis,
-    /// How many answers led to it, its own included; 0 when it was here already.
+    /// Responses that led to it, including its own; 0 if it was stored locally.
     pub depth: u32,
 }
 
-/// Somebody looks for a row.
+/// A DHT entry lookup in progress.
 #[derive(Debug)]
 pub struct Looking {
-    /// Whose, by number.
+    /// The author's index.
     pub author: u32,
-    /// Our machine.
+    /// The production state machine.
     pub machine: Lookup<Id>,
-    /// Why.
+    /// The reason for the lookup.
     pub wanted: Wanted,
-    /// The first answer.
+    /// The first valid record.
     pub first: Option<First>,
-    /// Nodes that had nothing.
+    /// Nodes that had no entry.
     pub empty: Vec<Id>,
-    /// When it began.
+    /// Start time.
     pub begun: Millis,
-    /// Questions, once the first lookup is over.
+    /// Requests sent, set once the initial lookup ends.
     pub requests: u32,
 }
 
-/// What a lookup is for.
+/// The purpose of a lookup.
 #[derive(Debug)]
 pub enum Goal {
-    /// To find a row.
+    /// Find a DHT entry.
     Look(Box<Looking>),
-    /// To put one.
+    /// Store a DHT entry.
     Put(u32, Arc<[u8]>),
-    /// To learn the density, at the hash of this key.
+    /// Estimate network density at the hash of this key.
     Probe(Key),
-    /// To see a part of a region.
+    /// Search one part of a region.
     Part(u64),
 }
 
-/// Why a region is searched.
+/// The purpose of a region search.
 #[derive(Debug)]
 pub enum Purpose {
-    /// To find a row.
+    /// Find a DHT entry.
     Look(Box<Looking>),
-    /// To put one.
+    /// Store a DHT entry.
     Put(u32, Arc<[u8]>),
 }
 
-/// A region that is searched.
+/// A region search in progress.
 #[derive(Debug)]
 pub struct Region {
-    /// Who searches.
+    /// The searching node.
     pub by: Id,
-    /// Where the row stands.
+    /// Keyspace position of the DHT entry.
     pub place: Key,
-    /// How far apart nodes stand.
+    /// Estimated distance between nodes.
     pub spacing: Spacing,
-    /// Nodes next to the row.
+    /// Nodes clustered around the entry.
     pub crowd: BTreeSet<Id>,
     /// Nodes that were found.
     pub found: BTreeSet<Id>,
-    /// Lookups, then answers, that are waited for.
+    /// Pending lookups, and later pending responses.
     pub open: usize,
-    /// What for.
+    /// The purpose of the search.
     pub purpose: Purpose,
 }
 
-/// What came of looking for somebody by chance.
+/// The result of looking up a random account.
 #[derive(Clone, Copy, Debug)]
 pub struct Sample {
-    /// When the newest record there is was signed.
+    /// Timestamp of the newest existing record.
     pub wanted: Millis,
-    /// When the newest that was found was signed.
+    /// Timestamp of the newest record found.
     pub found: Option<Millis>,
     /// The first valid record.
     pub first: Option<First>,
-    /// How long all of it took.
+    /// Total duration.
     pub took: Millis,
-    /// Questions.
+    /// Requests sent.
     pub requests: u32,
-    /// Whether a connected node follows the account, and so had the newest.
+    /// Whether a connected peer follows the account, and so had the newest record.
     pub member: bool,
 }
 
 impl Looking {
-    /// Takes in what a node says; whether there was something new in it.
+    /// Ingests a node's response. Returns whether it contained a new record.
     pub fn hear(
         &mut self,
         from: Option<Id>,

@@ -1,8 +1,8 @@
-//! Places in the DHT, short: of 256 bits the first 128 tell ten thousand nodes apart.
+//! Truncated DHT keys: the first 128 of 256 bits are enough to distinguish 10,000 nodes.
 
 use ourspace_protocol::{hash::sha256, machine::rows::Key};
 
-/// The first half of a place; distances are their XOR.
+/// A keyspace position, truncated to 128 bits. The distance metric is XOR.
 pub type Place = u128;
 
 /// The first half of a key.
@@ -13,13 +13,13 @@ pub fn place(key: &Key) -> Place {
     Place::from_be_bytes(first)
 }
 
-/// Where node number `node` stands: a hash, as that of a peer id.
+/// The keyspace position of a node: a hash, as for a peer ID.
 #[must_use]
 pub fn of_node(node: u64) -> Key {
     sha256(&[b"sim/node".as_slice(), &node.to_le_bytes()].concat())
 }
 
-/// Where a row stands: Kademlia hashes its key again.
+/// The keyspace position of a DHT entry: Kademlia hashes its key again.
 #[must_use]
 pub fn of_row(key: &Key) -> Key {
     sha256(key)

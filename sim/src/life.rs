@@ -1,5 +1,5 @@
-//! What nodes do by themselves: they come and go, post, look after their routing tables and
-//! after the rows of those whom they follow.
+//! Background node behavior: churn, posting, routing table refreshes, and DHT maintenance for
+//! followed accounts.
 
 use ourspace_protocol::{
     machine::{
@@ -19,18 +19,18 @@ use crate::{
     world::{Event, World},
 };
 
-/// Keepers that a node connects to at once (the program's).
+/// Providers that a node dials at once, as in production.
 const ASKED: usize = 4;
-/// Keepers of a feed that a node remembers, and for how long (the program's).
+/// Providers remembered per feed, and their lifetime, as in production.
 const KEEPERS: usize = 20;
 const KEEPERS_LIVE: Millis = 48 * 60 * 60 * 1000;
-/// How often an author posts, on average.
+/// Mean interval between an author's posts.
 const POST: Millis = 12 * 60 * 60 * 1000;
-/// How often somebody looks for somebody.
+/// Interval between sample lookups.
 const SAMPLE: Millis = 700;
 
 impl World {
-    /// Lets everything happen until then.
+    /// Runs the simulation up to `until`.
     pub fn run(&mut self, until: Millis) {
         while let Some(event) = self.queue.next(until) {
             match event {
@@ -47,8 +47,7 @@ impl World {
         }
     }
 
-    /// Every node that is honest follows so many by chance, the lower numbers more often, and
-    /// itself.
+    /// Makes every honest node follow itself and `each` random authors, favoring low indexes.
     pub fn follow(&mut self, each: usize) {
         let authors = self.accounts.authors.len() as u64;
         for id in 0..self.nodes.len() {
@@ -67,7 +66,7 @@ impl World {
         }
     }
 
-    /// Begins: half of the nodes are there, all who have something to say have said it.
+    /// Starts the simulation with half of the nodes online and an initial post from each author.
     pub fn begin_life(&mut self) {
         let now = self.now();
         for id in 0..self.nodes.len() as Id {
@@ -87,7 +86,7 @@ impl World {
         }
     }
 
-    /// From now on somebody looks for somebody now and then.
+    /// Starts periodic sample lookups.
     pub fn begin_samples(&mut self) {
         self.samples.clear();
         self.queue.at(self.now(), Event::Sample);
@@ -108,7 +107,7 @@ impl World {
         self.come(id);
     }
 
-    /// A node starts: it remembers its table and its rows, and begins its upkeep anew.
+    /// Starts a node. Its routing table and DHT entries persist, and its maintenance restarts.
     fn come(&mut self, id: Id) {
         let now = self.now();
         self.look_after_table(id);
@@ -195,7 +194,7 @@ impl World {
         }
     }
 
-    /// Looks for those who keep a feed, and connects to some of them.
+    /// Looks up a feed's providers and connects to some of them.
     fn search(&mut self, id: Id, author: u32) {
         self.tally.lookups[Why::Search as usize] += 1;
         let now = self.now();
@@ -213,8 +212,8 @@ impl World {
         }
     }
 
-    /// An author posts, if they are there; followers who are connected with one another get
-    /// it at once.
+    /// Publishes a post if the author is online. Followers connected to the swarm receive it
+    /// instantly.
     fn post(&mut self, author: u32) {
         let now = self.now();
         let pause = POST / 2 + self.dice.below(POST);
@@ -239,7 +238,7 @@ impl World {
             self.schedule(author);
             return;
         }
-        // Everybody has once posted, those who have gone since as well: somebody puts it in their place.
+        // Offline authors also have an initial post, which another node stores for them.
         let row = self.row_of(author, now);
         if let Some(by) = self.somebody() {
             self.put(by, author, row);
@@ -256,7 +255,7 @@ impl World {
         let Some((_, wanted)) = newest else {
             return;
         };
-        // What was posted a moment ago is still on its way.
+        // Skip very recent posts, which are still propagating.
         let settled = *wanted + 60_000 < self.now();
         if settled && self.node(reader).follow(author).is_none() {
             let wanted = *wanted;

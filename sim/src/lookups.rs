@@ -1,4 +1,4 @@
-//! Lookups and puts, as the program does them over the model of Kademlia.
+//! The production lookup and put logic, on top of the Kademlia model.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::{
 };
 
 impl World {
-    /// Looks for an author's row.
+    /// Looks up an author's DHT entry.
     pub fn look(&mut self, by: Id, author: u32, wanted: Wanted) {
         let found = &self.accounts.authors[author as usize];
         let row = found.row;
@@ -42,7 +42,7 @@ impl World {
         }
     }
 
-    /// Our machine, which knows the newest record where this node has it.
+    /// Creates the lookup state machine, seeded with the node's newest record if it has one.
     fn machine(&mut self, by: Id, author: u32, wanted: Wanted) -> Lookup<Id> {
         let account = self.accounts.authors[author as usize].account;
         let node = self.node(by);
@@ -54,12 +54,12 @@ impl World {
         let now = self.now();
         let mut machine = Lookup::<Id>::new(account);
         let grants = &mut self.node_mut(by).machines.grants;
-        // Its own record is believed.
+        // The node's own copy is known to be valid.
         drop(machine.found(None, &row, now, grants));
         Lookup::knowing(account, machine.heads().clone(), self.rules.replicas)
     }
 
-    /// The row that an author signed at a time.
+    /// The DHT entry that an author signed at time `signed`.
     pub fn row_of(&self, author: u32, signed: Millis) -> Arc<[u8]> {
         match &self.accounts.authors[author as usize].newest {
             Some((row, at)) if *at == signed => Arc::clone(row),
@@ -67,13 +67,13 @@ impl World {
         }
     }
 
-    /// Puts an author's row.
+    /// Stores an author's entry in the DHT.
     pub fn put(&mut self, by: Id, author: u32, row: Arc<[u8]>) {
         let key = self.accounts.authors[author as usize].row;
         self.begin(by, key, None, Goal::Put(author, row));
     }
 
-    /// Looks up a place by chance.
+    /// Looks up a random key.
     pub fn probe(&mut self, by: Id) {
         let mut key = [0; 32];
         for part in key.chunks_mut(8) {
@@ -94,7 +94,7 @@ impl World {
         number
     }
 
-    /// Asks whom a lookup asks next, or ends it.
+    /// Sends a lookup's next requests, or finishes it.
     fn go_on(&mut self, number: u64) {
         let Some(query) = self.open.queries.get_mut(&number) else {
             return;
@@ -110,7 +110,7 @@ impl World {
         }
     }
 
-    /// An answer arrives, or it is clear that there is none.
+    /// Handles a response or a failed request.
     pub fn answer(&mut self, number: u64, ask: Ask) {
         let Some(query) = self.open.queries.get_mut(&number) else {
             return;
@@ -154,7 +154,7 @@ impl World {
         self.go_on(number);
     }
 
-    /// A row that is being put goes to a node that was met for it, where that one stands near.
+    /// Sends an entry early to a node found during its put, if that node is close to the key.
     fn put_ahead(&mut self, number: u64, id: Id) {
         if let Some(query) = self.open.queries.get(&number)
             && let Goal::Put(author, row) = &query.goal
@@ -167,7 +167,7 @@ impl World {
         }
     }
 
-    /// The nodes that a node names as nearest to a place.
+    /// The nodes that node `id` reports as closest to `target`.
     fn named(&self, id: Id, target: keys::Place) -> Vec<(keys::Place, Id)> {
         let replicas = self.rules.replicas;
         match self.node(id).kind {
@@ -184,7 +184,7 @@ impl World {
         }
     }
 
-    /// What a node says that the row is.
+    /// The value that a node returns for a DHT entry.
     fn told(&self, number: u64, id: Id, row: &Key) -> Option<Vec<u8>> {
         let node = self.node(id);
         if node.kind == Kind::Honest {
@@ -227,7 +227,7 @@ impl World {
         }
     }
 
-    /// A lookup may have heard enough.
+    /// Finishes a lookup if it has enough responses.
     pub fn settle(&mut self, number: u64) {
         let now = self.now();
         if let Some(query) = self.open.queries.get(&number)
@@ -274,7 +274,7 @@ impl World {
         }
     }
 
-    /// Searches the region around a row, where those next to it are a crowd.
+    /// Starts a region search if the nodes closest to an entry form a Sybil cluster.
     fn widen(&mut self, (by, author): (Id, u32), nearest: Vec<Id>, purpose: Purpose) {
         let place = keys::of_row(&self.accounts.authors[author as usize].row);
         let places: Vec<Key> = nearest.iter().map(|id| self.node(*id).key).collect();
@@ -307,7 +307,7 @@ impl World {
         }
     }
 
-    /// Takes those who stand nearest to a place out of the routing table, as the program does.
+    /// Removes the nodes closest to a key from the routing table, as in production.
     fn forget(&mut self, by: Id, place: &Key, (spacing, far): (Spacing, Key)) {
         let quarter = self.rules.replicas / 4;
         let known: Vec<Id> = self.node(by).table.ids().collect();
@@ -350,7 +350,7 @@ impl World {
         }
     }
 
-    /// A node of a region has said what it has.
+    /// Handles a response in a region search.
     pub fn region_told(&mut self, number: u64, id: Id) {
         let now = self.now();
         let Some(region) = self.open.regions.get_mut(&number) else {
@@ -374,7 +374,7 @@ impl World {
         }
     }
 
-    /// All is known that a lookup was for.
+    /// Acts on a completed lookup.
     fn done(&mut self, by: Id, purpose: Purpose, nodes: Vec<Id>) {
         match purpose {
             Purpose::Put(author, row) => self.store(by, (author, row), nodes),
@@ -441,7 +441,7 @@ impl World {
         self.schedule(by);
     }
 
-    /// A row arrives at a node, which keeps it or not.
+    /// Delivers a DHT entry to a node, which may store it.
     pub fn keep(&mut self, id: Id, author: u32, value: &[u8]) {
         let now = self.now();
         let node = &self.nodes[id as usize];
@@ -464,7 +464,7 @@ impl World {
         }
     }
 
-    /// Lets the upkeep of a node be woken when it wants to be.
+    /// Schedules a node's next maintenance wakeup.
     pub fn schedule(&mut self, id: Id) {
         let node = &mut self.nodes[id as usize];
         let Some(at) = node.machines.upkeep.wake() else {

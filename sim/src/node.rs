@@ -1,4 +1,4 @@
-//! A node: our own machines, and what the model adds.
+//! A simulated node: the production state machines and the model's state.
 
 use ourspace_protocol::{
     machine::{
@@ -16,71 +16,71 @@ use crate::{
     table::{Id, Table},
 };
 
-/// What a node is up to.
+/// A node's behavior.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// It does as the program does.
+    /// Behaves like a production node.
     Honest,
-    /// It keeps nothing, names only its own kind, and tells the old or nothing.
+    /// Stores nothing, refers only to hostile nodes, and returns a stale entry or none.
     Hostile,
 }
 
-/// The machines of a node, as the program runs them.
+/// A node's production state machines.
 #[derive(Debug)]
 pub struct Machines {
-    /// Rows of the DHT.
+    /// Stored DHT entries.
     pub rows: Rows,
-    /// How dense the network is.
+    /// The network density estimate.
     pub density: Density,
-    /// What is done for accounts that are followed.
+    /// DHT maintenance for followed accounts.
     pub upkeep: Upkeep,
-    /// Grants that were seen.
+    /// Cache of known grants.
     pub grants: KnownGrants,
 }
 
 /// A connection.
 #[derive(Clone, Copy, Debug)]
 pub struct Link {
-    /// With whom.
+    /// The remote node.
     pub peer: Id,
     /// How many accounts both follow.
     pub overlap: u16,
-    /// Since when.
+    /// When the connection opened.
     pub since: Millis,
 }
 
 /// A node.
 #[derive(Debug)]
 pub struct Node {
-    /// Where it stands.
+    /// Keyspace position.
     pub key: Key,
-    /// The same, short.
+    /// The truncated `key`.
     pub place: Place,
-    /// What it is up to.
+    /// Honest or hostile.
     pub kind: Kind,
-    /// Whether it is there.
+    /// Whether the node is online.
     pub online: bool,
-    /// Whom it knows.
+    /// The routing table.
     pub table: Table,
-    /// What is ours in it.
+    /// The production state machines.
     pub machines: Machines,
-    /// Whom it follows, by number and in order, and of when the newest record is that it has.
+    /// Followed authors, sorted by index, each with the timestamp of the newest known record.
     pub follows: Vec<(u32, Millis)>,
-    /// With whom it is connected.
+    /// Open connections.
     pub links: Vec<Link>,
-    /// When its upkeep is woken next.
+    /// Time of the next maintenance wakeup.
     pub wake_at: Option<Millis>,
 }
 
 impl Node {
-    /// Node number `id`, of a network that keeps a row at `replicas` nodes.
+    /// Creates node `id` in a network with replication factor `replicas`.
     #[must_use]
     pub fn new(id: u64, replicas: usize) -> Self {
         let key = keys::of_node(id);
         Self::at(key, id, replicas)
     }
 
-    /// A node that stands there.
+    /// Creates a node at position `key`.
     #[must_use]
     pub fn at(key: Key, id: u64, replicas: usize) -> Self {
         let place = keys::place(&key);
@@ -102,13 +102,13 @@ impl Node {
         }
     }
 
-    /// Whether it is connected with a node.
+    /// Whether the node is connected to `peer`.
     #[must_use]
     pub fn is_connected(&self, peer: Id) -> bool {
         self.links.iter().any(|link| link.peer == peer)
     }
 
-    /// Where in the list of those whom it follows an author stands.
+    /// The index of an author in `follows`.
     #[must_use]
     pub fn follow(&self, author: u32) -> Option<usize> {
         self.follows.binary_search_by_key(&author, |one| one.0).ok()

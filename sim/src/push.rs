@@ -1,4 +1,4 @@
-//! News in a swarm: the push machine of each node as it is, over links that take their time.
+//! Announcement broadcast in a swarm: unmodified push state machines over links with latency.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,7 +20,7 @@ use crate::{
     accounts::BEGIN, figures::Values, queue::Queue, table::Id, tally::AROUND, world::Delay,
 };
 
-/// Bytes of the delta of a short post.
+/// Size of a short post's delta in bytes.
 pub const DELTA: u64 = 450;
 
 /// Nodes that follow one account.
@@ -33,36 +33,36 @@ pub struct Swarm {
     delay: Delay,
     account: Account,
     sent: Sent,
-    /// When a node got the news that is being spread, and over how many links it came.
+    /// Arrival time and hop count of the current announcement at each node.
     got: BTreeMap<Id, (Millis, u32)>,
 }
 
-/// What was sent.
+/// Traffic counters.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Sent {
-    /// Copies of news.
+    /// Copies of announcements.
     pub copies: u64,
     /// Other messages.
     pub words: u64,
-    /// Bytes of all of it, as IP packets.
+    /// Total bytes at the IP level.
     pub bytes: u64,
 }
 
-/// How a piece of news has spread.
+/// Propagation statistics for one announcement.
 #[derive(Clone, Debug, Default)]
 pub struct Spread {
-    /// Nodes that have it, without the author.
+    /// Nodes reached, excluding the author.
     pub reached: usize,
-    /// After how many milliseconds each had it.
+    /// Latency to each node in milliseconds.
     pub after: Values,
-    /// Over how many links it came to each.
+    /// Hop count to each node.
     pub hops: Values,
-    /// What was sent for it.
+    /// Traffic that the announcement caused.
     pub sent: Sent,
 }
 
 impl Swarm {
-    /// So many nodes; each is connected with `degree` others on average.
+    /// Creates a swarm of `nodes` nodes with mean degree `degree`.
     #[must_use]
     pub fn new((nodes, degree): (usize, usize), delay: Delay, account: Account, seed: u64) -> Self {
         let mut swarm = Self {
@@ -83,7 +83,7 @@ impl Swarm {
         }
         let mut dice = Rng::new(seed * 13 + 9);
         for id in 0..nodes as Id {
-            // Nobody is alone.
+            // A ring keeps the graph connected.
             swarm.connect(id, (id + 1) % nodes as Id);
             for _ in 1..degree / 2 {
                 swarm.connect(id, dice.below(nodes as u64) as Id);
@@ -159,7 +159,7 @@ impl Swarm {
         }
     }
 
-    /// Lets everything happen for so long.
+    /// Advances the simulation by `time`.
     pub fn run(&mut self, time: Millis) {
         let until = self.queue.now() + time;
         while let Some((id, input)) = self.queue.next(until) {
@@ -174,20 +174,20 @@ impl Swarm {
         }
     }
 
-    /// What was sent so far.
+    /// Traffic so far.
     #[must_use]
     pub fn sent(&self) -> Sent {
         self.sent
     }
 
-    /// How many links a node has on average.
+    /// Mean links per node.
     #[must_use]
     pub fn degree(&self) -> f64 {
         self.links.len() as f64 * 2.0 / self.nodes.len() as f64
     }
 
-    /// The first node publishes; what was sent meanwhile for other reasons (`idle` bytes in
-    /// the same time) is not counted.
+    /// Publishes from the first node. Subtracts `idle` bytes of background traffic for the same
+    /// period.
     pub fn publish(&mut self, news: &Arc<Announcement>, time: Millis, idle: u64) -> Spread {
         let (begin, before) = (self.queue.now(), self.sent);
         self.got.clear();

@@ -1,6 +1,6 @@
-//! Lookups, as libp2p's Kademlia does them: eight paths begin with the same nodes, and only the
-//! one that asks a node hears whom it names. Each waits for eight answers at a time, for k where it
-//! gets no nearer, until the k nearest of which it has heard have answered.
+//! A model of libp2p's disjoint-path Kademlia lookups. Eight paths start from the same nodes, and
+//! only the path that queries a node learns its referrals. Each has eight requests in flight, or k
+//! when stalled, until the k closest nodes that it knows have responded.
 
 use std::collections::HashMap;
 
@@ -8,10 +8,10 @@ use ourspace_protocol::{machine::rows::Key, time::Millis};
 
 use crate::{keys::Place, table::Id};
 
-/// Paths, and answers that each waits for at a time.
+/// Number of paths, and of concurrent requests per path.
 pub const PATHS: usize = 8;
 
-/// What became of a node that was asked.
+/// The state of a request to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Asked {
     Waiting,
@@ -19,30 +19,30 @@ enum Asked {
     Failed,
 }
 
-/// A node of which a path has heard.
+/// A candidate node on a path.
 #[derive(Clone, Copy, Debug)]
 struct Heard {
-    /// The first half of its distance.
+    /// High 64 bits of its distance.
     far: u64,
     id: Id,
-    /// How many nodes had to answer before it was heard of.
+    /// Responses needed to discover it.
     depth: u8,
-    /// None until this path has come to it.
+    /// `None` until this path reaches it.
     asked: Option<Asked>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Path {
-    /// The nearest first.
+    /// Candidates, closest first.
     heard: Vec<Heard>,
     waiting: usize,
-    /// Answers in a row that led no nearer.
+    /// Consecutive responses without progress.
     in_vain: usize,
     over: bool,
 }
 
 impl Path {
-    /// Gives whether any of these is new among the k nearest.
+    /// Adds candidates. Returns whether a new one is among the k closest.
     fn hear(&mut self, named: impl Iterator<Item = (Place, Id)>, depth: u8, k: usize) -> bool {
         let mut nearer = false;
         for (far, id) in named {
@@ -64,7 +64,7 @@ impl Path {
         nearer
     }
 
-    /// The next node that it waits for, if it may wait for one more.
+    /// The next node to query, if the concurrency limit allows.
     fn next(&mut self, k: usize) -> Option<Heard> {
         let there = self
             .heard
@@ -93,33 +93,33 @@ impl Path {
     }
 }
 
-/// A node that is to be asked.
+/// A request to send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ask {
-    /// Which path asks it.
+    /// Index of the requesting path.
     pub path: usize,
-    /// Whom.
+    /// The node to query.
     pub id: Id,
-    /// How many answers led to it.
+    /// Responses that led to this node.
     pub depth: u8,
-    /// The first half of its distance.
+    /// High 64 bits of its distance.
     far: u64,
 }
 
 /// A lookup.
 #[derive(Debug)]
 pub struct Query<G> {
-    /// Who looks.
+    /// The node that runs the lookup.
     pub by: Id,
-    /// For what place.
+    /// The target position.
     pub target: Place,
-    /// For which row, if it is for one.
+    /// Key of the requested DHT entry, if any.
     pub row: Option<Key>,
-    /// What for.
+    /// The purpose of the lookup.
     pub goal: G,
-    /// When it began.
+    /// Start time.
     pub begun: Millis,
-    /// Questions so far.
+    /// Requests sent so far.
     pub requests: u32,
     replicas: usize,
     paths: Vec<Path>,
@@ -128,7 +128,7 @@ pub struct Query<G> {
 }
 
 impl<G> Query<G> {
-    /// One that begins with the nearest nodes that its node knows.
+    /// Creates a lookup that has not started yet.
     #[must_use]
     pub fn new((by, target, row): (Id, Place, Option<Key>), goal: G, replicas: usize) -> Self {
         Self {
@@ -146,7 +146,7 @@ impl<G> Query<G> {
         }
     }
 
-    /// Begins it.
+    /// Starts the lookup from the closest known nodes.
     pub fn begin(&mut self, nearest: &[(Place, Id)], now: Millis) {
         self.begun = now;
         let mut path = Path::default();
@@ -154,7 +154,7 @@ impl<G> Query<G> {
         self.paths = vec![path; PATHS.min(self.replicas)];
     }
 
-    /// Whom to ask now. The paths take turns.
+    /// The requests to send now, taken from the paths round-robin.
     pub fn asks(&mut self) -> Vec<Ask> {
         let (mut asks, mut idle) = (Vec::new(), 0);
         while idle < self.paths.len() {
@@ -169,7 +169,7 @@ impl<G> Query<G> {
     fn next_of(&mut self, path: usize) -> Option<Ask> {
         loop {
             let Heard { far, id, depth, .. } = self.paths[path].next(self.replicas)?;
-            // One that another path has asked counts for this one as well.
+            // Another path's request to this node also counts for this path.
             match self.asked.get(&id) {
                 Some((_, Asked::Waiting)) => {}
                 Some((_, how)) => self.paths[path].ended(far, *how),
@@ -187,7 +187,7 @@ impl<G> Query<G> {
         }
     }
 
-    /// A node has answered with those that it knows.
+    /// Records a response and its referrals.
     pub fn answered(&mut self, ask: Ask, named: &[(Place, Id)]) {
         self.ended(ask, Asked::Answered);
         let named = named.iter().copied().filter(|(_, id)| *id != self.by);
@@ -197,7 +197,7 @@ impl<G> Query<G> {
         }
     }
 
-    /// A node could not be reached.
+    /// Records that a node was unreachable.
     pub fn failed(&mut self, ask: Ask) {
         self.ended(ask, Asked::Failed);
     }
@@ -209,13 +209,13 @@ impl<G> Query<G> {
         }
     }
 
-    /// Whether every path has come to its end.
+    /// Whether every path has finished.
     #[must_use]
     pub fn is_over(&self) -> bool {
         self.paths.iter().all(|path| path.over)
     }
 
-    /// The nodes that have answered, the nearest first, at most k.
+    /// Up to k nodes that responded, closest first.
     #[must_use]
     pub fn nearest(&self) -> Vec<Id> {
         let answered = self.asked.iter();
@@ -233,7 +233,7 @@ impl<G> Query<G> {
 mod tests {
     use super::*;
 
-    /// All nodes know all: the k nearest are found, and nobody is asked twice.
+    /// With complete routing tables, the k closest are found and no node is queried twice.
     #[test]
     fn the_nearest_are_found() {
         let places: Vec<(Place, Id)> = (1..200_u32).map(|id| (Place::from(id) << 80, id)).collect();

@@ -1,10 +1,10 @@
-//! What happens when: a virtual clock and what waits for it.
+//! An event queue with a virtual clock.
 
 use std::{cmp::Reverse, collections::BinaryHeap};
 
 use ourspace_protocol::time::Millis;
 
-/// Events by time; of one moment, in the order in which they were put in.
+/// Events ordered by time, then by insertion.
 #[derive(Debug)]
 pub struct Queue<E> {
     heap: BinaryHeap<Reverse<(Millis, u64, Slot)>>,
@@ -17,7 +17,7 @@ pub struct Queue<E> {
 type Slot = usize;
 
 impl<E> Queue<E> {
-    /// None, and the clock stands at `now`.
+    /// Creates an empty queue with the clock at `now`.
     #[must_use]
     pub fn new(now: Millis) -> Self {
         Self {
@@ -29,13 +29,13 @@ impl<E> Queue<E> {
         }
     }
 
-    /// The time.
+    /// The current virtual time.
     #[must_use]
     pub fn now(&self) -> Millis {
         self.now
     }
 
-    /// Lets something happen at a time, or now when that has passed.
+    /// Schedules an event for `at`, or for now if that has passed.
     pub fn at(&mut self, at: Millis, event: E) {
         let slot = match self.free.pop() {
             Some(slot) => {
@@ -52,8 +52,8 @@ impl<E> Queue<E> {
         self.heap.push(Reverse(entry));
     }
 
-    /// The next event that happens before `end`; the clock then shows its time. When there
-    /// is none, it shows `end`.
+    /// Pops the next event before `end` and advances the clock to it. If there is none, advances
+    /// the clock to `end`.
     pub fn next(&mut self, end: Millis) -> Option<E> {
         match self.heap.peek() {
             Some(Reverse((at, ..))) if *at < end => {}

@@ -1,4 +1,4 @@
-//! The tables, and the goals.
+//! Builds the report tables and checks the goals.
 
 use std::time::Duration;
 
@@ -15,27 +15,27 @@ use crate::{
     world::{Delay, Rules, Trips},
 };
 
-/// One way over the links of the real nodes, and of the model beside them.
+/// One-way link latency for the real nodes and the model that is compared with them.
 const LINK: Millis = 50;
-/// Whom a node follows.
+/// Follows per node.
 const FOLLOWS: usize = 10;
 
-/// How large it is.
+/// The size of a simulation.
 #[derive(Clone, Copy, Debug)]
 pub struct Plan {
-    /// Modelled nodes that are there at once.
+    /// Simulated nodes online at a time.
     pub nodes: usize,
-    /// Real nodes; none, if zero.
+    /// Number of real nodes; zero skips them.
     pub real: usize,
-    /// Hours that are lived.
+    /// Hours to simulate.
     pub hours: u64,
 }
 
-/// What the model takes from the real nodes of the same run.
+/// Model parameters measured from the real nodes in the same run.
 #[derive(Clone, Copy, Debug)]
 struct Calibrated {
     trips: Trips,
-    /// Milliseconds that a hop of news takes beside the link.
+    /// Milliseconds per announcement hop, in addition to link latency.
     hop: Millis,
 }
 
@@ -48,7 +48,7 @@ impl Calibrated {
             };
         };
         let trip = LINK as f64 * 2.0;
-        // Most are connected with each other: half of the lookups are answered over one link.
+        // Most nodes are directly connected, so the median lookup takes one hop.
         let hop = measured.after.mean() / measured.hops.mean() - LINK as f64;
         Self {
             trips: Trips {
@@ -67,7 +67,7 @@ impl Calibrated {
     }
 }
 
-/// What came out.
+/// The simulation's results.
 #[derive(Debug)]
 pub struct Reports {
     /// The tables.
@@ -76,10 +76,10 @@ pub struct Reports {
 }
 
 impl Reports {
-    /// Runs everything.
+    /// Runs all scenarios.
     ///
     /// # Errors
-    /// When real nodes do not start, or a record is not believed.
+    /// If real nodes fail to start or a record fails verification.
     pub fn make(plan: Plan) -> Result<Self> {
         let mut reports = Self {
             all: Vec::new(),
@@ -93,13 +93,13 @@ impl Reports {
                 Some(runtime.block_on(real::measure(real, delay))?)
             }
         };
-        // The model takes what the real nodes take.
+        // Calibrate the model with the real nodes' timings.
         let calibrated = Calibrated::by(measured.as_ref());
         let rules = Rules {
             trips: calibrated.trips,
             ..Rules::real()
         };
-        // The rest fits two cores: one long life beside many short ones.
+        // Use two cores: one for the long scenario and one for the short ones.
         let living =
             std::thread::spawn(move || scenario::live(plan.nodes, FOLLOWS, plan.hours, rules));
         if let Some(measured) = measured {
@@ -114,10 +114,10 @@ impl Reports {
         Ok(reports)
     }
 
-    /// Whether all goals are met.
+    /// Checks that all goals were met.
     ///
     /// # Errors
-    /// Those that are not.
+    /// Lists the missed goals.
     pub fn check(&self) -> Result<()> {
         ensure!(self.missed.is_empty(), "missed: {}", self.missed.join("; "));
         Ok(())
@@ -325,7 +325,7 @@ impl Reports {
     }
 }
 
-/// What the model takes from the real nodes.
+/// Reports the parameters calibrated from the real nodes.
 fn calibration(line: &mut dyn FnMut(&str, String, String), real: &Measured, by: Calibrated) {
     line(
         "connections of a node",
@@ -379,7 +379,7 @@ fn lookup_line(found: &Lookups) -> [String; 5] {
     ]
 }
 
-/// What a node sends and receives a day, by why.
+/// Daily traffic per node, by cause.
 fn upkeep(tally: &Tally) -> Report {
     let columns = ["lookups a node and day", "IP kB a node and day"];
     let mut report = Report::new("What a node does a day, and what that costs", &columns);
@@ -395,7 +395,7 @@ fn upkeep(tally: &Tally) -> Report {
         ("feeds announced (modelled)", Why::Provide),
     ] {
         let lookups = tally.lookups[why as usize] as f64 / days;
-        // Those that are not done one by one cost what the others do.
+        // Lookups that are only counted are assumed to cost the mean of the simulated ones.
         let bytes = match tally.questions[why as usize] {
             0 => lookups * mean * tally.exchange(),
             _ => tally.bytes(why) / days,

@@ -1,4 +1,4 @@
-//! What is tried, and what comes out.
+//! Simulation scenarios and their results.
 
 use anyhow::Result;
 use ourspace_protocol::time::Millis;
@@ -17,34 +17,34 @@ use crate::{
 
 /// An hour.
 pub const HOUR: Millis = 60 * 60 * 1000;
-/// Nodes next to a row that are all hostile.
+/// Hostile nodes placed around each DHT entry.
 const SYBILS: u64 = 40;
-/// Pieces of news after which the tree of a swarm stands.
+/// Announcements needed for a swarm's broadcast tree to stabilize.
 const PIECES: usize = 12;
 
-/// What lookups have found.
+/// Lookup statistics.
 #[derive(Clone, Debug, Default)]
 pub struct Lookups {
-    /// How many there were.
+    /// Total lookups.
     pub all: usize,
     /// How many found any valid record.
     pub any: usize,
     /// How many found the newest one.
     pub newest: usize,
-    /// How many found it, or were connected with somebody who had it.
+    /// How many found the newest record or had a connected peer with it.
     pub by_any_way: usize,
     /// Milliseconds to the first valid record.
     pub first: Values,
-    /// Answers that led to it.
+    /// Responses that led to the first valid record.
     pub depth: Values,
-    /// Questions of a lookup.
+    /// Requests per lookup.
     pub questions: Values,
-    /// Milliseconds until all was heard.
+    /// Milliseconds to completion.
     pub took: Values,
 }
 
 impl Lookups {
-    /// Of samples.
+    /// Aggregates samples.
     #[must_use]
     pub fn of(samples: &[Sample]) -> Self {
         let mut all = Self {
@@ -67,16 +67,16 @@ impl Lookups {
     }
 }
 
-/// A network that lives for some hours.
+/// Results of simulating several hours with churn.
 #[derive(Clone, Debug)]
 pub struct Lived {
-    /// What lookups found meanwhile.
+    /// Lookup statistics.
     pub lookups: Lookups,
-    /// What was counted.
+    /// Activity and traffic counters.
     pub tally: Tally,
-    /// Nodes that were there at the end.
+    /// Nodes online at the end.
     pub online: usize,
-    /// Rows that each node keeps.
+    /// DHT entries stored per node.
     pub rows: Values,
     /// Connections of each node.
     pub links: Values,
@@ -84,8 +84,8 @@ pub struct Lived {
     pub hours: u64,
 }
 
-/// Nodes that come and go, each with an author and so many whom it follows; about `online` of
-/// twice as many are there.
+/// Simulates churn among `2 * online` nodes, about half of them online. Each has an author and
+/// `follows` follows.
 #[must_use]
 pub fn live(online: usize, follows: usize, hours: u64, rules: Rules) -> Lived {
     let mut world = World::new((online * 2, online * 2), rules, 1);
@@ -116,8 +116,8 @@ pub fn live(online: usize, follows: usize, hours: u64, rules: Rules) -> Lived {
     }
 }
 
-/// A network in which nothing changes: so many honest nodes and as many authors, of whom
-/// each node follows ten; each node has so many connections.
+/// A static network of `nodes` honest nodes and as many authors. Each node has ten follows and
+/// `links` connections.
 fn still(nodes: usize, links: usize, rules: Rules) -> World {
     let mut world = World::new((nodes, nodes), rules, 2);
     world.follow(10);
@@ -133,21 +133,20 @@ fn still(nodes: usize, links: usize, rules: Rules) -> World {
     world
 }
 
-/// So many authors, from among the most followed to the least.
+/// Picks `number` authors, evenly spaced from most to least followed.
 fn chosen(world: &World, number: usize) -> Vec<u32> {
     let all = world.accounts.authors.len();
     (0..number).map(|at| (at * all / number) as u32).collect()
 }
 
-/// Authors put their newest record, then each is looked for by so many who do not follow
-/// them.
+/// Stores each author's newest record, then looks it up from `readers` non-followers.
 fn put_and_look(world: &mut World, authors: &[u32], readers: usize) -> Lookups {
     let mut plan: Vec<(u32, Vec<Id>)> = Vec::new();
     for author in authors.iter().copied() {
         let who: Vec<Id> = (0..=readers).filter_map(|_| world.somebody()).collect();
         plan.push((author, who));
     }
-    // Everybody who acts has been there for some minutes.
+    // Warm up the participants as if they had been online for a few minutes.
     for id in plan.iter().flat_map(|(_, who)| who.clone()) {
         for _ in 0..3 {
             world.probe(id);
@@ -178,7 +177,7 @@ fn put_and_look(world: &mut World, authors: &[u32], readers: usize) -> Lookups {
     Lookups::of(&world.samples)
 }
 
-/// Lookups in a network of honest nodes that stay.
+/// Lookups in an honest network without churn.
 #[must_use]
 pub fn honest((nodes, authors): (usize, usize), links: usize, rules: Rules) -> Lookups {
     let mut world = still(nodes, links, rules);
@@ -186,7 +185,7 @@ pub fn honest((nodes, authors): (usize, usize), links: usize, rules: Rules) -> L
     put_and_look(&mut world, &authors, 10)
 }
 
-/// Lookups in a network of which a tenth is hostile, from the beginning on.
+/// Lookups in a network where 10% of nodes are hostile from the start.
 #[must_use]
 pub fn tenth_hostile((nodes, authors): (usize, usize), rules: Rules) -> Lookups {
     let mut world = still(nodes, 100, rules);
@@ -198,7 +197,7 @@ pub fn tenth_hostile((nodes, authors): (usize, usize), rules: Rules) -> Lookups 
     put_and_look(&mut world, &authors, 10)
 }
 
-/// Lookups of rows next to each of which only liars stand, forty of them.
+/// Lookups of DHT entries whose 40 closest nodes are all hostile.
 #[must_use]
 pub fn crowded((nodes, authors): (usize, usize), rules: Rules) -> Lookups {
     let mut world = World::new((nodes, nodes), rules, 3);
@@ -228,11 +227,11 @@ pub fn crowded((nodes, authors): (usize, usize), rules: Rules) -> Lookups {
     put_and_look(&mut world, &authors, 200)
 }
 
-/// News in a swarm whose nodes have so many links: the last of some pieces, after the first
-/// ones have made the tree, and the bytes that a node sends in a minute of silence.
+/// Broadcasts in a swarm of the given degree. Returns statistics for the last announcement, after
+/// earlier ones have built the tree, and the bytes that a node sends per idle minute.
 ///
 /// # Errors
-/// When a record is not believed.
+/// If a record fails verification.
 pub fn news((nodes, degree): (usize, usize), delay: Delay) -> Result<(Spread, f64)> {
     let accounts = Accounts::new(1);
     let account = accounts.authors[0].account;

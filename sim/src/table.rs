@@ -1,12 +1,10 @@
-//! A node's routing table, as libp2p's Kademlia keeps it: buckets of k nodes by the length
-//! of the prefix that they share with it.
+//! A model of libp2p's Kademlia routing table: k-buckets indexed by common prefix length.
 
 use crate::keys::Place;
 
-/// A node's number.
+/// A node's index.
 pub type Id = u32;
 
-/// What a table knows of a node.
 #[derive(Clone, Copy, Debug)]
 struct Entry {
     place: Place,
@@ -14,7 +12,7 @@ struct Entry {
     connected: bool,
 }
 
-/// The buckets, one after the other, the farthest first.
+/// A routing table, with the farthest bucket first.
 #[derive(Clone, Debug)]
 pub struct Table {
     own: Place,
@@ -23,7 +21,7 @@ pub struct Table {
 }
 
 impl Table {
-    /// Nobody is known. A bucket holds `size` nodes.
+    /// Creates an empty table with `size` nodes per bucket.
     #[must_use]
     pub fn new(own: Place, size: usize) -> Self {
         Self {
@@ -37,13 +35,12 @@ impl Table {
         (place ^ self.own).leading_zeros() as usize
     }
 
-    /// Notes a connected node. A full bucket takes it in place of one that is not connected,
-    /// if there is any.
+    /// Adds a connected node. In a full bucket, it replaces a disconnected node, if there is one.
     pub fn insert(&mut self, id: Id, place: Place) {
         self.note(id, place, true);
     }
 
-    /// Notes a node that was heard of, where there is room.
+    /// Adds a discovered node, if its bucket has space.
     pub fn hear(&mut self, id: Id, place: Place) {
         self.note(id, place, false);
     }
@@ -72,7 +69,7 @@ impl Table {
         }
     }
 
-    /// The connection to a node has ended.
+    /// Marks a node as disconnected.
     pub fn disconnected(&mut self, id: Id, place: Place) {
         let at = self.bucket(place);
         let bucket = self.buckets.get_mut(at).into_iter().flatten();
@@ -81,7 +78,7 @@ impl Table {
         }
     }
 
-    /// A node could not be reached.
+    /// Removes an unreachable node.
     pub fn remove(&mut self, id: Id, place: Place) {
         let at = self.bucket(place);
         if let Some(bucket) = self.buckets.get_mut(at) {
@@ -89,10 +86,10 @@ impl Table {
         }
     }
 
-    /// The known nodes that are nearest to a place, at most so many, the nearest first.
+    /// Up to `number` known nodes closest to `to`, closest first.
     #[must_use]
     pub fn nearest(&self, to: Place, number: usize) -> Vec<(Place, Id)> {
-        // Its own bucket is nearest, then all behind that, then those before it one by one.
+        // The target's bucket is closest, then all later buckets, then earlier ones in reverse.
         let (before, rest) = self
             .buckets
             .split_at(self.bucket(to).min(self.buckets.len()));
@@ -121,20 +118,20 @@ impl Table {
         self.buckets.iter().flatten().map(|entry| entry.id)
     }
 
-    /// How many buckets there are that hold anybody.
+    /// Number of non-empty buckets.
     #[must_use]
     pub fn buckets(&self) -> usize {
         self.buckets.iter().filter(|all| !all.is_empty()).count()
     }
 
-    /// How many nodes a bucket could still take.
+    /// Free slots in a bucket.
     #[must_use]
     pub fn room(&self, bucket: usize) -> usize {
         let there = self.buckets.get(bucket).map_or(0, Vec::len);
         self.size - there
     }
 
-    /// Forgets the nodes for which this does not hold.
+    /// Removes the nodes for which `keep` returns `false`.
     pub fn retain(&mut self, keep: impl Fn(Id) -> bool) {
         for bucket in &mut self.buckets {
             bucket.retain(|entry| keep(entry.id));

@@ -1,79 +1,78 @@
-//! What the nodes do and send, counted.
+//! Activity and traffic counters.
 //!
-//! Bytes are those of IP packets: the messages as `protocol` and libp2p encode them, with
-//! what TCP, noise and yamux put around them.
+//! Bytes are counted at the IP level: messages as `protocol` and libp2p encode them, plus TCP,
+//! Noise and yamux overhead.
 
-/// Bytes around one message: IP and TCP (40), yamux (12), noise (18), and the packet that
-/// acknowledges it (40).
+/// Overhead per message in bytes: IP and TCP (40), yamux (12), Noise (18) and the ACK packet (40).
 pub const AROUND: u64 = 110;
-/// A question of Kademlia: key, kind, and the name of the protocol on its stream.
+/// Size of a Kademlia request: key, type and the stream's protocol name.
 pub const QUESTION: u64 = 110 + AROUND;
-/// One node in an answer: its id and four addresses.
+/// Size of one node in a response: its ID and four addresses.
 pub const NAMED: u64 = 100;
-/// An answer that names nobody.
+/// Size of a response that lists no nodes.
 pub const ANSWER: u64 = 20 + 2 * AROUND;
-/// A new connection: TCP, noise, yamux, what both say of themselves (identify), interests.
+/// Bytes to set up a connection: TCP, Noise, yamux, identify and interests.
 pub const DIAL: u64 = 4_500;
 
-/// Why something is looked up or stored.
+/// The cause of a lookup or put.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Why {
-    /// Routing tables are refreshed.
+    /// A routing table refresh.
     Refresh,
-    /// Rows that are followed are looked for.
+    /// A lookup of a followed account's DHT entry.
     Look,
-    /// Rows are put.
+    /// Storing a DHT entry.
     Put,
-    /// The density is learnt.
+    /// A density probe.
     Probe,
-    /// Others who keep a feed are looked for.
+    /// A provider lookup.
     Search,
-    /// This node says that it keeps a feed.
+    /// Publishing a provider record.
     Provide,
-    /// Somebody looks for somebody whom they do not follow.
+    /// A lookup of an account that is not followed.
     Sample,
-    /// Parts of the region around a row are searched, where those next to it are a crowd.
+    /// Part of a region search around a Sybil cluster.
     Part,
 }
 
-/// All of it.
+/// Counters for the whole network.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
-    /// Lookups, by why.
+    /// Lookups, by cause.
     pub lookups: [u64; 8],
-    /// Questions of these.
+    /// Requests, by cause.
     pub questions: [u64; 8],
-    /// Answers, and nodes that were named in them.
+    /// Responses, and the total nodes listed in them.
     pub answers: (u64, u64),
-    /// Rows and provider records that were sent, and their bytes.
+    /// DHT entries and provider records sent.
     pub stores: u64,
-    /// Bytes of these.
+    /// Total bytes of `stores`.
     pub store_bytes: u64,
     /// New connections.
     pub dials: u64,
-    /// Regions that were searched.
+    /// Region searches.
     pub regions: u64,
-    /// Time that nodes were there, added up, in milliseconds.
+    /// Total online time of all nodes in milliseconds.
     pub online: u64,
-    /// Rows that were refused, by why.
+    /// Rejected DHT entries, by reason.
     pub refused: std::collections::BTreeMap<String, u64>,
 }
 
 impl Tally {
-    /// IP bytes of a question and its answer.
+    /// Mean IP bytes of a request and its response.
     #[must_use]
     pub fn exchange(&self) -> f64 {
         let (answers, named) = self.answers;
         (QUESTION + ANSWER) as f64 + (named * NAMED) as f64 / answers.max(1) as f64
     }
 
-    /// A lookup that took so many questions.
+    /// Records a lookup and its request count.
     pub fn lookup(&mut self, why: Why, questions: u64) {
         self.lookups[why as usize] += 1;
         self.questions[why as usize] += questions;
     }
 
-    /// Questions of a lookup, on average over those that were really done.
+    /// Mean requests per fully simulated lookup.
     #[must_use]
     pub fn mean(&self) -> f64 {
         let really =
@@ -83,13 +82,13 @@ impl Tally {
         questions as f64 / lookups.max(1) as f64
     }
 
-    /// Bytes of the questions that were asked for a reason, and of their answers.
+    /// Request and response bytes for one cause.
     #[must_use]
     pub fn bytes(&self, why: Why) -> f64 {
         self.questions[why as usize] as f64 * self.exchange()
     }
 
-    /// Days that nodes were there.
+    /// Total online time in node-days.
     #[must_use]
     pub fn days(&self) -> f64 {
         self.online as f64 / (24.0 * 60.0 * 60.0 * 1000.0)

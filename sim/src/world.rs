@@ -1,4 +1,4 @@
-//! The network: nodes, how long bytes take between them, and who is connected with whom.
+//! The simulated network: nodes, latencies and connections.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -15,57 +15,57 @@ use crate::{
     tally::Tally,
 };
 
-/// Connections that a node keeps (the program's budget).
+/// Connection limit per node, as in production.
 pub const CONNECTIONS: usize = 150;
-/// How often bytes go there and back, as it was measured at real nodes ([`crate::real`]).
+/// Round-trip counts, as measured on real nodes ([`crate::real`]).
 #[derive(Clone, Copy, Debug)]
 pub struct Trips {
-    /// Before the first question on a new connection: one for TCP, the rest for noise and for
-    /// agreeing on protocols.
+    /// Before the first request on a new connection: one for TCP, the rest for Noise and protocol
+    /// negotiation.
     pub dial: f64,
-    /// For a question: one, and what the machine takes.
+    /// Per request: one, plus processing time.
     pub ask: f64,
 }
 
 impl Trips {
-    /// What real nodes took when they were last measured.
+    /// The most recent measurement from real nodes.
     pub const USUAL: Self = Self {
         dial: 3.0,
         ask: 1.1,
     };
 }
 
-/// A node that is gone without a word is given up after this (libp2p's Kademlia).
+/// Timeout for an unresponsive node, as in libp2p's Kademlia.
 const SILENCE: Millis = 10_000;
 
-/// How long bytes take, one way.
+/// One-way latency.
 #[derive(Clone, Copy, Debug)]
 pub enum Delay {
-    /// Always so long.
+    /// The same for all links.
     Fixed(Millis),
-    /// Between these, for each pair of nodes another time, all alike likely.
+    /// Uniformly distributed in this range, per pair of nodes.
     Between(Millis, Millis),
 }
 
-/// How the network is.
+/// Network parameters.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
-    /// Nodes that keep a row (Kademlia's k).
+    /// Nodes that store each DHT entry (Kademlia's k).
     pub replicas: usize,
-    /// How long bytes take.
+    /// Link latency.
     pub delay: Delay,
-    /// How often they go there and back.
+    /// Round trips per dial and request.
     pub trips: Trips,
-    /// Between two refreshes of a routing table.
+    /// Interval between routing table refreshes.
     pub refresh: Millis,
-    /// Whether crowded regions are searched, as the program does.
+    /// Whether Sybil clusters trigger a region search, as in production.
     pub regions: bool,
-    /// Whether hostile nodes tell the old; else they tell that there is nothing.
+    /// Whether hostile nodes return a stale entry rather than none.
     pub old: bool,
 }
 
 impl Rules {
-    /// As the program has them, with links of 10 to 90 ms.
+    /// The production parameters, with latencies of 10 to 90 ms.
     #[must_use]
     pub fn real() -> Self {
         Self {
@@ -79,69 +79,69 @@ impl Rules {
     }
 }
 
-/// What happens.
+/// A simulation event.
 #[derive(Debug)]
 pub enum Event {
-    /// An answer, or none.
+    /// A response arrives or a request fails.
     Answer(u64, Ask),
-    /// A lookup may have heard enough.
+    /// A lookup may have enough responses.
     Settle(u64),
-    /// A row arrives at a node.
+    /// A DHT entry arrives at a node.
     Store(Id, u32, std::sync::Arc<[u8]>),
-    /// A node of a region says what it has.
+    /// A node responds in a region search.
     Told(u64, Id),
-    /// A node comes or goes.
+    /// A node goes online or offline.
     Toggle(Id),
-    /// The upkeep of a node is woken, if that is still when it wants to be.
+    /// A node's maintenance timer fires, unless it was rescheduled.
     Wake(Id, Millis),
-    /// A node looks after its routing table.
+    /// A node refreshes its routing table.
     Refresh(Id),
-    /// An author posts, if they are there.
+    /// An author posts, if online.
     Post(u32),
-    /// Somebody by chance looks for somebody by chance.
+    /// A random node looks up a random account.
     Sample,
 }
 
-/// Work that goes on.
+/// Operations in progress.
 #[derive(Debug, Default)]
 pub struct Open {
     /// Lookups.
     pub queries: HashMap<u64, Query<Goal>>,
-    /// Regions that are searched.
+    /// Region searches.
     pub regions: HashMap<u64, Region>,
-    /// The next number.
+    /// Counter for operation IDs.
     pub next: u64,
-    /// Who says that they keep a feed, and when they said so, by author.
+    /// Providers and the time of their records, by author.
     pub keepers: BTreeMap<u32, VecDeque<(Id, Millis)>>,
 }
 
 /// The network.
 #[derive(Debug)]
 pub struct World {
-    /// The nodes, by number. The author of the same number lives at an honest one.
+    /// Nodes by index. An honest node hosts the author with the same index.
     pub nodes: Vec<Node>,
-    /// By place.
+    /// Nodes sorted by keyspace position.
     pub sorted: Vec<(Place, Id)>,
-    /// Those that are hostile.
+    /// The hostile nodes.
     pub hostile: Vec<(Place, Id)>,
     /// Authors.
     pub accounts: Accounts,
-    /// What will happen.
+    /// Scheduled events.
     pub queue: Queue<Event>,
-    /// What goes on.
+    /// Operations in progress.
     pub open: Open,
-    /// What was counted.
+    /// Activity and traffic counters.
     pub tally: Tally,
-    /// What samples have found.
+    /// Results of sample lookups.
     pub samples: Vec<Sample>,
-    /// Chance.
+    /// The random number generator.
     pub dice: Rng,
-    /// How it is.
+    /// Network parameters.
     pub rules: Rules,
 }
 
 impl World {
-    /// So many nodes and authors, and nothing has happened.
+    /// Creates a network of `nodes` nodes and `authors` authors in its initial state.
     #[must_use]
     pub fn new((nodes, authors): (usize, usize), rules: Rules, seed: u64) -> Self {
         let number = |at: usize| at as u64 + seed * 1_000_000;
@@ -162,31 +162,31 @@ impl World {
         world
     }
 
-    /// Sorts the nodes by place, after new ones were added.
+    /// Rebuilds `sorted` after nodes were added.
     pub fn sort(&mut self) {
         let nodes = self.nodes.iter().enumerate();
         self.sorted = nodes.map(|(id, node)| (node.place, id as Id)).collect();
         self.sorted.sort_unstable();
     }
 
-    /// The time.
+    /// The current virtual time.
     #[must_use]
     pub fn now(&self) -> Millis {
         self.queue.now()
     }
 
-    /// A node.
+    /// The node with index `id`.
     #[must_use]
     pub fn node(&self, id: Id) -> &Node {
         &self.nodes[id as usize]
     }
 
-    /// A node.
+    /// The node with index `id`, mutably.
     pub fn node_mut(&mut self, id: Id) -> &mut Node {
         &mut self.nodes[id as usize]
     }
 
-    /// A node by chance that is honest and there, if one is found.
+    /// Picks a random honest online node, if one is found.
     pub fn somebody(&mut self) -> Option<Id> {
         (0..1_000).find_map(|_| {
             let id = self.dice.below(self.nodes.len() as u64) as Id;
@@ -195,7 +195,7 @@ impl World {
         })
     }
 
-    /// How long bytes take from one to the other.
+    /// One-way latency between two nodes.
     #[must_use]
     pub fn delay(&self, a: Id, b: Id) -> Millis {
         match self.rules.delay {
@@ -208,11 +208,11 @@ impl World {
         }
     }
 
-    /// How long it takes from a question of `a` to the answer of `b`, with connecting.
+    /// Time from a request by `a` to the response from `b`, including any dial.
     pub fn trip(&mut self, a: Id, b: Id) -> Millis {
         let trip = self.delay(a, b) * 2;
         if !self.node(b).online {
-            // Every other host is still there and refuses; the others are silent.
+            // Half of the offline nodes' hosts refuse the connection; the rest time out.
             let silent = (a ^ b) & 1 == 0;
             return if silent { SILENCE } else { trip };
         }
@@ -223,7 +223,7 @@ impl World {
         times(trip, self.rules.trips.dial + self.rules.trips.ask)
     }
 
-    /// Connects two nodes that are there.
+    /// Connects two online nodes.
     pub fn connect(&mut self, a: Id, b: Id) {
         if a == b || self.node(a).is_connected(b) {
             return;
@@ -252,8 +252,7 @@ impl World {
         }
     }
 
-    /// Two nodes tell each other what they have of those whom both follow. Gives how many
-    /// these are.
+    /// Syncs two nodes' records for their common follows, and returns the number of those follows.
     fn meet(&mut self, a: Id, b: Id) -> u16 {
         let theirs = self.node(b).follows.clone();
         let mut overlap = 0;
@@ -288,8 +287,8 @@ impl World {
             .count()
     }
 
-    /// Fills the free places of a node's table with nodes that are there, and forgets those
-    /// that are not: what the lookups of a refresh come to.
+    /// Models the result of a routing table refresh: drops offline nodes and fills free slots with
+    /// online ones.
     pub fn refresh(&mut self, id: Id) {
         let (own, nodes) = (self.node(id).place, &self.nodes);
         let mut table = self.node(id).table.clone();
@@ -299,7 +298,7 @@ impl World {
             if end - begin <= 1 {
                 break;
             }
-            // Of the nodes that share the first bits, those with the next one different.
+            // Select the nodes that share the prefix but differ in the next bit.
             let mask = 1_u128 << (127 - bit);
             let middle = {
                 let split = (own >> (127 - bit) | 1) << (127 - bit);
@@ -335,7 +334,7 @@ fn times(trip: Millis, number: f64) -> Millis {
     (trip as f64 * number).round() as Millis
 }
 
-/// Some of a range, enough that `room` of them are there.
+/// Samples enough indexes from `range` to expect `room` online nodes among them.
 fn picks(dice: &mut Rng, range: std::ops::Range<usize>, room: usize) -> Vec<usize> {
     let all = range.len();
     match room {

@@ -1,4 +1,4 @@
-//! The simulation, small: the same code as that of ten thousand nodes.
+//! Small-scale runs of the code that simulates 10,000 nodes.
 
 use ourspace_protocol::machine::rng::Rng;
 use ourspace_sim::{
@@ -26,7 +26,7 @@ fn nodes_that_come_and_go_find_each_other_s_records() {
     let found = &lived.lookups;
     assert!(found.all > 500);
     assert!(is_share(0.995, found.any, found.all), "{found:?}");
-    // Looks are not answered by puts: a row lives on where it is.
+    // Lookups should rarely trigger puts, because DHT entries stay where they are stored.
     let looks = lived.tally.lookups[Why::Look as usize];
     let puts = lived.tally.lookups[Why::Put as usize];
     assert!(puts * 10 < looks, "{puts} puts, {looks} looks");

@@ -1,7 +1,7 @@
-//! Two hundred real nodes, the model beside them, and then ten thousand modelled ones.
+//! Runs 200 real nodes, compares the model with them, then simulates 10,000 nodes.
 //!
-//! Prints tables of Markdown and fails when a goal is missed. `simulate NODES` takes another
-//! size than ten thousand, `simulate NODES REAL` also another number of real nodes.
+//! Prints Markdown tables and fails if a goal is missed. `simulate NODES` sets the number of
+//! simulated nodes; `simulate NODES REAL` also sets the number of real ones.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::time::Instant;
@@ -9,7 +9,7 @@ use std::time::Instant;
 use anyhow::Result;
 use ourspace_sim::report::{Plan, Reports};
 
-/// The real nodes allocate as the program does.
+/// The real nodes use the production allocator.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 #[global_allocator]
 static MEMORY: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;

@@ -15,44 +15,45 @@ use tokio::task::JoinSet;
 pub use self::net::{Came, Net, mean, total};
 use crate::{accounts::Accounts, figures::Values};
 
-/// Lookups, each of another account by another node.
+/// Number of lookups, each for a different account by a different node.
 const LOOKUPS: usize = 10 * TOGETHER;
-/// Those of them that go on at once.
+/// Concurrent lookups.
 const TOGETHER: usize = 6;
-/// Rounds of news at most; the first calm ones make the tree, and so many after them are measured.
+/// Maximum announcement rounds. The first `SETTLING` quiet rounds build the broadcast tree, and the
+/// next `MEASURED` are measured.
 const ROUNDS: u64 = 120;
 const SETTLING: u64 = 4;
 const MEASURED: u64 = 6;
 
-/// What was measured.
+/// Measurements from the real nodes.
 #[derive(Clone, Debug, Default)]
 pub struct Measured {
-    /// Connections of a node.
+    /// Mean connections per node.
     pub degree: f64,
-    /// Nodes in its routing table.
+    /// Mean routing table size.
     pub routing: f64,
-    /// Milliseconds until a new node is connected with the first one.
+    /// Milliseconds to a new node's first connection.
     pub dial: f64,
     /// Milliseconds to the first valid record.
     pub first: Values,
-    /// Questions of a lookup.
+    /// Mean requests per lookup.
     pub questions: f64,
     /// Lookups that found nothing.
     pub lost: usize,
-    /// Nodes that got a piece of news, without the author: the fewest.
+    /// Fewest nodes reached by any announcement, excluding the author.
     pub reached: usize,
-    /// Milliseconds until each had it.
+    /// Announcement latency to each node in milliseconds.
     pub after: Values,
-    /// Copies of it that were received.
+    /// Copies received per announcement.
     pub copies: u64,
-    /// Links over which it came to each.
+    /// Hop count to each node.
     pub hops: Values,
 }
 
-/// Runs so many nodes, and measures lookups and news.
+/// Runs `nodes` nodes and measures lookups and announcements.
 ///
 /// # Errors
-/// When a node does not start or stops.
+/// If a node fails to start or stops early.
 pub async fn measure(nodes: usize, delay: Duration) -> Result<Measured> {
     let mut net = Net::start(nodes, delay).await?;
     let told = net.rest().await?;
@@ -63,13 +64,13 @@ pub async fn measure(nodes: usize, delay: Duration) -> Result<Measured> {
     };
     lookups(&net, &mut measured).await?;
     news(&mut net, &mut measured).await?;
-    // Last, when nobody looks around any more: two cores do the handshakes of all.
+    // Measure this last, once discovery is idle: all handshakes share two cores.
     measured.dial = net.dial().await?;
     net.stop().await;
     Ok(measured)
 }
 
-/// Authors put rows; nodes that have nothing to do with them look for these, some at a time.
+/// Stores authors' DHT entries, then looks them up in batches from unrelated nodes.
 async fn lookups(net: &Net, measured: &mut Measured) -> Result<()> {
     let accounts = Accounts::new(LOOKUPS + 1);
     let signed = net::now();
@@ -90,14 +91,14 @@ async fn lookups(net: &Net, measured: &mut Measured) -> Result<()> {
             ensure!(stored??.holders > 0, "a row was put nowhere");
         }
     }
-    // Nothing else is under way.
+    // Let other activity finish.
     tokio::time::sleep(Duration::from_secs(8)).await;
     let before = net.status().await?;
     let mut looking = JoinSet::new();
     for author in 1..=LOOKUPS {
         let reader = net.node(author * 7 + net.len() / 2 + 1).clone();
         looking.spawn(look(reader, accounts.authors[author].account));
-        // A few at a time, so that they do not wait for each other's curves.
+        // Use small batches, so that lookups do not wait for each other's elliptic-curve work.
         if author % TOGETHER == 0 {
             while let Some(first) = looking.join_next().await {
                 match first? {
@@ -114,7 +115,7 @@ async fn lookups(net: &Net, measured: &mut Measured) -> Result<()> {
     Ok(())
 }
 
-/// Looks for an account until there is no more to be heard; when the first record came.
+/// Runs a lookup to completion and returns the time to the first record.
 async fn look(reader: Node, account: Account) -> Option<Duration> {
     let begin = Instant::now();
     let mut lookup = reader.dht().resolve(account, &[]);
@@ -125,8 +126,9 @@ async fn look(reader: Node, account: Account) -> Option<Duration> {
     first
 }
 
-/// All follow one account; its author publishes until some pieces have gone through a swarm at rest,
-/// as the model's is. Lookups make new connections, and these are grafted and pruned again.
+/// Has all nodes follow one account, which publishes until enough announcements have crossed a
+/// swarm that is idle, like the model's. Lookups disturb it with new connections that are grafted
+/// and pruned.
 async fn news(net: &mut Net, measured: &mut Measured) -> Result<()> {
     let accounts = Accounts::new(1);
     net.follow(accounts.authors[0].account).await;
@@ -138,7 +140,7 @@ async fn news(net: &mut Net, measured: &mut Measured) -> Result<()> {
             0 => Vec::new(),
             _ => net.spread(accounts.news(0, net::now())?).await?,
         };
-        // Word of it goes on for a moment.
+        // IHAVE messages continue briefly.
         tokio::time::sleep(Duration::from_secs(1)).await;
         let after = net.status().await?;
         let grown = |what| total(&after, what) - total(&before, what);

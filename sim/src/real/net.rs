@@ -1,4 +1,4 @@
-//! A net of real nodes in this process, over memory with a delay.
+//! A network of real in-process nodes on a memory transport with latency.
 
 use std::{
     collections::HashMap,
@@ -16,13 +16,12 @@ use ourspace_protocol::{
 use tokio::{sync::mpsc, task::JoinSet};
 use tokio_util::sync::CancellationToken;
 
-/// So long is waited for the network to be at rest, at least (the density is learnt meanwhile)
-/// and at most.
+/// Minimum and maximum wait for the network to settle. The minimum lets nodes estimate density.
 const LEAST: Duration = Duration::from_secs(35);
 const MOST: Duration = Duration::from_secs(90);
-/// So long is waited for news, and for a connection.
+/// Timeout for an announcement or a connection.
 pub(super) const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
-/// How often it is measured how long a connection takes.
+/// Number of dial time samples.
 const DIALS: usize = 5;
 
 /// Nodes that run until the net is stopped.
@@ -42,16 +41,16 @@ struct Running {
     address: String,
 }
 
-/// How a piece of news came to a node.
+/// An announcement's arrival at a node.
 #[derive(Clone, Copy, Debug)]
 pub struct Came {
-    /// After how many milliseconds.
+    /// Latency in milliseconds.
     pub after: f64,
-    /// Over how many links.
+    /// Hop count.
     pub hops: usize,
 }
 
-/// The time.
+/// The wall-clock time.
 pub(super) fn now() -> Millis {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     since.map_or(0, |since| since.as_millis() as Millis)
@@ -68,11 +67,10 @@ fn config(number: usize, peers: Vec<String>, delay: Duration) -> Config {
 }
 
 impl Net {
-    /// So many nodes, each of which begins with some who came before; bytes take `delay` one
-    /// way.
+    /// Starts `number` nodes, each bootstrapping from earlier ones, with one-way latency `delay`.
     ///
     /// # Errors
-    /// When a node does not start or stops.
+    /// If a node fails to start or stops early.
     pub async fn start(number: usize, delay: Duration) -> Result<Self> {
         let mut net = Self {
             nodes: Vec::new(),
@@ -103,28 +101,28 @@ impl Net {
         Ok(net)
     }
 
-    /// A node, by its number; numbers begin anew behind the last one.
+    /// The node at index `number`, modulo the node count.
     #[must_use]
     pub fn node(&self, number: usize) -> &Node {
         &self.nodes[number % self.nodes.len()].node
     }
 
-    /// How many there are.
+    /// Number of nodes.
     #[must_use]
     pub fn len(&self) -> usize {
         self.nodes.len()
     }
 
-    /// Whether there are none.
+    /// Whether there are no nodes.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.nodes.is_empty()
     }
 
-    /// What all of them say of themselves.
+    /// The status of every node.
     ///
     /// # Errors
-    /// When one has stopped.
+    /// If a node has stopped.
     pub async fn status(&self) -> Result<Vec<Status>> {
         let mut told = Vec::with_capacity(self.nodes.len());
         for node in &self.nodes {
@@ -133,11 +131,10 @@ impl Net {
         Ok(told)
     }
 
-    /// Waits until hardly anybody makes new connections, a minute and a half at most; what
-    /// all say then.
+    /// Waits up to 90 seconds for connection counts to stabilize, then returns every node's status.
     ///
     /// # Errors
-    /// When a node has stopped.
+    /// If a node has stopped.
     pub async fn rest(&self) -> Result<Vec<Status>> {
         let (begin, mut before) = (Instant::now(), 0.0);
         loop {
@@ -153,16 +150,15 @@ impl Net {
         }
     }
 
-    /// How many milliseconds it takes a new node to be connected: the middle of several, each
-    /// with another node.
+    /// Median milliseconds for a new node to connect, over several dials to different nodes.
     ///
     /// # Errors
-    /// When one does not start, or is connected with nobody.
+    /// If a new node fails to start or connect.
     pub async fn dial(&self) -> Result<f64> {
         let mut all = Vec::new();
         for number in 0..DIALS {
             all.push(self.dial_one(number).await?);
-            // What the others do about the one that has gone again is not in the next figure.
+            // Keep the peers' reaction to the departed node out of the next sample.
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
         all.sort_by(f64::total_cmp);
@@ -195,22 +191,22 @@ impl Net {
         Ok(took)
     }
 
-    /// All follow one account, the first one as its author; gives them time to tell each
-    /// other, and to look for keepers.
+    /// Has all nodes follow one account, with the first as its author. Waits for them to exchange
+    /// subscriptions and look up providers.
     pub async fn follow(&self, account: Account) {
         for follower in self.nodes.iter().skip(1) {
             follower.node.join(account, Heads::new(), false).await;
         }
-        // All began with the author. If they heard of it first, the tree would be a star.
+        // All nodes bootstrapped from the author. If it joined first, the tree would be a star.
         tokio::time::sleep(Duration::from_secs(5)).await;
         self.node(0).join(account, Heads::new(), true).await;
         tokio::time::sleep(Duration::from_secs(15)).await;
     }
 
-    /// The first node publishes; how it came to each of the others that had it within twenty seconds.
+    /// Publishes from the first node and returns the arrivals within twenty seconds.
     ///
     /// # Errors
-    /// When a node has stopped.
+    /// If a node has stopped.
     pub async fn spread(&mut self, news: Arc<Announcement>) -> Result<Vec<Came>> {
         let digest = news.record().digest();
         let mut waiting = JoinSet::new();
@@ -240,14 +236,14 @@ impl Net {
         Ok(came.collect())
     }
 
-    /// Ends all of them.
+    /// Stops all nodes.
     pub async fn stop(mut self) {
         self.stop.cancel();
         while self.tasks.join_next().await.is_some() {}
     }
 }
 
-/// When a piece of news came, and from whom.
+/// Waits for an announcement and returns its arrival time and sender.
 async fn came(events: &mut mpsc::Receiver<Event>, digest: [u8; 32]) -> Option<(Instant, String)> {
     while let Some(event) = events.recv().await {
         if let Event::News { news, from } = event
@@ -259,14 +255,14 @@ async fn came(events: &mut mpsc::Receiver<Event>, digest: [u8; 32]) -> Option<(I
     None
 }
 
-/// A count of all of them together.
+/// Sums a counter over all nodes.
 #[must_use]
 pub fn total(all: &[Status], what: &str) -> u64 {
     let counts = all.iter().filter_map(|one| one.counts.get(what));
     counts.sum()
 }
 
-/// The mean of what they say.
+/// Averages a status value over all nodes.
 #[must_use]
 pub fn mean(all: &[Status], of: impl Fn(&Status) -> usize) -> f64 {
     let sum: usize = all.iter().map(of).sum();
