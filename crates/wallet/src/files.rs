@@ -1,4 +1,4 @@
-//! Small files with secrets: written whole or not at all, readable by their owner only.
+//! Small secret files: written atomically, and readable only by their owner.
 
 use std::{
     fs::{self, File, OpenOptions},
@@ -11,20 +11,20 @@ use zeroize::Zeroizing;
 /// Why a file could not be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
-    /// Writing failed; what was there before is still there, unchanged.
+    /// Writing failed. Any previous file is unchanged.
     #[error("could not write {}: {source}; nothing was changed", path.display())]
     Write {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
-    /// The file is complete, but the folder that names it could not be flushed.
+    /// The file is complete, but its directory could not be synced.
     #[error("{} was written, but may not survive a power failure: {source}", path.display())]
     NotDurable {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
     /// Reading failed.
@@ -32,49 +32,48 @@ pub enum FileError {
     Read {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
-    /// A key is never written over another.
+    /// The file exists, and keys are never overwritten.
     #[error("{} already exists and will not be overwritten; move it elsewhere first", path.display())]
     Exists {
         /// The file.
         path: PathBuf,
     },
-    /// Not one of our files: they are small.
+    /// The file is too large to be a wallet file.
     #[error("{} is larger than {limit} bytes; check that it is the right file", path.display())]
     TooLarge {
         /// The file.
         path: PathBuf,
-        /// The greatest size in bytes.
+        /// Maximum size in bytes.
         limit: u64,
     },
-    /// A folder, a device or a pipe.
+    /// The path is a directory, device or pipe.
     #[error("{} is not a regular file", path.display())]
     NotAFile {
-        /// What it is called.
+        /// The path.
         path: PathBuf,
     },
 }
 
 impl FileError {
-    /// Whether the file is simply not there.
+    /// Whether the file does not exist.
     #[must_use]
     pub fn is_not_found(&self) -> bool {
         matches!(self, Self::Read { source, .. } if source.kind() == io::ErrorKind::NotFound)
     }
 }
 
-/// Writes a file that must not exist yet.
+/// Atomically creates a file that must not exist yet.
 ///
-/// At every instant the name is free or stands for the whole content, and when this
-/// returns, it survives a loss of power.
+/// Once this returns, the file survives a power failure.
 pub(crate) fn write_new(path: &Path, bytes: &[u8]) -> Result<(), FileError> {
     write(path, bytes, |temporary| {
         match fs::hard_link(temporary, path) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Err(error),
             Ok(()) => return fs::remove_file(temporary),
-            // No hard links on this file system: a check first is the next best.
+            // The file system has no hard links: fall back to check and rename.
             Err(_) => {}
         }
         if path.try_exists()? {
@@ -84,9 +83,7 @@ pub(crate) fn write_new(path: &Path, bytes: &[u8]) -> Result<(), FileError> {
     })
 }
 
-/// Writes a file, in place of the one that may be there.
-///
-/// At every instant the name stands for the whole old or the whole new content.
+/// Atomically creates or replaces a file.
 pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<(), FileError> {
     write(path, bytes, |temporary| fs::rename(temporary, path))
 }
@@ -117,7 +114,7 @@ fn write(
     }
 }
 
-/// `.NAME.new`: always the same, so that a later write clears away what a crash left.
+/// `.NAME.new`. The name is fixed, so the next write cleans up after a crash.
 fn temporary_name(path: &Path) -> PathBuf {
     let mut name = std::ffi::OsString::from(".");
     name.push(path.file_name().unwrap_or_default());
@@ -152,14 +149,14 @@ fn sync_folder(_path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The content of a file of at most `limit` bytes, wiped when dropped, and its
-/// permission bits (0 where there are none).
+/// Reads a file of at most `limit` bytes. Returns its content, zeroized on drop, and its permission
+/// bits (0 if unsupported).
 pub(crate) fn read(path: &Path, limit: u64) -> Result<(Zeroizing<Vec<u8>>, u32), FileError> {
     let failed = |source| FileError::Read {
         path: path.to_owned(),
         source,
     };
-    // Asked before opening, because opening a pipe would wait for its writer.
+    // Check first: opening a pipe would block until it has a writer.
     if !fs::metadata(path).map_err(failed)?.is_file() {
         return Err(FileError::NotAFile {
             path: path.to_owned(),
@@ -174,7 +171,7 @@ pub(crate) fn read(path: &Path, limit: u64) -> Result<(Zeroizing<Vec<u8>>, u32),
     if metadata.len() > limit {
         return Err(too_large());
     }
-    // One byte more than the limit, and never grown: growing would leave unwiped copies.
+    // Allocate the limit plus one byte up front: reallocating would leave unwiped copies.
     let mut bytes = Zeroizing::new(vec![0; usize::try_from(limit).unwrap_or(0) + 1]);
     let mut filled = 0;
     while filled < bytes.len() {
@@ -270,7 +267,7 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let path = home.path().join("key");
         write_new(&path, b"old").unwrap();
-        // A folder in the way of the temporary file fails for every user, root too.
+        // A directory at the temporary path makes the write fail, even for root.
         fs::create_dir(home.path().join(".key.new")).unwrap();
         let text = replace(&path, b"new").unwrap_err().to_string();
         assert!(
@@ -295,7 +292,7 @@ mod tests {
         assert_eq!(read(&path, 3).unwrap().1, 0o600);
     }
 
-    /// A process that ends with the test, however the test ends.
+    /// A child process that is killed on drop.
     struct Writer(std::process::Child);
 
     impl Drop for Writer {
@@ -305,7 +302,7 @@ mod tests {
         }
     }
 
-    /// What the writer does until it is killed, or for ten seconds at most.
+    /// Rewrites the file until the process is killed, for at most ten seconds.
     fn rewrite(path: &Path) {
         let started = Instant::now();
         for round in 0_u64.. {
@@ -322,8 +319,8 @@ mod tests {
         }
     }
 
-    /// Kills a process that rewrites a file without pause, and looks at the file. The
-    /// process is this test again, told by the variable which file.
+    /// Kills a process that rewrites a file in a loop, then checks the file. The child runs this
+    /// same test, with the path in an environment variable.
     #[test]
     fn killed_at_any_instant_the_file_is_whole() {
         const ROLE: &str = "OURSPACE_TEST_REWRITE";
@@ -344,7 +341,7 @@ mod tests {
                 .spawn()
                 .unwrap();
             let mut writer = Writer(writer);
-            // Killed after some whole writes, each time at another instant of the next one.
+            // Let some writes finish, then kill at a different point in each round.
             let state = || {
                 fs::metadata(&path)
                     .and_then(|metadata| metadata.modified())

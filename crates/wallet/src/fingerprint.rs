@@ -1,17 +1,16 @@
-//! An account in six words, to be read aloud.
+//! Six-word account fingerprints, for comparing aloud.
 //!
-//! The first and last digits of an address are what impostors imitate: 32 bits are found
-//! in seconds. The fingerprint is 66 bits of SHA-256 over a context and the address,
-//! written as six words of the BIP-39 list; finding another address with the same words
-//! takes 2^66 tries, at a thousand million a second some 2,300 years. The words are no
-//! secret and open nothing: a word list that does has 12 words or more.
+//! Impostors imitate the first and last digits of an address: 32 bits can be brute-forced in
+//! seconds. A fingerprint is 66 bits of SHA-256 over a context string and the address, encoded as
+//! six BIP-39 words. A second preimage takes 2^66 attempts, about 2,300 years at a billion per
+//! second. The words are not secret and unlock nothing; a recovery phrase has 12 or more.
 
 use coins_bip39::{English, Wordlist as _};
 use ourspace_protocol::{account::Account, hash::sha256};
 
-/// What sets this hash apart from every other one of an address.
+/// Domain separator for the hash.
 const CONTEXT: &[u8; 23] = b"OurSpace fingerprint v1";
-/// Words of a fingerprint.
+/// Number of words in a fingerprint.
 const WORDS: usize = 6;
 
 /// The six words, joined by hyphens.

@@ -1,15 +1,15 @@
-//! How a second device gets its grant without ever seeing the words.
+//! Device linking: a second device gets its grant without seeing the recovery phrase.
 //!
-//! 1. The new device makes its key and shows a [`Request`]: its address, a nonce, and a
-//!    signature that proves that it holds the key. As a QR code or as text.
-//! 2. The first device reads it, shows the [fingerprint](crate::fingerprint) of the new
-//!    device's address to compare, asks for the password, signs a grant and shows it as
-//!    an [answer](encode_answer).
-//! 3. The new device takes the answer with [`decode_answer`], which believes nothing.
+//! 1. The new device generates a key and shows a [`Request`] as a QR code or text: its address, a
+//!    nonce, and a signature that proves possession of the key.
+//! 2. The first device reads it, shows the [fingerprint](crate::fingerprint) of the new device's
+//!    address for comparison, asks for the password, signs a grant and shows it as an
+//!    [answer](encode_answer).
+//! 3. The new device verifies the untrusted answer with [`decode_answer`].
 //!
-//! Both texts are public: a request allows nothing, and a grant is of use only to the
-//! holder of the device's key. What must be right is that the first device grants the
-//! address that the new one shows, hence the fingerprint.
+//! Neither code is secret: a request authorizes nothing, and a grant is useless without the device
+//! key. Security depends on the first device authorizing the address that the new one shows, hence
+//! the fingerprint.
 
 use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
 use ourspace_protocol::{
@@ -25,24 +25,24 @@ use crate::{
     random::{self, RandomError},
 };
 
-/// What the new device shows, in error texts.
+/// Name of the request in error messages.
 const REQUEST: &str = "link code";
-/// What the first device answers, in error texts.
+/// Name of the response in error messages.
 const ANSWER: &str = "confirmation code";
-/// How a request begins.
+/// Prefix of a link code.
 pub const REQUEST_PREFIX: &str = "ourspace-join:1:";
-/// How an answer begins.
+/// Prefix of a confirmation code.
 pub const ANSWER_PREFIX: &str = "ourspace-grant:1:";
 
-/// Greatest length of either text in bytes.
+/// Maximum length of either code in bytes.
 const TEXT_BYTES: usize = 2048;
-/// Bytes of a request: address, nonce, signature.
+/// Size of a request: address, nonce, signature.
 const REQUEST_BYTES: usize = 20 + 16 + 64;
-/// What sets this signature apart from all others of a device key. EIP-712 and EIP-191
-/// begin with the byte 0x19, so no request can be a record, or the other way round.
+/// Domain separator for the signature. EIP-712 and EIP-191 messages start with 0x19, so a request
+/// cannot be confused with a record.
 const CONTEXT: &[u8; 24] = b"OurSpace join request v1";
 
-/// A device's wish to publish for an account, with the proof that the device has its key.
+/// A device's request to publish for an account, with proof of possession of its key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Request {
     device: Account,
@@ -50,21 +50,21 @@ pub struct Request {
     proof: Signature,
 }
 
-/// Why a text is no join request or no answer to one.
+/// Why a link code or confirmation code was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum JoinError {
-    /// It begins with something else.
+    /// The prefix is wrong.
     #[error("not a {what}: it must start with \"{expected}\"")]
     Prefix {
-        /// What was to be read.
+        /// The expected kind of code.
         what: &'static str,
-        /// How it should begin.
+        /// The expected prefix.
         expected: &'static str,
     },
-    /// Wrong characters or a wrong length.
+    /// Invalid characters or length.
     #[error("the {0} is incomplete or has a typo; copy it again")]
     Malformed(&'static str),
-    /// The proof does not belong to the address.
+    /// The signature does not match the address.
     #[error("the link code has a typo, or was not signed by its device's key; copy it again")]
     Proof,
     /// A grant for some other device.
@@ -75,7 +75,7 @@ pub enum JoinError {
         /// This device.
         device: Account,
     },
-    /// A grant that nobody would believe.
+    /// The grant failed verification.
     #[error("invalid device authorization: {0}")]
     Refused(#[from] Refusal),
     /// See [`RandomError`].
@@ -84,10 +84,10 @@ pub enum JoinError {
 }
 
 impl Request {
-    /// A request of the device with this key.
+    /// Creates a request signed with the device key.
     ///
     /// # Errors
-    /// [`JoinError::Random`] when there is no randomness.
+    /// [`JoinError::Random`] if the system RNG fails.
     pub fn new(device: &SecretKey) -> Result<Self, JoinError> {
         let nonce = *random::bytes()?;
         let proof = device.sign_digest(&digest(&device.address(), &nonce));
@@ -104,17 +104,16 @@ impl Request {
         self.device
     }
 
-    /// 16 random bytes that tell one request from another, so that a granter can refuse
-    /// to answer the same one twice.
+    /// 16 random bytes that identify the request, so that the authorizing device can reject a
+    /// replay.
     #[must_use]
     pub fn nonce(&self) -> [u8; 16] {
         self.nonce
     }
 
-    /// The text: [`REQUEST_PREFIX`] and 160 characters of lower-case base32.
+    /// Encodes the request as [`REQUEST_PREFIX`] and 160 characters of lowercase base32.
     ///
-    /// Upper and lower case mean the same; in upper case it fits the alphanumeric mode of
-    /// QR codes.
+    /// Decoding ignores case, so the code can be uppercased for the alphanumeric mode of QR codes.
     #[must_use]
     pub fn encode(&self) -> String {
         let bytes = [&self.device.0[..], &self.nonce, &self.proof.0].concat();
@@ -152,7 +151,7 @@ impl Request {
     }
 }
 
-/// The answer to a request: [`ANSWER_PREFIX`] and the grant's bytes in base64url.
+/// Encodes a confirmation code: [`ANSWER_PREFIX`] and the grant in base64url.
 #[must_use]
 pub fn encode_answer(grant: &SignedGrant) -> String {
     format!(
@@ -161,9 +160,9 @@ pub fn encode_answer(grant: &SignedGrant) -> String {
     )
 }
 
-/// Reads an answer on the device that asked: the grant must be valid and for `device`.
+/// Decodes a confirmation code and checks that its grant is valid and for `device`.
 ///
-/// Whether it has expired is the caller's to see, who has a clock.
+/// The caller must check expiry, because this crate does not read the clock.
 ///
 /// # Errors
 /// [`JoinError`].
@@ -187,7 +186,7 @@ fn digest(device: &Account, nonce: &[u8; 16]) -> [u8; 32] {
     keccak256(&[&CONTEXT[..], &device.0, nonce].concat())
 }
 
-/// What follows the prefix, without the white space that terminals and mail put in.
+/// Strips the prefix, and any whitespace that a terminal or email inserted.
 fn after_prefix(text: &str, what: &'static str, prefix: &'static str) -> Result<String, JoinError> {
     if text.len() > TEXT_BYTES {
         return Err(JoinError::Malformed(what));

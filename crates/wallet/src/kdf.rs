@@ -1,24 +1,24 @@
-//! From a password to a key: scrypt (RFC 7914) and PBKDF2 (RFC 8018), within limits.
+//! Password-based key derivation with cost limits: scrypt (RFC 7914) and PBKDF2 (RFC 8018).
 
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
-/// Greatest memory for one derivation: 1 GiB, four times what new files use.
+/// Memory limit for one derivation: 1 GiB, four times what new files use.
 const MEMORY_BYTES: u64 = 1 << 30;
-/// Greatest memory of scrypt's lanes (128 * r * p), which comes on top.
+/// Additional memory limit for scrypt's lanes (128 * r * p).
 const LANES_BYTES: u64 = 1 << 26;
-/// Greatest work `N * r * p` of scrypt: 16 times what new files use, some ten seconds.
+/// Maximum scrypt work `N * r * p`: 16 times what new files use, about ten seconds.
 const SCRYPT_WORK: u64 = 1 << 25;
-/// Greatest number of rounds of PBKDF2: about ten seconds.
+/// Maximum PBKDF2 rounds: about ten seconds.
 const PBKDF2_ROUNDS: u64 = 10_000_000;
 
-/// Parameters of a file that this program does not follow.
+/// Why a file's key derivation parameters were rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KdfError {
-    /// Outside of the function's definition: zero, or an N that is no power of two.
+    /// A parameter is zero, or N is not a power of two.
     #[error("the file's key derivation parameters are invalid")]
     Impossible,
-    /// It would take more than 1 GiB of memory or far longer than any honest file.
+    /// Derivation would take over 1 GiB of memory or far longer than for any legitimate file.
     #[error(
         "the file's key derivation parameters need too much memory or time (limits: 1 GiB, N*r*p \
          2^25, ten million rounds)"
@@ -26,12 +26,11 @@ pub enum KdfError {
     TooCostly,
 }
 
-/// A key derivation whose parameters were found harmless.
+/// A key derivation function with validated parameters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kdf {
-    /// scrypt with N as its logarithm.
     Scrypt {
-        /// Logarithm of N to the base 2.
+        /// Base-2 logarithm of N.
         log_n: u8,
         /// Block size.
         r: u32,
@@ -40,13 +39,12 @@ pub(crate) enum Kdf {
     },
     /// PBKDF2 with HMAC-SHA256.
     Pbkdf2 {
-        /// Rounds.
         rounds: u32,
     },
 }
 
 impl Kdf {
-    /// What new files use: N 2^18, r 8, p 1, so 256 MiB and about half a second.
+    /// Parameters for new files: N 2^18, r 8, p 1, which take 256 MiB and about half a second.
     pub(crate) const NEW: Self = Self::Scrypt {
         log_n: 18,
         r: 8,
@@ -81,7 +79,7 @@ impl Kdf {
         }
     }
 
-    /// The first 32 bytes of the derived key. (Longer outputs only go on from there.)
+    /// Derives the first 32 bytes of the key. Longer outputs start with the same bytes.
     pub(crate) fn derive(
         self,
         password: &str,
@@ -145,7 +143,7 @@ mod tests {
         assert_eq!(Kdf::scrypt(1 << 21, 8, 1), Err(TooCostly));
         assert!(Kdf::scrypt(1 << 18, 8, 16).is_ok());
         assert_eq!(Kdf::scrypt(1 << 18, 8, 17), Err(TooCostly));
-        // Much memory by r or p alone, and numbers whose products overflow.
+        // Excessive memory from r or p alone, and products that overflow.
         assert_eq!(Kdf::scrypt(2, 1 << 23, 1), Err(TooCostly));
         assert_eq!(Kdf::scrypt(2, 1, 1 << 25), Err(TooCostly));
         assert_eq!(Kdf::scrypt(1 << 63, u64::MAX, u64::MAX), Err(TooCostly));

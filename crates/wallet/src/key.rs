@@ -1,4 +1,4 @@
-//! A secp256k1 key: of an account, a device or a successor.
+//! secp256k1 keys for accounts, devices and successors.
 
 use std::fmt;
 
@@ -20,7 +20,7 @@ pub struct SecretKey {
     address: Account,
 }
 
-/// Why there is no key.
+/// Why a key could not be created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// Zero, or not below the order of the group (SEC 2).
@@ -32,15 +32,15 @@ pub enum KeyError {
 }
 
 impl SecretKey {
-    /// A new key out of the operating system's randomness.
+    /// Generates a key with the system RNG.
     ///
     /// # Errors
-    /// [`KeyError::Random`] when there is none.
+    /// [`KeyError::Random`] if the RNG fails.
     pub fn generate() -> Result<Self, KeyError> {
         Self::from_bytes(&*random::bytes()?)
     }
 
-    /// The key with these 32 bytes, big-endian.
+    /// Creates a key from 32 big-endian bytes.
     ///
     /// # Errors
     /// [`KeyError::OutOfRange`].
@@ -63,15 +63,15 @@ impl SecretKey {
         self.address
     }
 
-    /// Signs 32 bytes: ECDSA with the nonce of RFC 6979, so the same bytes always give
-    /// the same signature, with low `s` (EIP-2) in the compact form of EIP-2098.
+    /// Signs a digest with deterministic ECDSA (RFC 6979). The signature has low `s` (EIP-2) and is
+    /// in compact form (EIP-2098).
     #[must_use]
     pub fn sign_digest(&self, digest: &[u8; 32]) -> Signature {
         let message = Message::from_digest(*digest);
         let signature = RecoverableSignature::sign_ecdsa_recoverable(message, &self.scalar);
         let (parity, mut compact) = signature.serialize_compact();
-        // Ids 2 and 3 (x of the nonce's point above the group order, one in 2^127) have no
-        // compact form; such a signature names another signer and is refused by everyone.
+        // Recovery IDs 2 and 3 (nonce point's x above the group order, one in 2^127) have no
+        // compact form. Such a signature recovers to another signer, so verifiers reject it.
         compact[32] |= (parity.to_u8() & 1) << 7;
         Signature(compact)
     }
@@ -93,7 +93,7 @@ impl SecretKey {
         zeroize::Zeroizing::new(ourspace_protocol::hash::sha256(&input))
     }
 
-    /// The secret itself: for this room's files only.
+    /// The raw secret, only for this crate's key files.
     pub(crate) fn expose(&self) -> &[u8; 32] {
         self.scalar.as_secret_bytes()
     }
@@ -167,7 +167,7 @@ mod tests {
         let key = SecretKey::generate().unwrap();
         for number in 0_u32..500 {
             let digest = keccak256(&number.to_be_bytes());
-            // `signer` refuses high s.
+            // `signer` rejects high s.
             assert_eq!(
                 key.sign(&digest).unwrap().signer(&digest).unwrap(),
                 key.address()

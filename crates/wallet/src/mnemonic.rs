@@ -1,4 +1,4 @@
-//! Word lists (BIP-39, English) and the Ethereum key they stand for (BIP-32, BIP-44).
+//! Recovery phrases (BIP-39, English) and Ethereum key derivation (BIP-32, BIP-44).
 
 use std::fmt;
 
@@ -19,12 +19,12 @@ use crate::{
 /// The path of the first Ethereum account (BIP-44, coin type 60).
 pub const ACCOUNT_PATH: &str = "m/44'/60'/0'/0/0";
 
-/// Bits of one word's place in the list.
+/// Bits per word index.
 const WORD_BITS: usize = 11;
-/// Rounds of PBKDF2-HMAC-SHA512 from words to seed, as BIP-39 fixes them.
+/// PBKDF2-HMAC-SHA512 rounds for deriving the seed, as specified by BIP-39.
 const SEED_ROUNDS: u32 = 2048;
 
-/// How many words a new list has.
+/// Number of words in a new phrase.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Length {
     /// 12 words, 128 bits of randomness.
@@ -34,38 +34,38 @@ pub enum Length {
     TwentyFour,
 }
 
-/// A valid BIP-39 word list, in English.
+/// A valid English BIP-39 phrase.
 ///
-/// Wiped when dropped; `Debug` prints only how many words it has. There is no BIP-39
-/// passphrase: what has to be written down is the words and nothing else.
+/// Zeroized on drop; `Debug` prints only the word count. There is no BIP-39 passphrase, so the user
+/// only has to write down the words.
 pub struct Mnemonic {
     entropy: Zeroizing<Vec<u8>>,
 }
 
-/// Why a text is no word list.
+/// Why a phrase could not be parsed, generated or used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum MnemonicError {
     /// Not 12, 15, 18, 21 or 24 words.
     #[error("found {found} words, but a phrase has 12 (or 15, 18, 21 or 24)")]
     Count {
-        /// How many there are.
+        /// Number of words found.
         found: usize,
     },
-    /// A word that is not in the list.
+    /// A word that is not in the BIP-39 list.
     ///
-    /// The one error with a hint of a secret: the nearest word of the list, because the
-    /// person who mistyped it sits in front of it. It must not be logged.
+    /// This is the only error that reveals part of a secret: it suggests the closest word to the
+    /// user who mistyped it. It must not be logged.
     #[error("word {position} is not in the BIP-39 word list{}", hint(*.suggestion))]
     UnknownWord {
-        /// Which word, counted from 1.
+        /// Position of the word, starting at 1.
         position: usize,
-        /// The nearest word, if one is near.
+        /// The closest valid word, if any is close enough.
         suggestion: Option<&'static str>,
     },
-    /// All words exist, but they do not belong together.
+    /// All words are valid, but the checksum does not match.
     #[error("the phrase's checksum does not match; check for a wrong word or words out of order")]
     Checksum,
-    /// The words stand for no key (one in 2^127): make others.
+    /// The phrase yields no valid key (one in 2^127). Generate another.
     #[error("this phrase does not produce a valid key")]
     NoKey,
     /// See [`RandomError`].
@@ -111,10 +111,10 @@ fn hint(suggestion: Option<&str>) -> String {
 }
 
 impl Mnemonic {
-    /// A new list out of the operating system's randomness.
+    /// Generates a phrase with the system RNG.
     ///
     /// # Errors
-    /// [`MnemonicError::Random`] when there is none.
+    /// [`MnemonicError::Random`] if the RNG fails.
     pub fn generate(length: Length) -> Result<Self, MnemonicError> {
         let random = random::bytes::<32>()?;
         let bytes = match length {
@@ -126,11 +126,11 @@ impl Mnemonic {
         })
     }
 
-    /// Reads a list: words in any case, with or without numbers and punctuation, 12, 15, 18, 21
-    /// or 24 of them.
+    /// Parses a phrase of 12, 15, 18, 21 or 24 words. Accepts any letter case, numbering and
+    /// punctuation.
     ///
     /// # Errors
-    /// [`MnemonicError`], which says what is wrong where.
+    /// [`MnemonicError`], with the problem and its position.
     pub fn parse(text: &str) -> Result<Self, MnemonicError> {
         let words = words(text);
         let found = words.len();
@@ -175,7 +175,7 @@ impl Mnemonic {
         let mut padded = Zeroizing::new(Vec::with_capacity(self.entropy.len() + 2));
         padded.extend_from_slice(&self.entropy);
         padded.push(checksum(&self.entropy));
-        // Room for the last word's 16-bit window.
+        // Padding for the last word's window.
         padded.push(0);
         let word_at = |word: usize| {
             let first = word * WORD_BITS;
@@ -186,7 +186,7 @@ impl Mnemonic {
         (0..self.len()).map(word_at).collect()
     }
 
-    /// The words with single spaces between them, to be shown once and wiped.
+    /// The space-separated words, to be shown once and zeroized.
     #[must_use]
     pub fn phrase(&self) -> Zeroizing<String> {
         let words = self.words();
@@ -200,18 +200,18 @@ impl Mnemonic {
         phrase
     }
 
-    /// How many words.
+    /// Number of words.
     #[must_use]
     #[expect(clippy::len_without_is_empty, reason = "a word list is never empty")]
     pub fn len(&self) -> usize {
         self.entropy.len() / 4 * 3
     }
 
-    /// The key of the first Ethereum account, [`ACCOUNT_PATH`]: what every wallet shows
-    /// first for these words.
+    /// Derives the key of the first Ethereum account, [`ACCOUNT_PATH`], which other wallets also
+    /// show first for this phrase.
     ///
     /// # Errors
-    /// [`MnemonicError::NoKey`], practically never.
+    /// [`MnemonicError::NoKey`], with negligible probability.
     pub fn account_key(&self) -> Result<SecretKey, MnemonicError> {
         let path: DerivationPath = ACCOUNT_PATH.parse().map_err(|_| MnemonicError::NoKey)?;
         let key = XPriv::root_from_seed(self.seed("").as_slice(), None)
@@ -222,7 +222,7 @@ impl Mnemonic {
         SecretKey::from_bytes(&bytes).map_err(|_| MnemonicError::NoKey)
     }
 
-    /// The seed of BIP-39.
+    /// Derives the BIP-39 seed.
     fn seed(&self, passphrase: &str) -> Zeroizing<[u8; 64]> {
         let mut seed = Zeroizing::new([0; 64]);
         pbkdf2::pbkdf2_hmac::<Sha512>(
@@ -241,14 +241,13 @@ impl fmt::Debug for Mnemonic {
     }
 }
 
-/// The checksum of BIP-39: the first bit of SHA-256 for every four bytes of entropy, in
-/// the highest bits.
+/// The BIP-39 checksum, left-aligned: one leading bit of SHA-256 per four bytes of entropy.
 fn checksum(entropy: &[u8]) -> u8 {
     let bits = entropy.len() / 4;
     sha256(entropy)[0] & (0xff_u16 << (8 - bits)) as u8
 }
 
-/// Bits collected into bytes, highest first; the last byte is filled up with zeros.
+/// A bit buffer, most significant bit first. The last byte is zero-padded.
 struct Bits {
     bytes: Zeroizing<Vec<u8>>,
     len: usize,
@@ -256,7 +255,7 @@ struct Bits {
 
 impl Bits {
     fn new() -> Self {
-        // Room for 24 words: growing would leave unwiped copies behind.
+        // Capacity for 24 words: reallocating would leave unwiped copies.
         Self {
             bytes: Zeroizing::new(Vec::with_capacity(33)),
             len: 0,
@@ -276,8 +275,8 @@ impl Bits {
     }
 }
 
-/// The word of the list that was probably meant: one with the same first four letters
-/// (which no two words share), or one at most two typing errors away.
+/// Suggests a BIP-39 word with the same first four letters (which are unique in the list), or
+/// within edit distance two.
 fn nearest(word: &str) -> Option<&'static str> {
     let list = English::get_all();
     let start: String = word.chars().take(4).collect();
@@ -286,7 +285,7 @@ fn nearest(word: &str) -> Option<&'static str> {
     {
         return Some(found);
     }
-    // Longer than any word with two errors: not worth comparing.
+    // Too long to be within two edits of any word.
     if word.len() > 16 {
         return None;
     }
@@ -297,8 +296,8 @@ fn nearest(word: &str) -> Option<&'static str> {
     (distance <= 2 && distance < word.chars().count()).then_some(found)
 }
 
-/// How many letters must be inserted, left out, replaced or swapped with their neighbour
-/// to turn one word into the other (Damerau and Levenshtein, neighbours swapped once).
+/// Restricted Damerau-Levenshtein distance: the number of insertions, deletions, substitutions and
+/// adjacent transpositions.
 fn distance(a: &str, b: &str) -> usize {
     let (a, b): (Vec<char>, Vec<char>) = (a.chars().collect(), b.chars().collect());
     let mut rows = vec![vec![0; b.len() + 1]; a.len() + 1];
@@ -324,7 +323,7 @@ mod tests {
     use super::*;
     use data_encoding::HEXLOWER;
 
-    /// Entropy, words and seed under the passphrase "TREZOR": vectors of BIP-39.
+    /// BIP-39 test vectors: entropy, phrase, and seed for the passphrase "TREZOR".
     const VECTORS: [(&str, &str, &str); 8] = [
         (
             "00000000000000000000000000000000",

@@ -1,13 +1,13 @@
-//! Randomness of the operating system, and no other.
+//! The system RNG, this crate's only source of randomness.
 
 use zeroize::Zeroizing;
 
-/// The operating system gave no randomness.
+/// The system RNG failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("could not get random bytes from the operating system; nothing was created")]
 pub struct RandomError;
 
-/// `N` unpredictable bytes, wiped when dropped.
+/// Returns `N` secure random bytes, zeroized on drop.
 pub(crate) fn bytes<const N: usize>() -> Result<Zeroizing<[u8; N]>, RandomError> {
     let mut bytes = Zeroizing::new([0; N]);
     getrandom::fill(bytes.as_mut_slice()).map_err(|_| RandomError)?;

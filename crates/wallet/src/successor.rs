@@ -1,11 +1,10 @@
-//! The successor: the address that continues the account when its key is lost.
+//! The successor: the address that takes over an account whose key is lost.
 //!
-//! It is the first address of a second, independent word list. Every grant commits to it
-//! by a hash of address and salt, so nobody learns the address before it is needed.
+//! It is the first address of the independent successor phrase. Every grant commits to it with a
+//! salted hash, which hides the address until it is needed.
 //!
-//! The salt is derived from the successor's own secret key. A random salt would have to
-//! be kept as carefully as the words: after the loss of a machine, the second word list
-//! alone must be enough to reveal the commitment on a new one. Revealed, the salt tells
+//! The salt is derived from the successor's secret key, so that the phrase alone can open the
+//! commitment after a machine is lost. A random salt would need its own backup. The salt leaks
 //! nothing about the key, because it is a hash of 32 unpredictable bytes.
 
 use std::path::{Path, PathBuf};
@@ -20,17 +19,16 @@ use crate::{
     key::SecretKey,
 };
 
-/// The only version of the file.
+/// The only file format version.
 const VERSION: u32 = 1;
-/// Greatest size of the file in bytes; it has about 180.
+/// Maximum file size in bytes. A typical file has about 180.
 const SUCCESSOR_BYTES: u64 = 4096;
-/// What sets the salt apart from every other hash of the secret.
+/// Domain separator for deriving the salt.
 const SALT_CONTEXT: &[u8; 26] = b"OurSpace successor salt v1";
 
 /// A successor's address and the salt of its commitment.
 ///
-/// No secret, but private until it is needed: who knows it knows which address will
-/// speak for the account one day.
+/// Not a secret key, but private until needed: it reveals which address can take over the account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Successor {
     /// The successor's address.
@@ -39,10 +37,10 @@ pub struct Successor {
     pub salt: [u8; 32],
 }
 
-/// Why a successor file could not be kept or read.
+/// Why a successor file could not be saved or loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum SuccessorError {
-    /// Not a successor file, or a changed one; the second word list makes it anew.
+    /// The file is invalid or was modified. It can be recreated from the successor phrase.
     #[error("{} is damaged; recreate it from your successor phrase", path.display())]
     Damaged {
         /// The file.
@@ -62,7 +60,7 @@ struct Contents {
 }
 
 impl Successor {
-    /// The successor whose key is the first of the second word list.
+    /// Derives the successor from the first key of the successor phrase.
     #[must_use]
     pub fn of(key: &SecretKey) -> Self {
         let mut whole = Zeroizing::new([0; SALT_CONTEXT.len() + 32]);
@@ -74,13 +72,13 @@ impl Successor {
         }
     }
 
-    /// What grants carry: Keccak-256 of address and salt.
+    /// The commitment in grants: Keccak-256 of the address and salt.
     #[must_use]
     pub fn hash(&self) -> [u8; 32] {
         successor_hash(&self.address, &self.salt)
     }
 
-    /// Keeps it in a file, 0600, in place of the one that may be there.
+    /// Saves to a file with mode 0600, replacing any existing one.
     ///
     /// # Errors
     /// [`SuccessorError::File`].
@@ -99,7 +97,7 @@ impl Successor {
         Ok(files::replace(path, &json)?)
     }
 
-    /// Reads it back.
+    /// Loads a successor file.
     ///
     /// # Errors
     /// [`SuccessorError`].
@@ -122,8 +120,8 @@ fn parse(json: &[u8]) -> Option<Successor> {
         address: contents.address,
         salt,
     };
-    // The hash is in the file as a checksum: a wrong salt would be noticed only years
-    // later, when it is too late.
+    // The stored hash is a checksum. Without it, a corrupt salt would go unnoticed until it is
+    // needed, years later.
     let whole = contents.version == VERSION
         && HEXLOWER.encode(&successor.hash()) == contents.successor_hash;
     whole.then_some(successor)
@@ -182,7 +180,7 @@ mod tests {
             let mut changed = whole.clone();
             changed[at] ^= 1;
             fs::write(&path, &changed).unwrap();
-            // White space may change its kind.
+            // Whitespace may turn into other whitespace.
             if !whole[at].is_ascii_whitespace() {
                 assert!(Successor::load(&path).is_err(), "byte {at}");
             }

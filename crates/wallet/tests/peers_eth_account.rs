@@ -1,5 +1,5 @@
-//! eth-account (Python) and this wallet open each other's key stores, derive the same
-//! keys from the same words, and sign alike.
+//! Interoperability with eth-account (Python): keystores in both directions, key derivation and
+//! signatures.
 
 use std::process::Command;
 

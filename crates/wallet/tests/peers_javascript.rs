@@ -1,5 +1,5 @@
-//! viem, ethers and MetaMask's eth-sig-util sign the same bytes as this wallet, and the
-//! key stores of ethers and ox (viem's foundation) open here and ours there.
+//! Interoperability with JavaScript wallets: signatures match viem, ethers and MetaMask's
+//! eth-sig-util, and keystores are interchangeable with ethers and ox (which viem builds on).
 
 use std::process::Command;
 
@@ -71,7 +71,7 @@ fn hex(bytes: &[u8]) -> String {
     format!("0x{}", data_encoding::HEXLOWER.encode(bytes))
 }
 
-/// The 65 bytes that wallets write: r, s and 27 or 28.
+/// The 65-byte encoding that wallets use: r, s and v (27 or 28).
 fn long_form(signature: &Signature) -> String {
     let mut bytes = signature.0.to_vec();
     bytes.push(27 + (bytes[32] >> 7));

@@ -1,5 +1,5 @@
-//! The JSON of a key store. Numbers and texts of the file never get into an error: what
-//! looks like a damaged field may be somebody's secret in the wrong place.
+//! The keystore's JSON format. Errors never quote values from the file, because a malformed field
+//! may hold a misplaced secret.
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use ourspace_protocol::account::Account;
@@ -9,10 +9,10 @@ use serde_json::json;
 use super::{KEYSTORE_BYTES, KeystoreError};
 use crate::kdf::Kdf;
 
-/// Greatest size of a salt in bytes.
+/// Maximum salt size in bytes.
 const SALT_BYTES: usize = 1024;
 
-/// What a key store says, checked for form and cost but not yet opened.
+/// A parsed keystore, checked for format and cost but not yet decrypted.
 pub(super) struct Contents {
     pub(super) kdf: Kdf,
     pub(super) salt: Vec<u8>,
@@ -26,7 +26,7 @@ pub(super) struct Contents {
 struct File {
     version: u64,
     address: Option<String>,
-    // ethers and old geth write it with a capital letter.
+    // ethers and old versions of geth capitalize this key.
     #[serde(alias = "Crypto")]
     crypto: Crypto,
 }
@@ -95,7 +95,7 @@ impl Contents {
         })
     }
 
-    /// The JSON text, with `id` made into a random UUID (RFC 9562, version 4).
+    /// Serializes to JSON, turning `id` into a version 4 UUID (RFC 9562).
     pub(super) fn to_json(&self, mut id: [u8; 16]) -> Vec<u8> {
         id[6] = id[6] & 0x0f | 0x40;
         id[8] = id[8] & 0x3f | 0x80;
@@ -167,7 +167,7 @@ fn malformed(what: String) -> KeystoreError {
     KeystoreError::Malformed { what }
 }
 
-/// Where JSON broke, without the library's text, which quotes the content.
+/// Reports the position of a JSON error. Omits serde's message, which quotes the content.
 fn explain(error: &serde_json::Error) -> KeystoreError {
     let (line, column) = (error.line(), error.column());
     malformed(match error.classify() {

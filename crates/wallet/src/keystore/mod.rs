@@ -25,31 +25,31 @@ use crate::{
 };
 use format::Contents;
 
-/// Greatest size of a key store in bytes; they have about 500.
+/// Maximum keystore size in bytes. A typical one has about 500.
 pub const KEYSTORE_BYTES: u64 = 64 * 1024;
 
-/// Why a key store could not be made or opened.
+/// Why a keystore could not be created or opened.
 #[derive(Debug, thiserror::Error)]
 pub enum KeystoreError {
-    /// The password does not fit. (An altered file cannot be told from a wrong password.)
+    /// The password is wrong or the file was modified; the two are indistinguishable.
     #[error("wrong password (or the keystore was modified)")]
     WrongPassword,
-    /// Not JSON, or a field is missing or of the wrong kind.
+    /// Invalid JSON, or a field is missing or has the wrong type.
     #[error("the keystore is damaged or is not a Web3 Secret Storage file: {what}")]
     Malformed {
-        /// What was expected; never what was found.
+        /// A description of the expected value. Never quotes the file.
         what: String,
     },
-    /// A version, cipher or key derivation that this program does not know.
+    /// An unsupported version, cipher or key derivation function.
     #[error("unsupported keystore {what}")]
     Unsupported {
-        /// What is not.
+        /// The unsupported feature.
         what: &'static str,
     },
     /// See [`KdfError`].
     #[error(transparent)]
     Parameters(#[from] KdfError),
-    /// The password fits, but the key is not that of the address in the file.
+    /// The password is correct, but the key does not match the file's address.
     #[error("the keystore is damaged: its key belongs to {found}, not {stated}")]
     AddressDiffers {
         /// The address in the file.
@@ -57,7 +57,7 @@ pub enum KeystoreError {
         /// The address of the key.
         found: Account,
     },
-    /// What was sealed is no key.
+    /// The decrypted bytes are not a valid key.
     #[error("the keystore is damaged: {0}")]
     Key(#[from] KeyError),
     /// See [`RandomError`].
@@ -66,19 +66,19 @@ pub enum KeystoreError {
     /// See [`FileError`].
     #[error(transparent)]
     File(#[from] FileError),
-    /// Any of these but a wrong password, with the file that it is about.
+    /// An error other than a wrong password, with the file's path.
     #[error("{}: {what}", path.display())]
     In {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The underlying error.
         #[source]
         what: Box<Self>,
     },
 }
 
 impl KeystoreError {
-    /// Names the file that it is about, where that is not said yet.
+    /// Adds the path to an error about the file's content, unless it has one.
     fn of(self, path: &Path) -> Self {
         match self {
             Self::WrongPassword | Self::File(_) | Self::Random(_) | Self::In { .. } => self,
@@ -90,12 +90,12 @@ impl KeystoreError {
     }
 }
 
-/// Seals a key: the JSON text of a new key store.
+/// Encrypts a key and returns the keystore's JSON.
 ///
-/// Takes 256 MiB and about half a second, on purpose.
+/// Deliberately takes 256 MiB and about half a second.
 ///
 /// # Errors
-/// [`KeystoreError::Random`] when there is no randomness.
+/// [`KeystoreError::Random`] if the system RNG fails.
 pub fn encrypt(key: &SecretKey, password: &str) -> Result<Vec<u8>, KeystoreError> {
     let (salt, iv, id) = (
         random::bytes::<32>()?,
@@ -116,7 +116,7 @@ pub fn encrypt(key: &SecretKey, password: &str) -> Result<Vec<u8>, KeystoreError
     Ok(contents.to_json(*id))
 }
 
-/// Opens a key store.
+/// Decrypts a keystore.
 ///
 /// # Errors
 /// [`KeystoreError`]; a wrong password is [`KeystoreError::WrongPassword`].
@@ -139,8 +139,7 @@ pub fn decrypt(json: &[u8], password: &str) -> Result<SecretKey, KeystoreError> 
     }
 }
 
-/// The address that a key store says it is for; nothing vouches for it before
-/// [`decrypt`].
+/// The keystore's address field, which is unverified until [`decrypt`] succeeds.
 ///
 /// # Errors
 /// [`KeystoreError::Malformed`] and [`KeystoreError::Unsupported`].
@@ -148,7 +147,7 @@ pub fn stated_address(json: &[u8]) -> Result<Option<Account>, KeystoreError> {
     Ok(Contents::parse(json)?.address)
 }
 
-/// The address that a key store file says it is for; `None` when there is no such file.
+/// The address field of a keystore file, or `None` if the file does not exist.
 ///
 /// # Errors
 /// As [`stated_address`], and [`KeystoreError::File`].
@@ -160,7 +159,7 @@ pub fn stated_in(path: &Path) -> Result<Option<Account>, KeystoreError> {
     }
 }
 
-/// Seals a key into a new file, 0600, never over another file.
+/// Encrypts a key to a new file with mode 0600. Never overwrites a file.
 ///
 /// # Errors
 /// [`KeystoreError::File`] and [`KeystoreError::Random`].
@@ -168,7 +167,7 @@ pub fn create(path: &Path, key: &SecretKey, password: &str) -> Result<(), Keysto
     Ok(files::write_new(path, &encrypt(key, password)?)?)
 }
 
-/// Seals a key into a file in place of the one that is there: for a new password.
+/// Encrypts a key and replaces the existing file, to change the password.
 ///
 /// # Errors
 /// [`KeystoreError::File`] and [`KeystoreError::Random`].
@@ -176,7 +175,7 @@ pub fn replace(path: &Path, key: &SecretKey, password: &str) -> Result<(), Keyst
     Ok(files::replace(path, &encrypt(key, password)?)?)
 }
 
-/// Opens a key store file.
+/// Reads and decrypts a keystore file.
 ///
 /// # Errors
 /// [`KeystoreError`].
@@ -199,7 +198,7 @@ fn mac(derived: &[u8; 32], ciphertext: &[u8; 32]) -> [u8; 32] {
     keccak256(whole.as_slice())
 }
 
-/// Compares without telling by the time it takes where the first difference is.
+/// Compares in constant time.
 fn same(a: &[u8; 32], b: &[u8; 32]) -> bool {
     a.iter().zip(b).fold(0, |sum, (a, b)| sum | (a ^ b)) == 0
 }

@@ -18,7 +18,7 @@ const PBKDF2: &str = r#"{
     "version" : 3
 }"#;
 
-/// Its scrypt vector.
+/// The scrypt vector from the same document.
 const SCRYPT: &str = r#"{
     "crypto" : {
         "cipher" : "aes-128-ctr",
@@ -41,7 +41,7 @@ fn secret_of(key: &SecretKey) -> String {
     data_encoding::HEXLOWER.encode(key.expose())
 }
 
-/// A key store with few rounds, so that hundreds of changed ones can be tried.
+/// A keystore with few rounds, cheap enough to test hundreds of mutations.
 fn quick(password: &str) -> Value {
     let key = SecretKey::from_bytes(&[0x5a; 32]).unwrap();
     let kdf = Kdf::pbkdf2(2).unwrap();

@@ -1,5 +1,4 @@
-//! Asks other people's programs: a script gets JSON on its standard input and answers
-//! with JSON on its standard output.
+//! Runs third-party programs through scripts that read JSON on stdin and write JSON to stdout.
 
 #![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
@@ -11,7 +10,7 @@ use std::{
 
 use serde_json::Value;
 
-/// The folder with the real peers: `venv/bin/python` and `node/node_modules`.
+/// The directory of third-party peers: `venv/bin/python` and `node/node_modules`.
 pub(crate) fn peers() -> PathBuf {
     match std::env::var_os("OURSPACE_PEERS") {
         Some(folder) => folder.into(),
@@ -19,7 +18,7 @@ pub(crate) fn peers() -> PathBuf {
     }
 }
 
-/// Runs a peer to its end.
+/// Runs a peer to completion.
 pub(crate) fn ask(mut command: Command, input: &Value) -> Value {
     let mut child = command
         .stdin(Stdio::piped())
