@@ -1,5 +1,5 @@
-//! Styles, scripts and pictures of the app itself. They are part of the program; their folder has
-//! a name that changes with them, so that browsers keep them for good.
+//! The app's embedded styles, scripts and images. Their URL prefix changes with their content, so
+//! browsers can cache them forever.
 
 use std::{io::Write as _, sync::LazyLock};
 
@@ -18,7 +18,7 @@ const CSS: &str = "text/css; charset=utf-8";
 const JS: &str = "text/javascript; charset=utf-8";
 const SVG: &str = "image/svg+xml";
 
-/// Each by its name, with its type.
+/// Name, media type and content of each asset.
 static FILES: [(&str, &str, &[u8]); 22] = [
     ("pairing.js", JS, include_bytes!("../assets/pairing.js")),
     ("app.css", CSS, include_bytes!("../assets/app.css")),
@@ -67,21 +67,21 @@ static VERSION: LazyLock<String> = LazyLock::new(|| {
     start.map(|byte| format!("{byte:02x}")).collect()
 });
 
-/// Where they are.
+/// The versioned URL prefix.
 pub(crate) fn folder() -> String {
     format!("/assets/{}", *VERSION)
 }
 
-/// All of them, packed once (RFC 1952).
+/// All assets, gzipped once (RFC 1952).
 static PACKED: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
     let pack = |(_, kind, bytes): &(&str, &str, &[u8])| {
         let mut packed = GzEncoder::new(Vec::new(), Compression::best());
-        // What is said about a script on lines of its own, and where its lines begin, is for its readers: a quarter of
-        // the bytes. (No text in them goes over several lines.)
+        // Strip comment lines and indentation from scripts, a quarter of their size. This is safe
+        // because they have no multi-line strings.
         let is_said = |line: &&[u8]| *kind == JS && line.trim_ascii_start().starts_with(b"//");
         let lines = bytes.split_inclusive(|byte| *byte == b'\n');
         for line in lines.filter(|line| !is_said(line)) {
-            // Nothing is too much for a `Vec`.
+            // Writing to a `Vec` cannot fail.
             let line = if *kind == JS {
                 line.trim_ascii_start()
             } else {
@@ -94,7 +94,7 @@ static PACKED: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
     FILES.iter().map(pack).collect()
 });
 
-/// One of them.
+/// Serves an asset.
 pub(crate) async fn asset(
     Path((version, name)): Path<(String, String)>,
     headers: HeaderMap,
@@ -114,7 +114,7 @@ pub(crate) async fn asset(
     }
 }
 
-/// How the app shows itself where it is installed on a phone or desktop.
+/// Serves the web app manifest, for installation on a phone or desktop.
 pub(crate) async fn manifest() -> Response {
     let icon = format!("{}/mark.svg", folder());
     let text = format!(

@@ -23,17 +23,17 @@ use tokio::{
 pub(crate) struct ConnLimit {
     most: usize,
     table: Mutex<Table>,
-    /// Somebody left, or an answer came to its end.
+    /// Notified when a connection closes or a response finishes.
     changed: Notify,
 }
 
-/// Who sits where.
+/// Slot usage.
 #[derive(Debug, Default)]
 struct Table {
-    /// Numbers the moments at which a connection became idle.
+    /// A counter that orders connections by when they became idle.
     moment: u64,
     taken: usize,
-    /// Idle connections, the one that has been so for longest first.
+    /// Idle connections, longest idle first.
     idle: BTreeMap<u64, Arc<Connection>>,
 }
 
@@ -45,21 +45,21 @@ struct Connection {
     at: Mutex<At>,
 }
 
-/// What a connection is doing.
+/// A connection's activity.
 #[derive(Debug, Default)]
 struct At {
-    /// Answers under way.
+    /// Responses in progress.
     answers: usize,
-    /// Something of the last one may not be sent yet.
+    /// The last response may not be flushed yet.
     unsent: bool,
-    /// Since which moment it has been idle.
+    /// The counter value at which it became idle.
     since: Option<u64>,
-    /// It no longer counts.
+    /// It no longer counts toward the limit.
     gone: bool,
 }
 
 impl ConnLimit {
-    /// Room for `most` connections.
+    /// Creates a limit of `most` connections.
     pub(crate) fn new(most: usize) -> Self {
         Self {
             most,
@@ -68,11 +68,11 @@ impl ConnLimit {
         }
     }
 
-    /// A seat; where all are taken, the one of the connection that has been idle for
-    /// longest, and while none is idle, the first that becomes so.
+    /// Acquires a slot. If all are taken, evicts the longest idle connection, or waits for one to
+    /// become idle.
     pub(crate) async fn take(self: &Arc<Self>) -> Slot {
         loop {
-            // Listened for before looking, so that no change is missed.
+            // Subscribe before checking, to avoid a lost wakeup.
             let changed = self.changed.notified();
             if self.has_room() {
                 return Slot::new(Arc::clone(self));
@@ -81,7 +81,7 @@ impl ConnLimit {
         }
     }
 
-    /// Takes a seat where one is free or can be made free.
+    /// Takes a slot if one is free or can be freed by eviction.
     fn has_room(&self) -> bool {
         let mut table = locked(&self.table);
         if table.taken >= self.most {
@@ -97,7 +97,7 @@ impl ConnLimit {
         true
     }
 
-    /// Waits until nobody sits here.
+    /// Waits until all slots are released.
     pub(crate) async fn empty(&self) {
         loop {
             let changed = self.changed.notified();
@@ -108,7 +108,7 @@ impl ConnLimit {
         }
     }
 
-    /// Notes what a connection does now.
+    /// Updates a connection's activity.
     fn note(&self, guest: &Arc<Connection>, change: impl FnOnce(&mut At)) {
         let mut table = locked(&self.table);
         let mut at = locked(&guest.at);
@@ -151,7 +151,7 @@ impl Slot {
         Self { conn_limit, guest }
     }
 
-    /// An answer begins; it lasts until what is given back is dropped.
+    /// Marks a response as in progress until the returned guard is dropped.
     pub(crate) fn turn(&self) -> Turn {
         self.guest.asked.store(true, Ordering::Relaxed);
         self.conn_limit.note(&self.guest, |at| at.answers += 1);
@@ -161,7 +161,7 @@ impl Slot {
         }
     }
 
-    /// The connection's stream, which tells when all of an answer is sent.
+    /// Wraps the connection's stream to detect when a response is fully sent.
     pub(crate) fn stream<S>(&self, stream: S) -> Told<S> {
         Told {
             stream,
@@ -170,12 +170,12 @@ impl Slot {
         }
     }
 
-    /// Whether anything was ever asked.
+    /// Whether the connection has received a request.
     pub(crate) fn has_asked(&self) -> bool {
         self.guest.asked.load(Ordering::Relaxed)
     }
 
-    /// Waits until this seat is wanted by somebody else.
+    /// Waits until this connection is evicted.
     pub(crate) async fn asked_to_leave(&self) {
         self.guest.leave.notified().await;
     }
@@ -187,7 +187,7 @@ impl Drop for Slot {
     }
 }
 
-/// An answer under way.
+/// Guard for a response in progress.
 #[derive(Debug)]
 pub(crate) struct Turn {
     conn_limit: Arc<ConnLimit>,
@@ -203,7 +203,7 @@ impl Drop for Turn {
     }
 }
 
-/// A stream that is flushed when all that was to be written is written.
+/// A stream that marks its connection's responses as sent when it is flushed.
 #[derive(Debug)]
 pub(crate) struct Told<S> {
     stream: S,
@@ -242,7 +242,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Told<S> {
         self.stream.is_write_vectored()
     }
 
-    // hyper flushes only when it holds nothing back any more.
+    // hyper flushes only after draining its write buffer.
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let flushed = Pin::new(&mut self.stream).poll_flush(context);
         if flushed.is_ready() && locked(&self.guest.at).unsent {
@@ -256,7 +256,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Told<S> {
     }
 }
 
-/// A body that is an answer under way until hyper has all of it.
+/// A body that keeps its response in progress until hyper has consumed it.
 #[derive(Debug)]
 pub(crate) struct Answered {
     body: Body,

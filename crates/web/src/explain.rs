@@ -23,9 +23,9 @@ const PENDING: usize = 10;
 pub struct Finding {
     /// What was checked.
     pub what: &'static str,
-    /// Whether it is as it should be.
+    /// Whether the check passed.
     pub ok: bool,
-    /// What is the case, and what to do.
+    /// The result, and what to do about it.
     pub text: String,
 }
 

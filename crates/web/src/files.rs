@@ -1,4 +1,4 @@
-//! Files of feeds, for the pages of the app and for programs: one that is not here yet is played while it comes.
+//! Serves feed files to the app and API clients. A missing file is streamed while it downloads.
 
 use std::sync::Arc;
 

@@ -9,7 +9,7 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentB
 use ourspace_protocol::time::{Millis, rfc3339};
 use unic_langid::LanguageIdentifier;
 
-/// A language: its tag, its own name, whether it is written from right to left, its texts.
+/// Each language's tag, native name, right-to-left flag and Fluent source.
 const LANGUAGES: [(&str, &str, bool, &str); 4] = [
     ("en", "English", false, include_str!("../locales/en.ftl")),
     ("de", "Deutsch", false, include_str!("../locales/de.ftl")),
@@ -28,9 +28,9 @@ static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
     let made = languages.map(|(tag, _, rtl, texts)| {
         let id: LanguageIdentifier = tag.parse().unwrap_or_default();
         let mut bundle = FluentBundle::new_concurrent(vec![id]);
-        // Pages mark foreign names themselves.
+        // Pages apply bidi isolation to names themselves.
         bundle.set_use_isolating(false);
-        // What cannot be read is left out; a test looks that there is nothing of the kind.
+        // Skip entries that fail to parse; a test checks that there are none.
         let texts = FluentResource::try_new((*texts).to_owned());
         bundle.add_resource_overriding(texts.unwrap_or_else(|(texts, _)| texts));
         Language {
@@ -42,8 +42,8 @@ static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
     made.collect()
 });
 
-/// What the page says that checks a feed in anybody's browser. It lies at hosts that know no languages, so it has
-/// all of them with it.
+/// Message keys of the public web page, which verifies a feed in the visitor's browser. Its hosts
+/// cannot negotiate a language, so it ships with all of them.
 const READER: [&str; 28] = [
     "posts",
     "follows",
@@ -75,7 +75,7 @@ const READER: [&str; 28] = [
     "wallet-locked",
 ];
 
-/// These texts as a script: by language, then by key. `{x}` stands for a name.
+/// The `READER` messages as a JavaScript module, by language and key. `{x}` is a name placeholder.
 pub(crate) fn of_reader() -> String {
     let languages = ALL.iter().map(|language| {
         let words = Locale(language);
@@ -85,12 +85,12 @@ pub(crate) fn of_reader() -> String {
         (language.tag, texts)
     });
     let all: BTreeMap<_, _> = languages.collect();
-    // Maps of strings are always JSON.
+    // Serializing string maps cannot fail.
     let all = serde_json::to_string(&all).unwrap_or_default();
     format!("export default {all};\n")
 }
 
-/// What is counted. Templates lend some numbers and give others.
+/// A count in a message. Templates pass numbers both by value and by reference.
 pub(crate) trait Number {
     fn number(self) -> i64;
 }
@@ -124,16 +124,16 @@ impl std::fmt::Debug for Locale {
 }
 
 impl Locale {
-    /// Those of a tag, if there are any.
+    /// The locale for a language tag, if supported.
     pub(crate) fn of(tag: &str) -> Option<Self> {
         ALL.iter().find(|one| one.tag == tag).map(Self)
     }
 
-    /// Those that a browser asks for.
+    /// Chooses a locale from `Accept-Language`.
     pub(crate) fn wanted(headers: &HeaderMap) -> Self {
         let wanted = headers.get(ACCEPT_LANGUAGE);
         let wanted = wanted.and_then(|value| value.to_str().ok());
-        // In the order in which they stand: no browser sorts them otherwise.
+        // Ignore q-values: browsers list languages in order of preference.
         let mut tags = wanted.unwrap_or_default().split(',');
         let found = tags.find_map(|tag| {
             let tag = tag.trim().split([';', '-']).next().unwrap_or_default();
@@ -148,7 +148,7 @@ impl Locale {
         Self(&first[0])
     }
 
-    /// All languages: tag and own name.
+    /// The tag and native name of every language.
     pub(crate) fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
         LANGUAGES.iter().map(|(tag, name, ..)| (*tag, *name))
     }
@@ -158,22 +158,22 @@ impl Locale {
         matches!(self.tag(), "de" | "es")
     }
 
-    /// Its tag (BCP 47).
+    /// The BCP 47 language tag.
     pub(crate) fn tag(self) -> &'static str {
         self.0.tag
     }
 
-    /// In which direction it is written, as HTML says it.
+    /// The value of HTML's `dir` attribute.
     pub(crate) fn direction(self) -> &'static str {
         if self.0.rtl { "rtl" } else { "ltr" }
     }
 
-    /// A text.
+    /// Formats a message without arguments.
     pub(crate) fn t(self, key: &str) -> String {
         self.say(key, None)
     }
 
-    /// A text about a number, `$n`.
+    /// Formats a message with a number, `$n`.
     pub(crate) fn n(self, key: &str, number: impl Number) -> String {
         let number = number.number();
         let mut args = FluentArgs::new();
@@ -181,7 +181,7 @@ impl Locale {
         self.say(key, Some(&args))
     }
 
-    /// A text about something that has a name, `$x`.
+    /// Formats a message with a name, `$x`.
     pub(crate) fn x(self, key: &str, name: &str) -> String {
         let mut args = FluentArgs::new();
         args.set("x", FluentValue::from(name));
@@ -201,7 +201,7 @@ impl Locale {
         key.to_owned()
     }
 
-    /// How long ago something was: `5 min`, `yesterday`, `27 Nov 2026`.
+    /// Formats a relative time, such as `5 min`, `yesterday` or `27 Nov 2026`.
     pub(crate) fn ago(self, at: Millis, now: Millis) -> String {
         const MINUTE: Millis = 60_000;
         const HOUR: Millis = 60 * MINUTE;
@@ -215,7 +215,7 @@ impl Locale {
         }
     }
 
-    /// A day by its name.
+    /// Formats a date.
     fn day(self, at: Millis) -> String {
         let date = rfc3339(at);
         let part = |from: usize, to: usize| date.get(from..to).unwrap_or_default();
@@ -237,14 +237,14 @@ impl Locale {
         }
         let size = format!("{size}\u{a0}{}", UNITS.get(unit).unwrap_or(&""));
         match self.0.rtl {
-            // The number stands before its unit there, too.
+            // Keep the number before its unit in right-to-left text.
             true => format!("\u{2066}{size}\u{2069}"),
             false => size,
         }
     }
 }
 
-/// The keys of every language, for the test that compares them.
+/// A language's messages by key, for the test that compares languages.
 #[cfg(test)]
 fn keys(texts: &str) -> BTreeMap<String, String> {
     let lines = texts.lines();
@@ -276,7 +276,7 @@ mod tests {
         }
     }
 
-    /// Every text that a page or a button names is there, and none is left over.
+    /// Every referenced message exists, and none is unused.
     #[test]
     fn what_pages_say_is_there() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -300,7 +300,7 @@ mod tests {
         let missing: Vec<_> = named.difference(&there).collect();
         assert!(missing.is_empty(), "named and not there: {missing:?}");
         let made = |key: &&String| !key.starts_with("month-") && !key.starts_with("reason-");
-        // Some keys are passed on before they are said.
+        // Some keys reach the formatter through a variable.
         let unnamed = |key: &&String| !all.contains(&format!("\"{key}\""));
         let unused: Vec<_> = there.iter().filter(made).filter(unnamed).collect();
         assert!(unused.is_empty(), "there and never named: {unused:?}");

@@ -17,7 +17,7 @@ use axum::{
 use data_encoding::BASE64URL_NOPAD;
 use ourspace_protocol::{account::Account, hash::sha256};
 
-/// What never changes.
+/// `Cache-Control` for immutable responses.
 const LASTING: &str = "public, max-age=31536000, immutable";
 /// Squares in a row; the right half mirrors the left one.
 const SIDE: usize = 5;
@@ -30,7 +30,7 @@ pub(crate) async fn face(Path(account): Path<String>) -> Response {
     (headers, draw(&account)).into_response()
 }
 
-/// The colours of a picture, which its post says in some bytes.
+/// Renders a blurred preview from the compact image hash in a post.
 pub(crate) async fn preview(Path(hash): Path<String>) -> Response {
     let bytes = BASE64URL_NOPAD.decode(hash.as_bytes()).ok();
     let Some(picture) = bytes.and_then(|hash| ourspace_media::preview(&hash).ok()) else {
@@ -56,7 +56,7 @@ pub(crate) fn draw(account: &Account) -> String {
                 continue;
             }
             for column in [column, SIDE - 1 - column] {
-                // A String takes all that is written to it.
+                // Writing to a `String` cannot fail.
                 let (x, y) = (column + 1, row + 1);
                 write!(out, "M{x} {y}h1v1h-1z").unwrap_or_default();
             }

@@ -11,7 +11,7 @@ use ourspace_node::api::Imported;
 #[derive(Debug, Default)]
 pub(crate) struct ImportExport(Mutex<State>);
 
-/// How far it is.
+/// The job's progress or result.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum State {
     #[default]
@@ -20,7 +20,7 @@ pub(crate) enum State {
         done: u64,
         total: u64,
     },
-    /// The site, packed.
+    /// The exported site as an archive.
     Packed(Arc<File>),
     /// A folder was written, with these warnings.
     Exported(Vec<String>),
@@ -33,7 +33,7 @@ impl ImportExport {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins something, where nothing goes on.
+    /// Marks a job as started. Returns `false` if one is already running.
     pub(crate) fn begin(&self) -> bool {
         let mut state = self.state();
         if matches!(*state, State::Going { .. }) {
@@ -43,7 +43,7 @@ impl ImportExport {
         true
     }
 
-    /// Notes how far it is.
+    /// Records progress.
     pub(crate) fn step(&self, done: impl FnOnce(u64) -> u64, total: Option<u64>) {
         if let State::Going {
             done: before,

@@ -1,4 +1,4 @@
-//! What happens while a page is open, told to it at once.
+//! Server-sent events for live page updates.
 
 use std::{convert::Infallible, time::Duration};
 
@@ -17,16 +17,17 @@ use tokio::sync::{
     watch,
 };
 
-/// Whether somebody may still listen is looked at with each event, and so often where there is none.
+/// Interval for rechecking an idle listener's authorization. Each event also triggers a check.
 const MAY_STILL: Duration = Duration::from_secs(10);
 
-/// Named where it may concern anybody. (Browsers pass on no event without data.)
+/// Event data for "any account". Browsers drop events without data.
 const ANYBODY: &str = "*";
 
-/// Events: `feed`, when a timeline may be different, and `alerts`, when something may concern an
-/// account. Both name an account, or `*`; what has changed, whoever listens asks for. Who says `after` which
-/// [mark](EventBus::mark) they have read, and has missed something since, is told so at once.
-/// They end when `may` no longer says that whoever listens may.
+/// Streams `feed` events when a timeline may have changed, and `alerts` events when an account may
+/// have notifications. Each carries an account or `*`; the client fetches the changes.
+///
+/// A client that has missed events since the [mark](EventBus::mark) in `after` is notified
+/// immediately. The stream ends when `may` returns `false`.
 pub(crate) fn events(
     happened: Option<&EventBus>,
     after: Option<&str>,
@@ -49,7 +50,7 @@ pub(crate) fn events(
                 .keep_alive(KeepAlive::default())
                 .into_response()
         }
-        // A page that hears this asks no more.
+        // A 204 stops the browser from reconnecting.
         None => StatusCode::NO_CONTENT.into_response(),
     }
 }
@@ -87,7 +88,7 @@ fn told(
                 Ok(NodeEvent::Feed(account)) => ("feed", account.to_string()),
                 Ok(NodeEvent::Notices(account)) => ("alerts", account.to_string()),
                 Ok(NodeEvent::Waiting(_)) => continue,
-                // Too much has happened to be told: the page looks at everything.
+                // Events were dropped, so the page must refresh everything.
                 Err(RecvError::Lagged(_)) => ("feed", ANYBODY.to_owned()),
                 Err(RecvError::Closed) => return None,
             };

@@ -31,12 +31,13 @@ use crate::{
 pub struct AppRouter {
     auth: Auth,
     shown: Arc<RwLock<Option<Router>>>,
-    /// Whether it is the app.
+    /// Whether the app is being served.
     open: Arc<watch::Sender<bool>>,
 }
 
 impl AppRouter {
-    /// Lets in whoever comes by one of `hosts` and shows `key`. There is nothing to see yet.
+    /// Creates a router that requires one of `hosts` and authenticates with `key`. It serves no
+    /// pages yet.
     #[must_use]
     pub fn new(hosts: Hosts, key: Key) -> Self {
         Self {
@@ -46,7 +47,7 @@ impl AppRouter {
         }
     }
 
-    /// What answers requests.
+    /// The axum router.
     pub fn router(&self) -> Router {
         let shown = Arc::clone(&self.shown);
         Router::new().fallback(move |request: Request| {
@@ -60,8 +61,8 @@ impl AppRouter {
         self.router().layer(axum::Extension(hosts))
     }
 
-    /// Shows the first pages, on which a person makes the account of the home at `home`. Something
-    /// comes when it is made: then [`serve_app`](Self::serve_app) is to be called.
+    /// Serves the setup pages for the data directory at `home`. The returned channel signals that
+    /// the account was created; then call [`serve_app`](Self::serve_app).
     pub fn begin(&self, home: PathBuf, clock: fn() -> Millis) -> mpsc::Receiver<()> {
         let (made, told) = mpsc::channel(1);
         let begun = beginning::Beginning::new(home, clock, (made, self.open.subscribe()));
@@ -69,7 +70,7 @@ impl AppRouter {
         told
     }
 
-    /// Shows the app.
+    /// Starts serving the app.
     pub fn serve_app(&self, site: Arc<Site>, node: Node) {
         let (mut auth, node) = (self.auth.clone(), Arc::new(node));
         auth.node = Some(Arc::clone(&node));

@@ -1,4 +1,4 @@
-//! Taking connections, within limits, until told to stop.
+//! The HTTP accept loop, with resource limits and graceful shutdown.
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
@@ -16,25 +16,24 @@ use tokio::{
 
 use crate::conn_limit::{Answered, ConnLimit, Slot};
 
-/// Connections at once: a browser opens six.
+/// Maximum concurrent connections. A browser opens six.
 const CONNECTIONS: usize = 128;
-/// Headers of a request.
+/// Maximum headers per request.
 const HEADERS: usize = 64;
-/// Bytes of a request's line and headers.
+/// Maximum size of the request line and headers in bytes.
 const HEADER_BYTES: usize = 32 * 1024;
-/// How long a request's headers may take, and a connection may be idle.
+/// Timeout for reading request headers, and for idle connections.
 const HEADER_TIME: Duration = Duration::from_secs(10);
-/// How long answers under way may take when the server is told to stop.
+/// Grace period for in-flight responses at shutdown.
 const GRACE: Duration = Duration::from_secs(3);
-/// How long a connection that has to make room may take to send what it was answered.
+/// Grace period for an evicted connection to finish sending.
 const LEAVING: Duration = Duration::from_secs(1);
 
-/// Serves `router` on `listener` until `stop` comes to its end; answers under way are
-/// finished, for some seconds at most.
+/// Serves `router` on `listener` until `stop` completes, then gives in-flight responses a few
+/// seconds to finish.
 ///
-/// There is always room for one more: where too many connections are open, the one that
-/// has been idle for longest is closed. Only while all of them are being answered is the
-/// next one waited with.
+/// At the connection limit, a new connection evicts the longest idle one. It waits only if all are
+/// busy.
 pub async fn serve<L: Listener>(mut listener: L, router: Router, stop: impl Future<Output = ()>) {
     let conn_limit = Arc::new(ConnLimit::new(CONNECTIONS));
     let (stopping, stopped) = watch::channel(());
@@ -58,7 +57,7 @@ pub async fn serve<L: Listener>(mut listener: L, router: Router, stop: impl Futu
     }
 }
 
-/// Answers one connection until it ends, has to make room, or the server stops.
+/// Serves one connection until it closes or is evicted, or the server stops.
 async fn connection<S>(stream: S, slot: Slot, router: Router, mut stopped: watch::Receiver<()>)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
@@ -91,7 +90,7 @@ where
         () = slot.asked_to_leave() => LEAVING,
         _ = stopped.changed() => GRACE,
     };
-    // Who has not asked anything yet gets no answer either.
+    // A connection that has sent no request is closed immediately.
     if slot.has_asked() {
         connection.as_mut().graceful_shutdown();
         if timeout(rest, connection).await.is_err() {

@@ -1,7 +1,7 @@
-//! Files on their way to a post. They come piece by piece; what is here stays when a connection breaks, a
-//! page is loaded anew or the program is started anew, and the rest follows. Posts name them by their id.
+//! Resumable uploads, which posts reference by ID. Received data survives a dropped connection, a
+//! page reload and a restart.
 //!
-//! They lie in a folder of the home, each under its id, which says how long the whole file is.
+//! Each is a file in the data directory, named by its ID, which includes the total length.
 
 use std::{
     fs::{self, File, OpenOptions, TryLockError},
@@ -14,18 +14,18 @@ use axum::body::{Body, Bytes};
 use futures::StreamExt as _;
 use ourspace_protocol::time::Millis;
 
-/// The folder in the home.
+/// Subdirectory of the data directory.
 const FOLDER: &str = "uploads";
-/// Letters of an id, before the size.
+/// Random characters in an ID, before the length.
 const LETTERS: usize = 20;
-/// Bytes of a file: more than any film has.
+/// Maximum file size in bytes, larger than any video.
 pub(crate) const BYTES: u64 = 1 << 40;
-/// Files that may lie there.
+/// Maximum pending uploads.
 const MOST: usize = 128;
-/// What nobody has added to for a week is removed when the next one begins.
+/// Uploads that are inactive for this long are removed when the next one starts.
 const LASTS: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
-/// Why a file, or a part of it, is not taken.
+/// Why an upload or chunk was rejected.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum UploadError {
     #[error("upload not found: it was published, deleted, or expired after a week of inactivity")]
@@ -52,16 +52,16 @@ pub(crate) enum UploadError {
     Disk(#[from] io::Error),
 }
 
-/// A file on its way.
+/// A pending upload.
 #[derive(Debug)]
 pub(crate) struct Upload {
     path: PathBuf,
-    /// Bytes of the whole file.
+    /// Total file size in bytes.
     pub(crate) length: u64,
 }
 
 impl Upload {
-    /// Makes room for a file of so many bytes in a home.
+    /// Starts an upload of `length` bytes in the data directory.
     pub(crate) fn begin(home: &Path, length: u64, now: Millis) -> Result<Self, UploadError> {
         match length {
             0 => return Err(UploadError::Empty),
@@ -83,7 +83,7 @@ impl Upload {
         Ok(Self { path, length })
     }
 
-    /// The one with this id.
+    /// Looks up an upload by ID.
     pub(crate) fn find(home: &Path, id: &str) -> Result<Self, UploadError> {
         let named = id.split_once('.').filter(|(letters, _)| {
             letters.len() == LETTERS && letters.bytes().all(|byte| byte.is_ascii_alphanumeric())
@@ -102,13 +102,12 @@ impl Upload {
         name.unwrap_or_default()
     }
 
-    /// Bytes that are here.
+    /// Bytes received so far.
     pub(crate) fn here(&self) -> Result<u64, UploadError> {
         Ok(fs::metadata(&self.path)?.len())
     }
 
-    /// Adds what comes to the bytes that are here, of which there must be `at`. Gives how many there are
-    /// then.
+    /// Appends `body` at offset `at`, which must be the current size. Returns the new size.
     pub(crate) async fn append(&self, at: u64, body: Body) -> Result<u64, UploadError> {
         let mut file = OpenOptions::new().append(true).open(&self.path)?;
         match file.try_lock() {
@@ -133,7 +132,7 @@ impl Upload {
         Ok(here)
     }
 
-    /// The whole file.
+    /// Opens the file, which must be complete.
     pub(crate) fn open(&self) -> Result<File, UploadError> {
         let (here, length) = (self.here()?, self.length);
         match here == length {
@@ -142,12 +141,11 @@ impl Upload {
         }
     }
 
-    /// Removes it.
     pub(crate) fn remove(&self) -> Result<(), UploadError> {
         Ok(fs::remove_file(&self.path)?)
     }
 
-    /// Removes it when it is published: what stays goes after a week.
+    /// Removes a published upload. If that fails, it expires after a week.
     pub(crate) fn forget(&self) {
         if let Err(error) = self.remove() {
             tracing::warn!(%error, "could not remove a published upload");
@@ -155,7 +153,7 @@ impl Upload {
     }
 }
 
-/// Removes what was left alone; gives how many files there are.
+/// Removes expired uploads and returns the number left.
 fn tidy(folder: &Path, now: Millis) -> Result<usize, UploadError> {
     let since = SystemTime::UNIX_EPOCH + Duration::from_millis(now);
     let mut there = 0;
@@ -190,7 +188,7 @@ pub(crate) async fn spool<E: Into<axum::BoxError>>(
     Ok(file)
 }
 
-/// Writes a piece in a thread that may wait for the disk.
+/// Writes a chunk on a blocking thread.
 pub(crate) async fn write(mut file: File, piece: Bytes) -> io::Result<File> {
     let written = tokio::task::spawn_blocking(move || {
         file.write_all(&piece)?;

@@ -1,4 +1,4 @@
-//! Many connections at once, through real sockets.
+//! Tests with many concurrent connections over real sockets.
 
 #![expect(clippy::unwrap_used, reason = "a test's helpers fail by panicking")]
 
@@ -11,13 +11,13 @@ use std::{
 use axum::{Router, routing::get};
 use tokio::{runtime::Runtime, sync::oneshot};
 
-/// More than a socket holds on its way.
+/// Larger than the socket buffers.
 const LARGE: usize = 32 << 20;
 static LARGE_BODY: &[u8] = &[7; LARGE];
-/// More connections than are let in at once.
+/// More than the connection limit.
 const MANY: usize = 300;
 
-/// A server of its own runtime.
+/// A server with its own runtime.
 struct Server {
     runtime: Runtime,
     address: SocketAddr,
@@ -52,7 +52,7 @@ impl Server {
         stream
     }
 
-    /// Asks on a connection that stays open.
+    /// Sends a request on a keep-alive connection.
     fn ask(&self, path: &str) -> TcpStream {
         let mut stream = self.connect();
         let request = format!("GET {path} HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -68,7 +68,7 @@ impl Server {
     }
 }
 
-/// The headers of an answer.
+/// Reads a response's headers.
 fn head(stream: &mut TcpStream) -> String {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
@@ -90,7 +90,7 @@ fn is_closed(stream: &mut TcpStream) -> bool {
 #[test]
 fn idle_connections_make_room() {
     let server = Server::start();
-    // Some say nothing, some have begun to ask, some were answered.
+    // A mix of silent connections, partial requests and completed requests.
     let mut idle: Vec<TcpStream> = (0..MANY)
         .map(|n| match n % 3 {
             0 => server.connect(),
@@ -110,7 +110,7 @@ fn idle_connections_make_room() {
     let took = server.answers();
     assert!(took < Duration::from_secs(3), "{took:?}");
     assert!(idle[..100].iter_mut().all(is_closed));
-    // The newest are left alone.
+    // The newest connections are not evicted.
     let newest = idle.last_mut().unwrap();
     newest
         .write_all(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -175,7 +175,7 @@ fn stopping_does_not_wait_for_the_idle() {
     let silent = server.connect();
     let mut kept = server.ask("/");
     head(&mut kept);
-    // Both are let in before the server stops.
+    // Ensure that both are accepted before the server stops.
     server.answers();
     let begin = Instant::now();
     server.stop.send(()).unwrap();

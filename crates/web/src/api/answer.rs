@@ -1,4 +1,4 @@
-//! Answers: JSON with a tag by which a program knows that it has it already, and problems (RFC 9457).
+//! API responses: JSON with entity tags for conditional requests, and problem details (RFC 9457).
 
 use std::sync::{Mutex, PoisonError};
 
@@ -20,17 +20,17 @@ use serde_json::{Value, json};
 use super::{Asked, Route, method, routes};
 use crate::auth::Refusal;
 
-/// Of those who change something: one of them may do so only where it is as it was read.
+/// Serializes PATCH and DELETE requests, so that the `If-Match` check and the change are atomic.
 static TURN: Mutex<()> = Mutex::new(());
 
-/// What is answered.
+/// A successful response.
 pub(super) struct Answer {
     status: StatusCode,
     body: Value,
 }
 
 impl Answer {
-    /// A document.
+    /// A 200 response with a JSON body.
     pub(super) fn of(body: &impl Serialize) -> Result<Self, Problem> {
         Ok(Self {
             status: StatusCode::OK,
@@ -46,7 +46,7 @@ impl Answer {
         self
     }
 
-    /// It is there now and was not before.
+    /// Sets the status to 201 Created.
     pub(super) fn made(self) -> Self {
         Self {
             status: StatusCode::CREATED,
@@ -54,7 +54,7 @@ impl Answer {
         }
     }
 
-    /// It is done, and there is nothing to say.
+    /// An empty 204 response.
     pub(super) fn done() -> Self {
         Self {
             status: StatusCode::NO_CONTENT,
@@ -63,7 +63,7 @@ impl Answer {
     }
 }
 
-/// Why a call was not done.
+/// An error response.
 #[derive(Debug)]
 pub(super) struct Problem {
     status: StatusCode,
@@ -75,7 +75,7 @@ impl Problem {
         Self::new(StatusCode::NOT_FOUND, "not found")
     }
 
-    /// There is such a thing, and this cannot be done to it.
+    /// The resource exists but does not support the method.
     pub(super) fn method() -> Self {
         Self::new(
             StatusCode::METHOD_NOT_ALLOWED,
@@ -83,17 +83,17 @@ impl Problem {
         )
     }
 
-    /// What was sent cannot be read.
+    /// The request is malformed.
     pub(super) fn unreadable(why: impl std::fmt::Display) -> Self {
         Self::new(StatusCode::BAD_REQUEST, why)
     }
 
-    /// Whoever calls may not do this.
+    /// The caller lacks permission.
     pub(super) fn forbidden(why: impl std::fmt::Display) -> Self {
         Self::new(StatusCode::FORBIDDEN, why)
     }
 
-    /// What was asked for cannot be done, for a reason that the caller can mend.
+    /// The request failed for a reason that the caller can fix.
     pub(super) fn refused(why: impl std::fmt::Display) -> Self {
         Self::disk_full(&why).unwrap_or_else(|| Self::new(StatusCode::UNPROCESSABLE_ENTITY, why))
     }
@@ -152,14 +152,14 @@ impl From<Refusal> for Problem {
     }
 }
 
-/// Does what was asked. It may read and write the disk.
+/// Runs a route's handler, which may block on disk I/O.
 pub(super) async fn answer(asked: Asked, route: &'static Route) -> Response {
     let known = asked.headers.get(IF_NONE_MATCH).cloned();
     let done = tokio::task::spawn_blocking(move || {
         if !matches!(method(route), Method::PATCH | Method::DELETE) {
             return (route.handle)(&asked);
         }
-        // Two that change the same thing at once come one after the other.
+        // Serialize concurrent changes.
         let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(wanted) = asked.headers.get(IF_MATCH) {
             unchanged(&asked, route, wanted)?;
@@ -187,7 +187,7 @@ pub(super) async fn answer(asked: Asked, route: &'static Route) -> Response {
     response
 }
 
-/// What is refused before a route sees it, as a body that is too long, is a problem like any other.
+/// Converts rejections that precede the handler, such as an oversized body, to problem details.
 pub(super) async fn explained(response: Response) -> Response {
     let (status, kind) = (response.status(), response.headers().get(CONTENT_TYPE));
     let plain = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/plain"));
@@ -203,7 +203,7 @@ pub(super) async fn explained(response: Response) -> Response {
     Problem::new(status, String::from_utf8_lossy(&why.unwrap_or_default())).response()
 }
 
-/// By which a program knows an answer again.
+/// The entity tag of a response body.
 fn tag(body: &str) -> HeaderValue {
     let digest = sha256(body.as_bytes());
     let digits = digest.iter().take(8).map(|byte| format!("{byte:02x}"));
@@ -211,7 +211,7 @@ fn tag(body: &str) -> HeaderValue {
     tag.unwrap_or(HeaderValue::from_static("\"\""))
 }
 
-/// Refuses to change what is no longer as the caller has read it (RFC 9110, 13.1.1).
+/// Rejects a change if the resource was modified since the caller read it (RFC 9110, 13.1.1).
 fn unchanged(asked: &Asked, route: &Route, wanted: &HeaderValue) -> Result<(), Problem> {
     let mut reads = routes().filter(|one| method(one) == Method::GET);
     let Some(read) = reads.find(|one| one.path == route.path) else {
@@ -221,7 +221,7 @@ fn unchanged(asked: &Asked, route: &Route, wanted: &HeaderValue) -> Result<(), P
     same(wanted, &now)
 }
 
-/// The same for what is read somewhere else: to be asked when what was sent is understood.
+/// Checks `If-Match` for a resource that is read at another path. Call it after parsing the body.
 pub(super) fn as_read(asked: &Asked, now: &Answer) -> Result<(), Problem> {
     let wanted = asked.headers.get(IF_MATCH);
     wanted.map_or(Ok(()), |wanted| same(wanted, now))
@@ -237,7 +237,7 @@ fn same(wanted: &HeaderValue, now: &Answer) -> Result<(), Problem> {
     }
 }
 
-/// Whether a tag is among those that a program has (RFC 9110, 13.1.2).
+/// Whether a conditional header lists `tag` (RFC 9110, 13.1.2).
 fn names(known: &HeaderValue, tag: &HeaderValue) -> bool {
     let known = known.to_str().unwrap_or_default();
     known
@@ -246,7 +246,7 @@ fn names(known: &HeaderValue, tag: &HeaderValue) -> bool {
         .any(|one| one == "*" || one.strip_prefix("W/").unwrap_or(one).as_bytes() == tag.as_bytes())
 }
 
-/// Errors of reading and of the disk: nothing that the caller has done.
+/// Converts errors to problems. Read and disk errors are internal, not the caller's fault.
 macro_rules! problems {
     ($make:ident: $($error:ty),*) => {$(
         impl From<$error> for Problem {

@@ -1,4 +1,4 @@
-//! The description of the API: for programs (OpenAPI 3.1), and as a page for people.
+//! The API reference, as OpenAPI 3.1 and as an HTML page.
 
 use askama::Template;
 use axum::{
@@ -16,7 +16,7 @@ macro_rules! schemas {
     };
 }
 
-/// Schemas of answers, as commands give them.
+/// Response schemas, shared with the CLI.
 const SCHEMAS: &[(&str, &str)] = schemas![
     "attachment",
     "audience",
@@ -155,7 +155,7 @@ fn operation(route: &Route) -> Value {
     };
     let mut responses = json!({ status: answer, "4XX": problem(), "5XX": problem() });
     if status == "201" {
-        // A call that was repeated under the same key.
+        // A retry with the same idempotency key.
         responses["200"] = responses["201"].clone();
     }
     if status == "200" {
@@ -223,7 +223,7 @@ fn file() -> Value {
     } })
 }
 
-/// All schemas under their names; they name each other by these.
+/// All schemas, keyed by the names that their cross-references use.
 fn schemas() -> Map<String, Value> {
     let mut all = Map::new();
     for &(name, text) in SCHEMAS {

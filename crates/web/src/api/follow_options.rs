@@ -38,5 +38,5 @@ fn given<'d, D: Deserializer<'d>>(from: D) -> Result<Option<Option<u64>>, D::Err
     Ok(Some(number.map(whole).transpose()?))
 }
 
-/// The largest number up to which JSON programs count exactly.
+/// The largest safe integer in JSON, 2^53 - 1.
 const WHOLE: f64 = 9_007_199_254_740_991.0;

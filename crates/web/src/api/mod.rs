@@ -51,12 +51,12 @@ pub(crate) use tokens::make as make_token;
 
 use axum::Extension;
 
-/// Where it is.
+/// The API's base path.
 pub(crate) const ROOT: &str = "/api/v1";
-/// Bytes of a request: a post with its files in it.
+/// Maximum request body in bytes, sized for a post with inline files.
 const BODY: usize = 64 << 20;
 
-/// What a call brings.
+/// An API request.
 struct Asked {
     app: Arc<AppState>,
     path: BTreeMap<String, String>,
@@ -67,24 +67,24 @@ struct Asked {
     session: Session,
 }
 
-/// Something that one can ask for.
+/// An API endpoint.
 struct Route {
     method: &'static str,
     path: &'static str,
-    /// What it does, for people.
+    /// Human-readable summary.
     what: &'static str,
-    /// What may stand after the question mark, each with what it means.
+    /// Query parameters and their descriptions.
     query: &'static [(&'static str, &'static str)],
-    /// Headers that it heeds, each with what it means.
+    /// Supported request headers and their descriptions.
     heeds: &'static [(&'static str, &'static str)],
-    /// The schema of what is sent.
+    /// Schema of the request body.
     takes: Option<&'static str>,
-    /// The schema of the answer; none where there is nothing to say.
+    /// Schema of the response body, if there is one.
     gives: Option<&'static str>,
     handle: fn(&Asked) -> Result<Answer, Problem>,
 }
 
-/// A row without anything sent or asked beside its path.
+/// A route with no request body, query parameters or headers.
 const fn route(
     (method, path): (&'static str, &'static str),
     what: &'static str,
@@ -118,7 +118,7 @@ const fn taking(mut route: Route, schema: &'static str) -> Route {
     route
 }
 
-/// A file that an item or a profile names by its path: `media/YEAR/MONTH/NAME`.
+/// Route for a file that an item or profile references as `media/YEAR/MONTH/NAME`.
 const FILE: &str = "/accounts/{account}/media/{year}/{month}/{name}";
 
 /// Every route, except the event stream, the call socket, files and uploads.
@@ -138,7 +138,6 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(recovery::ROUTES)
 }
 
-/// The API of a home.
 pub(crate) fn router(app: Arc<AppState>) -> Router {
     let mut router = Router::new()
         .route("/openapi.json", get(describe::openapi))
@@ -214,7 +213,7 @@ async fn events(
     })
 }
 
-/// Programs show a token; pages of the app show what they always show.
+/// Authenticates API clients by token, and the app's pages by their usual session cookie.
 async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let token = parts.headers.get(AUTHORIZATION);

@@ -1,4 +1,4 @@
-//! Other people: whom one might follow, and whom one keeps away.
+//! Endpoints for follow suggestions, followers and moderation.
 
 use ourspace_node::mirror::Purge;
 use serde::Deserialize;
@@ -10,7 +10,7 @@ use super::{
 };
 use crate::i18n::Locale;
 
-/// Accounts of one list in an answer.
+/// Maximum accounts per list in a response.
 const MOST: usize = 10_000;
 
 pub(super) fn suggestions(asked: &Asked) -> Result<Answer, Problem> {
@@ -40,14 +40,14 @@ pub(super) fn moderated(asked: &Asked) -> Result<Answer, Problem> {
     }))
 }
 
-/// How somebody is treated from now on; what is left out stays.
+/// A change to an account's moderation state. Omitted fields are unchanged.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 struct Treatment {
     blocked: Option<bool>,
     subscribed: Option<bool>,
     exempt: Option<bool>,
-    /// Why others are advised to hide them; empty where they are no longer.
+    /// The reason for the public block list entry. An empty string removes the entry.
     #[serde(deserialize_with = "super::write::removing")]
     advice: Option<String>,
 }
@@ -67,7 +67,7 @@ pub(super) fn treat(asked: &Asked) -> Result<Answer, Problem> {
         // Blocking ends a friendship.
         asked.needs_friends()?;
     }
-    // What may be refused comes first, so that nothing else is done then.
+    // Do the step that can be rejected first, so that a rejection changes nothing.
     match wanted.advice {
         Some(reason) if reason.trim().is_empty() => node.remove_from_block_list(account)?,
         Some(reason) => {

@@ -1,4 +1,4 @@
-//! What is the person's own: their profile, what they mark and do not want to see, their lists and devices.
+//! Endpoints for the user's profile, bookmarks, mutes, lists and devices.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +26,7 @@ use super::{
 };
 use crate::uploads::Upload;
 
-/// What is to be different in the own profile; what is left out stays, and what is null or empty goes.
+/// A profile update. Omitted fields are unchanged; null or empty ones are cleared.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 struct Change {
@@ -52,7 +52,7 @@ struct Change {
     language: Option<String>,
 }
 
-/// `null` takes away what is there.
+/// Deserializes `null` as the empty value, which clears the field.
 fn emptying<'de, D, T>(sent: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
@@ -62,12 +62,12 @@ where
     Ok(Some(value.unwrap_or_default()))
 }
 
-/// The same for a picture.
+/// Deserializes an image field, where `null` removes the image.
 fn given<'de, D: Deserializer<'de>>(sent: D) -> Result<Option<Option<File>>, D::Error> {
     Option::deserialize(sent).map(Some)
 }
 
-/// Takes a picture: cut for its place, small or wide.
+/// Attaches an image, cropped as an avatar or, if `wide`, as a banner.
 fn attach(
     picture: &File,
     home: &Home,
@@ -131,7 +131,7 @@ pub(super) fn bookmarks(asked: &Asked) -> Result<Answer, Problem> {
     let next = last.map(|last| last.since.to_string());
     let mut items = Vec::new();
     for mark in marks {
-        // One that was deleted since is not shown.
+        // Skip deleted posts.
         items.extend(snapshot.view(mark.account, mark.id)?);
     }
     page(&items, next)
@@ -150,15 +150,14 @@ pub(super) fn unmark(asked: &Asked) -> Result<Answer, Problem> {
     Ok(Answer::done())
 }
 
-/// What is not to be shown, and until when.
+/// A mute rule.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Silence {
-    /// What kind of thing it is.
     kind: Kind,
     /// An account, a word, or an item.
     what: String,
-    /// When it ends; never where that is left out.
+    /// Expiry time. If omitted, the mute is permanent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     until: Option<String>,
 }
@@ -240,7 +239,7 @@ pub(super) fn all_lists(asked: &Asked) -> Result<Answer, Problem> {
     Answer::of(&json!({ "lists": lists.iter().map(one).collect::<Vec<_>>() }))
 }
 
-/// Who is on a list from now on; nobody ends it.
+/// A list's new members. An empty set deletes the list.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Members {
@@ -269,7 +268,7 @@ pub(super) fn all_devices(asked: &Asked) -> Result<Answer, Problem> {
 }
 
 pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
-    // Calls are done where one may wait.
+    // Handlers run on a blocking thread.
     let Some(network) = Handle::current().block_on(asked.app.node.daemon().network()) else {
         return Err(Problem::refused("the node is not running"));
     };

@@ -1,4 +1,4 @@
-//! What can be read.
+//! Read-only endpoints.
 
 use ourspace_node::{
     api::{AccountQuery, Cursor, PostView, SearchCursor, Snapshot, Timeline},
@@ -54,8 +54,8 @@ impl Asked {
         }
     }
 
-    /// The place after which a page goes on: that of an earlier page, which stays when its last item is deleted,
-    /// or that of an item.
+    /// The pagination cursor: a previous page's `next`, which survives deletion of that page's last
+    /// item, or the position of an item.
     fn before(&self) -> Result<Option<Cursor>, Problem> {
         let Some(text) = self.query.get("before") else {
             return Ok(None);
@@ -71,7 +71,7 @@ impl Asked {
     }
 }
 
-/// A page, and where the next one begins.
+/// A page of items with the next page's cursor.
 pub(super) fn page(items: &[PostView], next: Option<String>) -> Result<Answer, Problem> {
     let mut body = json!({ "items": items });
     if let Some(next) = next {

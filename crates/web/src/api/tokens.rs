@@ -42,7 +42,7 @@ pub(super) fn is_valid(app: &AppState, headers: &HeaderMap, session: &Session) -
     }
 }
 
-/// Whether a program may do what it asks for. `shown` is the whole header.
+/// Authorizes a request by its token. `shown` is the whole `Authorization` header value.
 pub(super) fn allows(
     app: &AppState,
     request: &Parts,

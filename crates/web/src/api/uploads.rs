@@ -1,6 +1,6 @@
-//! Files of any size, piece by piece: the protocol tus 1.0.0 (<https://tus.io/protocols/resumable-upload>),
-//! its core with the extensions for creation and termination. Posts name a file by the last part of its
-//! address.
+//! Resumable uploads of any size with tus 1.0.0 (<https://tus.io/protocols/resumable-upload>): the
+//! core protocol, and the creation and termination extensions. Posts reference an upload by the
+//! last segment of its URL.
 
 use std::{io::Read as _, sync::Arc};
 
@@ -31,9 +31,9 @@ const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
 const LENGTH: HeaderName = HeaderName::from_static("upload-length");
 const PIECE: &str = "application/offset+octet-stream";
 
-/// Where files are sent to.
+/// Path for creating uploads.
 pub(super) const PATH: &str = "/uploads";
-/// One of them.
+/// Path of a single upload.
 pub(super) const ONE: &str = "/uploads/{id}";
 
 pub(super) fn router() -> Router<Arc<AppState>> {
@@ -88,7 +88,7 @@ async fn overridden(
 
 type Said = [(HeaderName, HeaderValue); 2];
 
-/// What every answer says, and one thing more.
+/// The tus version header and one additional header.
 fn said(name: HeaderName, value: impl Into<HeaderValue>) -> Said {
     [
         (SPOKEN, HeaderValue::from_static(VERSION)),
@@ -169,7 +169,7 @@ async fn append(
     }
 }
 
-/// Whether a post may have a file that has come: who sends another learns it before they describe it.
+/// Checks that an upload can be attached, so that the user finds out before writing alt text.
 fn usable(upload: &Upload) -> Result<(), Problem> {
     let mut head = Vec::new();
     let mut begin = upload.open()?.take(HEAD);
@@ -191,7 +191,7 @@ impl From<UploadError> for Problem {
     fn from(error: UploadError) -> Self {
         let status = match &error {
             UploadError::Absent => StatusCode::NOT_FOUND,
-            // Nor is it a picture, a sound or a video.
+            // An empty file is not an image, audio or video.
             UploadError::Empty => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             UploadError::Large | UploadError::Longer { .. } => StatusCode::PAYLOAD_TOO_LARGE,
             UploadError::Many => StatusCode::TOO_MANY_REQUESTS,
@@ -208,7 +208,7 @@ impl From<UploadError> for Problem {
     }
 }
 
-/// What the description says of it.
+/// The OpenAPI description of the upload endpoints.
 pub(super) fn described(problem: &Value) -> [(&'static str, Value); 2] {
     let header = |name: &str, what: &str| {
         json!({

@@ -1,4 +1,4 @@
-//! What can be changed.
+//! Endpoints that change state.
 
 use std::io::{Cursor, Read, Seek};
 
@@ -20,7 +20,7 @@ use super::{
 };
 use crate::uploads::Upload;
 
-/// The header by which a repeated call is known.
+/// The header that identifies a retried request.
 const KEY: &str = "idempotency-key";
 
 /// An item to publish.
@@ -47,7 +47,7 @@ struct Targets {
     like: Option<Target>,
 }
 
-/// A picture, sound or video: here, or sent before.
+/// An image, audio or video file, either inline or previously uploaded.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct File {
@@ -58,12 +58,12 @@ pub(super) struct File {
     pub(super) alt: String,
 }
 
-/// What files are read from.
+/// A seekable source of file content.
 pub(super) trait ReadSeek: Read + Seek {}
 impl<T: Read + Seek> ReadSeek for T {}
 
 impl File {
-    /// Opens it. One that was sent before is noted, to be removed when it is published.
+    /// Opens the file. An upload is added to `uploads`, for removal after publishing.
     pub(super) fn open(
         &self,
         home: &Home,
@@ -89,7 +89,7 @@ impl File {
     }
 }
 
-/// What is to be different.
+/// An edit to a post.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 struct Change {
@@ -101,13 +101,13 @@ struct Change {
     tags: Option<Vec<String>>,
 }
 
-/// `null` takes away what is there, as an empty text does.
+/// Deserializes `null` as an empty string, which clears the field.
 pub(super) fn removing<'de, D: Deserializer<'de>>(sent: D) -> Result<Option<String>, D::Error> {
     let text: Option<String> = Option::deserialize(sent)?;
     Ok(Some(text.unwrap_or_default()))
 }
 
-/// Whom to follow, as people name them, and how.
+/// A follow request: the target as a user would type it, and the options.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct Named {
@@ -117,7 +117,7 @@ struct Named {
 }
 
 impl Asked {
-    /// What was sent: an object; as if it were empty where nothing was.
+    /// Parses the body as a JSON object. An empty body yields the default value.
     pub(super) fn sent<T: DeserializeOwned + Default>(&self) -> Result<T, Problem> {
         match self.body.trim_ascii_start().first() {
             None => Ok(T::default()),
@@ -128,7 +128,7 @@ impl Asked {
         }
     }
 
-    /// What was sent: an object, with all that it needs.
+    /// Parses the body as a required JSON object.
     pub(super) fn object<T: DeserializeOwned>(&self) -> Result<T, Problem> {
         match self.body.trim_ascii_start().first() {
             Some(b'{') => serde_json::from_slice(&self.body).map_err(Problem::unreadable),
@@ -138,7 +138,7 @@ impl Asked {
         }
     }
 
-    /// An item of the own feed that is there.
+    /// The ID in the path, which must name an existing item in the user's feed.
     fn own_id(&self) -> Result<ItemId, Problem> {
         let (own, id) = (self.app.node.account(), self.id()?);
         if self.account()? != own {
@@ -164,7 +164,7 @@ impl Asked {
         Answer::of(&self.view(self.app.node.account(), id)?)
     }
 
-    /// The key that the caller has chosen, if there is one, for what was sent.
+    /// The caller's idempotency key, if any, bound to the request body.
     fn key(&self) -> Option<Key> {
         let name = self.headers.get(KEY)?;
         Some(Key::new(name.as_bytes(), &self.body))
@@ -201,7 +201,7 @@ impl Targets {
 }
 
 impl Draft {
-    /// Takes its files. Those that were sent before are given, too, to be removed when it is published.
+    /// Attaches the draft's files. Also returns the uploads to remove after publishing.
     fn attach(
         &self,
         home: &Home,
@@ -221,7 +221,7 @@ impl Draft {
 
 pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
     let (home, key) = (asked.app.node.home(), asked.key());
-    // The files of the first call may be gone.
+    // Check for a retry first: the original request's uploads may be gone.
     if let Some(id) = compose::published(home, key)? {
         return asked.shown(id);
     }

@@ -8,12 +8,12 @@ use axum::{
     response::Response,
 };
 
-/// What pages may do: load what lies beside them, send forms there, and no more.
+/// The Content Security Policy: pages may only load from and submit forms to their own origin.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
     img-src 'self' blob: data:; media-src 'self' blob:; connect-src 'self'; manifest-src 'self'; \
     form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-/// Every answer has these. (Under `no-referrer`, browsers send forms without their origin.)
+/// Headers on every response. `no-referrer` would make browsers hide the origin of forms.
 const ALWAYS: [(&str, &str); 5] = [
     ("x-content-type-options", "nosniff"),
     ("referrer-policy", "same-origin"),
@@ -23,7 +23,7 @@ const ALWAYS: [(&str, &str); 5] = [
     ("cross-origin-resource-policy", "same-origin"),
 ];
 
-/// Gives an answer the headers that keep its page safe, where it has none of its own.
+/// Adds the security headers, keeping any CSP or `Cache-Control` that the response already has.
 pub(crate) fn safe(mut response: Response) -> Response {
     let headers = response.headers_mut();
     for (name, value) in ALWAYS {

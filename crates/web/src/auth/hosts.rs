@@ -9,15 +9,15 @@ use axum::http::{header::HOST, request::Parts};
 use ourspace_node::access::Channel;
 use ourspace_protocol::onion::Onion;
 
-/// The port of `http` addresses that name none.
+/// The default HTTP port.
 const HTTP: u16 = 80;
 
-/// The names, each with its port.
+/// The allowed host names, including their port.
 #[derive(Clone)]
 pub struct Hosts {
     pub(super) channel: Channel,
     port: u16,
-    /// None where every name is right.
+    /// `None` allows any host.
     names: Option<Vec<String>>,
 }
 
@@ -29,14 +29,14 @@ impl std::fmt::Debug for Hosts {
 }
 
 impl Hosts {
-    /// This machine's names for itself, at the port of `address`.
+    /// The loopback names, with the port of `address`.
     #[must_use]
     pub fn loopback(address: SocketAddr) -> Self {
         let port = address.port();
         let names = ["127.0.0.1", "localhost", "[::1]"];
         let mut hosts: Vec<String> = names.iter().map(|name| format!("{name}:{port}")).collect();
         if port == HTTP {
-            // The port that need not be said is not (RFC 9110, 4.2.1).
+            // Clients omit the default port (RFC 9110, 4.2.1).
             hosts.extend(names.map(str::to_owned));
         }
         let names = Some(hosts);
@@ -80,7 +80,7 @@ impl Hosts {
         }
     }
 
-    /// Every name: for what everybody may read anyway.
+    /// Allows any host. Only for public content.
     #[must_use]
     pub const fn any() -> Self {
         Self {
@@ -90,17 +90,16 @@ impl Hosts {
         }
     }
 
-    /// Whether every name is right.
+    /// Whether any host is allowed.
     pub(crate) const fn are_any(&self) -> bool {
         self.names.is_none()
     }
 
-    /// The port that they share.
     pub(super) const fn port(&self) -> u16 {
         self.port
     }
 
-    /// Whether a page of this server has such an origin (RFC 6454).
+    /// Whether `origin` is one of this server's origins (RFC 6454).
     pub(super) fn is_origin(&self, origin: &str) -> bool {
         origin
             .strip_prefix(self.scheme())
@@ -112,7 +111,8 @@ impl Hosts {
         names.is_none_or(|names| names.iter().any(|host| host.eq_ignore_ascii_case(name)))
     }
 
-    /// Whether a request calls this server by one of its names, and only by such.
+    /// Whether a request has exactly one `Host` header, and both it and any URI authority are
+    /// allowed.
     pub(crate) fn allow(&self, request: &Parts) -> bool {
         let known = |name: &str| self.knows(name);
         let mut hosts = request.headers.get_all(HOST).iter();

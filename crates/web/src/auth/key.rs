@@ -9,7 +9,7 @@ use ourspace_node::{
 };
 use ourspace_protocol::{hash::sha256, time::Millis};
 
-/// The key of an app.
+/// The app's secret key.
 #[derive(Clone)]
 pub struct Key([u8; 32]);
 
@@ -20,31 +20,31 @@ impl std::fmt::Debug for Key {
 }
 
 impl Key {
-    /// A key of 32 random bytes.
+    /// Creates a key from 32 random bytes.
     #[must_use]
     pub const fn new(random: [u8; 32]) -> Self {
         Self(random)
     }
 
-    /// The key of a home, which is this one where it has none yet: browsers that were let in stay
-    /// in.
+    /// Returns the data directory's key, storing this one if it has none, so that browsers stay
+    /// signed in.
     ///
     /// # Errors
-    /// [`StoreError`] of the database. A home that is open for reading only and has none keeps
-    /// none.
+    /// [`StoreError`] if the database fails. A read-only data directory without a key does not
+    /// store this one.
     pub fn of(self, home: &Home) -> Result<Self, StoreError> {
         settings::app_key(home, self.0).map(Self)
     }
 
-    /// Makes this the key of a home: no earlier link or cookie lets anybody in. Tokens of programs stay.
+    /// Stores this key, invalidating earlier sign-in links and cookies. API tokens remain valid.
     ///
     /// # Errors
-    /// [`StoreError`] of the database, also of one that can only be read.
+    /// [`StoreError`] if the database fails or is read-only.
     pub fn replace(&self, home: &Home) -> Result<(), StoreError> {
         settings::replace_app_key(home, self.0)
     }
 
-    /// The code that stands in the link.
+    /// The code in the sign-in link.
     #[must_use]
     pub fn code(&self) -> String {
         self.derive("link")
@@ -54,7 +54,7 @@ impl Key {
         self.derive("cookie")
     }
 
-    /// What lets a program in to the API.
+    /// Derives an API token.
     pub(super) fn token(&self, made: Millis, name: &str) -> String {
         self.derive(&format!("token {made} {name}"))
     }
@@ -75,7 +75,7 @@ impl Key {
     }
 }
 
-/// By their hashes, so that the time it takes tells nothing of where they differ.
+/// Compares hashes, so that timing does not reveal where the strings differ.
 fn same(one: &str, other: &str) -> bool {
     sha256(one.as_bytes()) == sha256(other.as_bytes())
 }

@@ -33,14 +33,14 @@ const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 /// The most cookies with our name that are checked.
 const MAX_COOKIES: usize = 4;
 
-/// Why a request is not let in.
+/// Why a request was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Refusal {
-    /// It is meant for another host.
+    /// The host name is not allowed.
     Misdirected,
-    /// Another site's page wants to change or read something.
+    /// A cross-origin read or write.
     Foreign,
-    /// It shows no key.
+    /// No valid credentials.
     Locked,
 }
 
@@ -100,11 +100,10 @@ impl Auth {
         request.extensions.get().unwrap_or(&self.hosts)
     }
 
-    /// Whether a request may change something, or see what it asks for. What is `open` is for
-    /// everybody who comes by a right name.
+    /// Checks a request's host, origin and session. An `open` route needs no session.
     pub(crate) fn check(&self, request: &Parts, open: bool) -> Result<(), Refusal> {
         self.called_rightly(request)?;
-        // Browsers name an origin where a script of another one reads, as from a stream of events.
+        // Browsers send `Origin` on cross-origin reads by scripts, such as of an event stream.
         let only_looks = matches!(request.method, Method::GET | Method::HEAD)
             && !request.headers.contains_key(ORIGIN);
         if !only_looks && !self.is_own(request) {
@@ -116,7 +115,8 @@ impl Auth {
         }
     }
 
-    /// The same for what programs ask for: one that is no browser lacks the key and nothing else.
+    /// Like `check`, for the API: a non-browser client is rejected as unauthenticated, not as
+    /// cross-origin.
     pub(crate) fn check_program(&self, request: &Parts) -> Result<(), Refusal> {
         let is_browser = [&SEC_FETCH_SITE, &ORIGIN]
             .iter()
@@ -127,8 +127,8 @@ impl Auth {
         }
     }
 
-    /// Whether a request comes from a page of this server: every browser says so in one way or
-    /// the other. What says neither is no browser, and has no business with forms.
+    /// Whether a request is same-origin. Every browser sends `Sec-Fetch-Site` or `Origin`; a client
+    /// that sends neither is not a browser and may not submit forms.
     fn is_own(&self, request: &Parts) -> bool {
         let text = |name: &HeaderName| {
             let value = request.headers.get(name);
@@ -185,7 +185,7 @@ impl Auth {
         format!("{name}={secret}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Strict{secure}")
     }
 
-    /// Whether a request calls this server by one of its own names.
+    /// Checks the request's host against the allowlist.
     pub(crate) fn called_rightly(&self, request: &Parts) -> Result<(), Refusal> {
         match self.hosts(request).allow(request) {
             true => Ok(()),
@@ -193,12 +193,12 @@ impl Auth {
         }
     }
 
-    /// What a program shows that is let in to the API under this name since this time.
+    /// Derives the API token with this creation time and name.
     pub(crate) fn token(&self, made: Millis, name: &str) -> String {
         self.key.token(made, name)
     }
 
-    /// Lets a browser in that has followed the link: gives the cookie to set. It lasts a year.
+    /// Exchanges a sign-in code for a cookie that lasts a year.
     pub(crate) fn enter(&self, code: &str) -> Option<String> {
         self.key
             .is_code(code)

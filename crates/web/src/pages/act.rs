@@ -1,4 +1,4 @@
-//! The buttons below a post and on somebody's page.
+//! Handlers for the action buttons on posts and profiles.
 
 use askama::Template;
 use axum::{
@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{i18n::Locale, view::Person};
 
-/// What stands in place of a post that was hidden.
+/// Placeholder for a hidden post.
 #[derive(Template)]
 #[template(path = "gone.html")]
 struct Gone {
@@ -34,35 +34,34 @@ struct Gone {
 
 const DAY: Millis = 24 * 60 * 60 * 1000;
 
-/// What a button sends.
+/// Form fields of an action button.
 #[derive(Debug, Deserialize)]
 pub(super) struct Sent {
     /// A post: `ACCOUNT/ID`.
     #[serde(default)]
     item: String,
-    /// Somebody.
     #[serde(default)]
     account: String,
-    /// So many days, or for good.
+    /// Duration in days; permanent if omitted.
     days: Option<u64>,
-    /// The page to go back to, where the browser runs no script.
+    /// The page to return to without JavaScript.
     #[serde(default)]
     back: String,
-    /// Sent where the person was asked.
+    /// Sent once the user has confirmed.
     sure: Option<String>,
     /// Sent to make a quiet follow public.
     public: Option<String>,
-    /// Who has passed the post on, where it stands there for that.
+    /// The reposter, if the post is shown as a repost.
     by: Option<Account>,
 }
 
-/// Asks whether a post shall be deleted, where no script does.
+/// Delete confirmation page for browsers without JavaScript.
 #[derive(Template)]
 #[template(path = "sure.html")]
 struct Sure {
     shell: Shell,
     item: String,
-    /// Its first words.
+    /// An excerpt of the post.
     said: String,
     back: String,
 }
@@ -198,12 +197,12 @@ fn on_post(
     Ok(!matches!(what, "hide" | "mute-thread" | "delete"))
 }
 
-/// The end of so many days.
+/// The time `days` days after `now`.
 pub(super) fn until(now: Millis, days: Option<u64>) -> Option<Millis> {
     days.map(|days| now.saturating_add(days.saturating_mul(DAY)))
 }
 
-/// The post as it is now.
+/// Renders the post's current state.
 fn again(
     request: &PageRequest,
     (account, id): (Account, ItemId),
@@ -213,20 +212,20 @@ fn again(
     let item = snapshot.item(account, id)?.ok_or_else(PageError::absent)?;
     let view = request.view(&snapshot)?;
     let mut post = view.post(account, &item)?;
-    // What one passed on oneself may be taken back by now.
+    // The user may have undone their repost.
     let by = by.filter(|by| *by != request.own() || post.echo.own_repost.is_some());
     post.by = by.map(|by| view.person(by)).transpose()?;
     html(&post)
 }
 
-/// Whom to hide, and why.
+/// A public block list entry.
 #[derive(Debug, Deserialize)]
 pub(super) struct Row {
     account: Account,
     reason: String,
 }
 
-/// Advises those who have subscribed to the own list to hide somebody, and hides them here.
+/// Adds an account to the user's public block list, which hides it locally and for subscribers.
 pub(super) async fn advise(request: PageRequest, Form(row): Form<Row>) -> Response {
     request
         .answer(move |request| {
@@ -240,14 +239,14 @@ pub(super) async fn advise(request: PageRequest, Form(row): Form<Row>) -> Respon
         .await
 }
 
-/// How somebody is followed.
+/// The follow options form.
 #[derive(Debug, Deserialize)]
 pub(super) struct Manner {
     account: Account,
     quiet: Option<String>,
     text_only: Option<String>,
     pinned: Option<String>,
-    /// Gigabytes of files at most; zero where what holds for everybody shall hold.
+    /// Media quota in gigabytes; zero selects the default.
     #[serde(default)]
     quota: u64,
 }

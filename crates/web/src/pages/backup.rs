@@ -1,4 +1,4 @@
-//! A backup, saved by the browser: everything of the home, keys too, sealed with a password.
+//! Download of a password-encrypted backup of the whole data directory, including keys.
 
 use std::{fs::File, io, os::unix::fs::FileExt as _};
 
@@ -18,13 +18,13 @@ use zeroize::Zeroizing;
 
 use super::{error::PageError, request::PageRequest};
 
-/// Bytes that are sent at once.
+/// Chunk size in bytes.
 const PIECE: usize = 256 * 1024;
 
 #[derive(Deserialize)]
 pub(super) struct Wanted {
     password: Zeroizing<String>,
-    /// Asked for where no key here could show that the password is mistyped.
+    /// Password confirmation, required if there is no local keystore to catch a typo.
     again: Option<Zeroizing<String>>,
 }
 
@@ -50,13 +50,13 @@ pub(super) async fn backup(request: PageRequest, Form(wanted): Form<Wanted>) -> 
                 now: request.node().now(),
             };
             backup::backup(home, &path, options, &mut |_, _| {})?;
-            // It can be read to its end without its name.
+            // The open file stays readable after it is unlinked.
             Ok(saved(&File::open(&path)?, "ourspace.backup")?)
         })
         .await
 }
 
-/// A file that the browser saves under this name.
+/// Serves a file as a download named `name`.
 pub(super) fn saved(file: &File, name: &str) -> io::Result<Response> {
     let headers = [
         (CONTENT_TYPE, "application/octet-stream".to_owned()),
@@ -70,12 +70,12 @@ pub(super) fn saved(file: &File, name: &str) -> io::Result<Response> {
     Ok((headers, Body::from_stream(pieces)).into_response())
 }
 
-/// A file piece by piece, each read in a thread that may wait for the disk.
+/// Streams a file in chunks, reading each on a blocking thread.
 fn pieces(file: File) -> impl futures::Stream<Item = io::Result<Bytes>> {
     stream::try_unfold((file, 0), |(file, at)| async move {
         let read = tokio::task::spawn_blocking(move || {
             let mut piece = vec![0; PIECE];
-            // By its place: others may read the same open file.
+            // Use positional reads: other requests may share the open file.
             let length = file.read_at(&mut piece, at)?;
             piece.truncate(length);
             Ok::<_, io::Error>((Bytes::from(piece), file))

@@ -1,4 +1,4 @@
-//! An account that is being made in a browser: what is remembered between the pages, and how it ends.
+//! Account setup in the browser: the state kept between pages, and the final step.
 
 use std::{
     fs::{self, File},
@@ -37,32 +37,32 @@ use super::{
 };
 use crate::i18n::Locale;
 
-/// So long a browser waits for the node after the account was made.
+/// How long a browser waits for the node to start after account creation.
 const STARTING: Duration = Duration::from_secs(30);
 
-/// An account that is being made.
+/// An account setup in progress.
 pub(crate) struct Beginning {
     home: PathBuf,
     clock: fn() -> Millis,
     draft: Mutex<Option<Draft>>,
     asked: Mutex<Option<Asked>>,
-    /// Whose account is being made, or was.
+    /// The account that is being or has been created.
     ending: Mutex<Option<Account>>,
     made: mpsc::Sender<()>,
     open: watch::Receiver<bool>,
 }
 
-/// What is remembered between the pages, in memory only.
+/// State kept between setup pages, in memory only.
 pub(super) struct Draft {
     pub(super) person: Newcomer,
     pub(super) password: Zeroizing<String>,
-    /// Whose words these are.
+    /// The account derived from the recovery phrase.
     pub(super) account: Account,
     pub(super) own: Mnemonic,
     pub(super) successor: Mnemonic,
 }
 
-/// What waits for the wallet, in memory only.
+/// A setup that awaits the wallet's signature, in memory only.
 pub(super) struct Asked {
     pub(super) home: Home,
     pub(super) person: Newcomer,
@@ -70,7 +70,7 @@ pub(super) struct Asked {
     pub(super) successor: Successor,
 }
 
-/// What somebody says of themselves before they have an account.
+/// Details that a new user enters before the account exists.
 #[derive(Debug, Default)]
 pub(super) struct Newcomer {
     pub(super) name: String,
@@ -82,7 +82,7 @@ pub(super) struct Newcomer {
 
 impl Newcomer {
     /// # Errors
-    /// A file that is no picture.
+    /// If the uploaded file is not an image.
     pub(super) fn of(form: &mut Form) -> Result<Self, PageError> {
         let mut picture = form.files.pop().map(|(file, _)| file);
         if let Some(file) = &mut picture {
@@ -100,8 +100,8 @@ impl Newcomer {
         })
     }
 
-    /// Says it in the first feed. The account is there by then, and what does not fit can be given
-    /// again.
+    /// Publishes the initial profile. Failure is not fatal: the account already exists, and the
+    /// user can enter the details again.
     pub(super) fn introduce(&self, home: &Home, now: Millis) {
         let picture = || -> Result<_, AttachError> {
             let Some(file) = &self.picture else {
@@ -131,7 +131,7 @@ pub(super) fn wants_tor_only(form: &Form) -> bool {
     !form.text("tor_only").is_empty()
 }
 
-/// Notes that the account has been elsewhere before, so that its posts may still come.
+/// Marks the account as restored, since its earlier posts may still arrive.
 pub(super) fn note_return(home: &Home) -> Result<(), HomeError> {
     RESTORED.set(home, &true)
 }
@@ -164,7 +164,7 @@ impl Beginning {
             .is_some_and(|draft| draft.person.tor_only)
     }
 
-    /// What a browser's wallet was asked.
+    /// The pending request to a browser wallet.
     pub(super) fn asked(&self) -> MutexGuard<'_, Option<Asked>> {
         self.asked.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -177,25 +177,25 @@ impl Beginning {
         (self.clock)()
     }
 
-    /// What an earlier try waits for.
+    /// The state of an earlier, unfinished setup.
     pub(super) fn unfinished(&self) -> Option<Unfinished> {
         account::unfinished(&self.home).ok().flatten()
     }
 
-    /// Reads a form. There is no home yet, so its files lie beside where that will be.
+    /// Reads a form. The data directory does not exist yet, so files are stored in its parent.
     pub(super) async fn read(&self, body: Multipart) -> Result<Form, PageError> {
         let above = self.home.parent().unwrap_or(&self.home);
         fs::create_dir_all(above)?;
         Form::read(body, above).await
     }
 
-    /// The home, without an account. Whoever asked a wallet before has thought better of it.
+    /// Opens the data directory without an account, discarding any pending wallet request.
     pub(super) fn begin(&self) -> Result<Home, InitError> {
         drop(self.asked().take());
         account::begin(&self.home)
     }
 
-    /// Makes the account of a key, with its first feed.
+    /// Creates the account for a key, with its initial feed.
     pub(super) fn make(
         &self,
         key: &SecretKey,
@@ -222,19 +222,20 @@ impl Beginning {
         Ok(())
     }
 
-    /// Takes the draft with the words of an account to make it; none where these are not the words that were shown.
+    /// Takes the draft in order to create `account`. `None` if the draft's phrase is not the one
+    /// that was shown.
     pub(super) fn take(&self, account: Account) -> Option<Draft> {
         let draft = self.draft().take_if(|draft| draft.account == account)?;
         *self.ending() = Some(account);
         Some(draft)
     }
 
-    /// Whose account is being made, or was.
+    /// The account that is being or has been created.
     pub(super) fn ending(&self) -> MutexGuard<'_, Option<Account>> {
         self.ending.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Has the node started, and waits until the app is there.
+    /// Signals the node to start and waits until the app is ready.
     async fn started(&self) {
         if self.made.try_send(()).is_err() {
             tracing::debug!("account creation was already signaled");
@@ -242,15 +243,15 @@ impl Beginning {
         self.opened().await;
     }
 
-    /// Waits until the app is there.
+    /// Waits until the app is ready.
     pub(super) async fn opened(&self) {
         let mut open = self.open.clone();
         let opened = open.wait_for(|open| *open);
         drop(tokio::time::timeout(STARTING, opened).await);
     }
 
-    /// Does the last step in a thread that may wait for the disk, and leads into the app; or says what was
-    /// wrong, on the page that `again` makes of it.
+    /// Runs the final step on a blocking thread and redirects to the app. On failure, shows the
+    /// page that `again` builds from the error.
     pub(super) async fn end<P: Template>(
         self: Arc<Self>,
         step: impl FnOnce() -> Result<(), String> + Send + 'static,
@@ -262,8 +263,8 @@ impl Beginning {
         }
     }
 
-    /// Does the last step, and waits until the app is there. It goes on when the browser is closed meanwhile. Who
-    /// clicked twice comes into the app, too: the account is there.
+    /// Runs the final step and waits until the app is ready. Continues if the browser disconnects.
+    /// A double submission also succeeds, because the account exists.
     pub(super) async fn done(
         self: Arc<Self>,
         step: impl FnOnce() -> Result<(), String> + Send + 'static,
@@ -285,7 +286,7 @@ impl Beginning {
     }
 }
 
-/// A page that says one thing.
+/// A page with a single message.
 #[derive(Template)]
 #[template(path = "notice.html")]
 pub(super) struct Notice {
@@ -293,7 +294,7 @@ pub(super) struct Notice {
     pub(super) assets: String,
     pub(super) title: String,
     pub(super) text: String,
-    /// A way to try again.
+    /// An optional retry link.
     pub(super) again: Option<String>,
 }
 
@@ -310,12 +311,12 @@ impl Notice {
     }
 }
 
-/// What was wrong, in words for people.
+/// The user-facing message for an error.
 pub(super) fn told(error: PageError, words: Locale) -> String {
     error.said(words).1
 }
 
-/// A page that says what was wrong.
+/// Renders an error page with status 422.
 pub(super) fn refused(shown: &impl Template) -> Response {
     let mut response = page(shown);
     *response.status_mut() = StatusCode::UNPROCESSABLE_ENTITY;

@@ -1,4 +1,4 @@
-//! Posts that a person has marked to come back to. Nobody else learns of them.
+//! The bookmarks page. Bookmarks are private.
 
 use askama::Template;
 use axum::{extract::Query, response::Response};
@@ -10,7 +10,7 @@ use super::{
     timeline::Posts,
 };
 
-/// Posts of a page.
+/// Posts per page.
 const POSTS: usize = 20;
 
 #[derive(Debug, Deserialize)]
@@ -35,7 +35,7 @@ pub(super) async fn bookmarks(request: PageRequest, Query(place): Query<Where>) 
             let older = last.map(|last| format!("/bookmarks?before={}", last.since));
             let mut posts = Vec::new();
             for mark in marks {
-                // One that was deleted since is not shown.
+                // Skip deleted posts.
                 if let Some(item) = snapshot.item(mark.account, mark.id)? {
                     posts.push(view.post(mark.account, &item)?);
                 }

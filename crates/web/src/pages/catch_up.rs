@@ -1,5 +1,5 @@
-//! What came since the last visit, by person: for whoever was away, or does not want to scroll. Those who
-//! write seldom stand first, so that nobody is drowned.
+//! The catch-up page: posts since the last visit, grouped by author to save scrolling. Infrequent
+//! authors come first, so that they are not drowned out.
 
 use std::collections::HashMap;
 
@@ -14,11 +14,11 @@ use super::{
 };
 use crate::view::{Named, Person};
 
-/// Posts that are looked through.
+/// Maximum posts to scan.
 const POSTS: usize = 500;
-/// Posts of one person of whom the first words are shown.
+/// Excerpts shown per author.
 const SHOWN: usize = 3;
-/// Without a last visit it is what came in a day.
+/// The period covered if there is no previous visit.
 const DAY: Millis = 24 * 60 * 60 * 1000;
 
 #[derive(Template)]
@@ -29,7 +29,7 @@ struct Page {
     people: Vec<New>,
 }
 
-/// What somebody has posted meanwhile.
+/// One author's new posts.
 struct New {
     person: Person,
     posts: usize,

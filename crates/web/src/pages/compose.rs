@@ -1,4 +1,4 @@
-//! Writing: a post, an answer, a quote.
+//! The composer for posts, replies and quotes.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ use crate::{i18n::Locale, uploads::Upload, view::Post};
 
 use ourspace_node::friends::FriendError;
 
-/// What is written about: `ACCOUNT/ID`.
+/// The post to reply to or quote, as `ACCOUNT/ID`.
 #[derive(Debug, Deserialize)]
 pub(super) struct About {
     reply: Option<String>,
@@ -42,7 +42,7 @@ pub(super) struct About {
 struct Page {
     shell: Shell,
     about: Option<Post>,
-    /// `reply` or `quote`, and of what.
+    /// `reply` or `quote`, and the target.
     relation: Option<(&'static str, String)>,
     /// Why it could not be published.
     error: Option<String>,
@@ -69,7 +69,7 @@ pub(super) async fn preview(request: PageRequest, text: String) -> Response {
         .await
 }
 
-/// The page on which one writes.
+/// Renders the composer.
 pub(super) async fn page(request: PageRequest, Query(about): Query<About>) -> Response {
     request
         .answer(move |request| {
@@ -118,7 +118,7 @@ fn sheet(
     })
 }
 
-/// The page on which one writes, with a text that could not be published and the reason.
+/// Renders the composer again with the rejected text and the error.
 fn again(request: &PageRequest, form: &Form, error: PageError) -> Result<Response, PageError> {
     let about = ["reply", "quote"]
         .into_iter()
@@ -135,7 +135,7 @@ fn again(request: &PageRequest, form: &Form, error: PageError) -> Result<Respons
     Ok((status, html(&page)?).into_response())
 }
 
-/// A page of the web that a text links to.
+/// A URL to preview.
 #[derive(Debug, Deserialize)]
 pub(super) struct Link {
     url: String,
@@ -146,11 +146,11 @@ pub(super) struct Link {
 struct Shown {
     words: Locale,
     card: Card,
-    /// The upload that has its picture.
+    /// Upload ID of the preview image.
     picture: Option<String>,
 }
 
-/// What a linked page is, for a text that is being written. The own node asks it, and no reader has to.
+/// Renders a link preview for a draft. The author's node fetches the page, so readers need not.
 pub(super) async fn card(request: PageRequest, Fields(link): Fields<Link>) -> Response {
     let found = request.node().daemon().link_preview(&link.url).await;
     let Some(Linked { card, picture }) = found else {
@@ -171,7 +171,7 @@ pub(super) async fn card(request: PageRequest, Fields(link): Fields<Link>) -> Re
         .await
 }
 
-/// Puts a picture with what waits to be published; none where there is no room for it.
+/// Stores a preview image as an upload. `None` if there is no space for it.
 async fn keep(request: &PageRequest, bytes: Vec<u8>) -> Option<String> {
     let now = request.node().now();
     let upload = Upload::begin(request.home().path(), bytes.len() as u64, now).ok()?;
@@ -179,7 +179,7 @@ async fn keep(request: &PageRequest, bytes: Vec<u8>) -> Option<String> {
     Some(upload.id().to_owned())
 }
 
-/// What is said of the linked page, with its picture among the attachments of the post.
+/// Builds the link preview field and adds its image to the post's attachments.
 fn linked(
     home: &Home,
     form: &Form,
@@ -194,7 +194,7 @@ fn linked(
     if let Some(upload) = upload
         && attachments.len() < limits::ATTACHMENTS
     {
-        // A picture that is none is left out: nobody has chosen it.
+        // Silently drop an invalid image: the user did not choose it.
         let added = upload
             .open()
             .map(|file| attacher.add_remote(file, &card.title));
@@ -207,14 +207,14 @@ fn linked(
     BTreeMap::from([(CARD.to_owned(), card.written())])
 }
 
-/// Publishes what was written.
+/// Publishes the submitted post.
 pub(super) async fn publish(request: PageRequest, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
     request
         .answer(move |request| {
             let form = form?;
             match post(request, &form) {
-                // A script keeps what is in the form.
+                // With JavaScript, the form keeps its input.
                 Err(error) if !request.swaps => again(request, &form, error),
                 done => done,
             }
@@ -244,7 +244,7 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     );
     let once = form.given("once");
     let draft = Draft {
-        // Another text from the same form is another post.
+        // Different text from the same form counts as a new post.
         key: once.map(|once| Key::new(format!("{once} {text}").as_bytes(), &[])),
         text,
         title: form.given("title").map(str::to_owned),

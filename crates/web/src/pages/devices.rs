@@ -1,6 +1,5 @@
-//! The devices of the account: which there are, and what only the account's own key can do: allow a further
-//! one, allow one for another year, take one back. The key lies here, behind a password, or in a wallet of the
-//! browser.
+//! The devices page. Authorizing a device, renewing it for a year and revoking it all need the
+//! account key, from the password-protected keystore or a browser wallet.
 
 use askama::Template;
 use axum::{Form, extract::Query, response::Response};
@@ -25,7 +24,7 @@ use super::{
     request::{PageRequest, Shell, go, html},
 };
 
-/// What shall be done with a device.
+/// An action on a device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum What {
@@ -49,23 +48,23 @@ impl What {
 struct Page {
     shell: Shell,
     devices: Vec<DeviceView>,
-    /// The code of a new device, where it was read already.
+    /// A new device's link code, if already scanned.
     code: String,
 }
 
-/// A code that was read by a camera.
+/// A scanned link code.
 #[derive(Debug, Deserialize)]
 pub(super) struct Read {
     #[serde(default)]
     code: String,
 }
 
-/// Where a code is taken; none where it is not of a device.
+/// The URL that handles `code`, or `None` if it is not a link code.
 pub(super) fn address(code: &str) -> Option<String> {
     is_code(code).then(|| format!("/devices?code={}", code.to_ascii_lowercase()))
 }
 
-/// Whether it is the code of a device that wants to join. As a QR code it stands in capitals.
+/// Whether `text` is a link code. Ignores case, because QR codes use uppercase.
 fn is_code(text: &str) -> bool {
     let begin = text.get(..REQUEST_PREFIX.len());
     begin.is_some_and(|begin| begin.eq_ignore_ascii_case(REQUEST_PREFIX))
@@ -118,7 +117,7 @@ pub(super) async fn approve(request: PageRequest, Form(sent): Form<Approval>) ->
         .await
 }
 
-/// A device, by its address or by the code that it shows.
+/// An action and its device, given as an address or link code.
 #[derive(Debug, Deserialize)]
 pub(super) struct Fields {
     what: What,
@@ -137,7 +136,7 @@ impl Fields {
     }
 }
 
-/// What the person agrees to.
+/// The consent page.
 #[derive(Template)]
 #[template(path = "consent.html")]
 struct Asked {
@@ -145,7 +144,8 @@ struct Asked {
     what: What,
     device: Account,
     fingerprint: String,
-    /// What a wallet in the browser signs: typed data (EIP-712), as a list in JSON. None where the key is here.
+    /// EIP-712 typed data for a browser wallet to sign, as a JSON array. `None` if the key is
+    /// local.
     requests: Option<(String, String)>,
 }
 
@@ -186,7 +186,7 @@ pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Respo
         .await
 }
 
-/// What a wallet in the browser has to sign, where the account's key is not here.
+/// Builds the signing requests for a browser wallet, unless the account key is local.
 fn elsewhere<D>(
     request: &PageRequest,
     draft: impl FnOnce() -> Result<D, devices::DevicesError>,
@@ -209,7 +209,7 @@ fn both_forms(value: &impl TypedData) -> (Value, String) {
     (value.typed_data(), value.personal_text())
 }
 
-/// The consent: the password of the key, or signatures of a wallet with spaces between them.
+/// The consent form: the keystore password, or space-separated wallet signatures.
 #[derive(Deserialize)]
 pub(super) struct Given {
     #[serde(flatten)]
@@ -220,7 +220,7 @@ pub(super) struct Given {
     signature: String,
 }
 
-/// What other devices take.
+/// The page of confirmation codes to enter on other devices.
 #[derive(Template)]
 #[template(path = "answers.html")]
 struct Answers {
@@ -231,11 +231,11 @@ struct Answers {
 struct Answer {
     fingerprint: String,
     text: String,
-    /// The text as a picture.
+    /// The text as a QR code.
     qr: String,
 }
 
-/// Does what was agreed to.
+/// Handles the consent form.
 pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> Response {
     request
         .answer(move |request| {
@@ -278,7 +278,7 @@ pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> R
         .await
 }
 
-/// Gives what was granted.
+/// Performs the action and returns the new grants.
 fn done(
     (home, now): (&Home, Millis),
     wish: &Fields,

@@ -1,4 +1,4 @@
-//! Changing a post, and what it was before.
+//! Pages for editing a post and viewing its edit history.
 
 use std::collections::BTreeMap;
 
@@ -40,7 +40,7 @@ struct History {
     is_private: bool,
 }
 
-/// A post as it was written once.
+/// One version of a post.
 #[derive(Template)]
 #[template(path = "version.html")]
 struct Version {
@@ -50,7 +50,7 @@ struct Version {
     body: Body,
 }
 
-/// The page on which one changes a post.
+/// Renders the edit form.
 pub(super) async fn edit(request: PageRequest, Path(id): Path<String>) -> Response {
     request
         .answer(move |request| {
@@ -70,7 +70,7 @@ pub(super) async fn edit(request: PageRequest, Path(id): Path<String>) -> Respon
         .await
 }
 
-/// What a form sends: fields by name.
+/// Form fields by name.
 type Fields = BTreeMap<String, String>;
 
 /// Publishes the new version.
@@ -83,7 +83,7 @@ pub(super) async fn save(
         .answer(move |request| {
             let id: ItemId = id.parse().map_err(|_| PageError::absent())?;
             match change(request, id, &sent) {
-                // A script keeps what is in the form.
+                // With JavaScript, the form keeps its input.
                 Err(error) if !request.swaps => again(request, id, &sent, error),
                 done => done,
             }
@@ -106,8 +106,8 @@ fn wanted(sent: &Fields) -> Edit {
     }
 }
 
-/// The form once more, with what was typed and why it could not be published. It shows the post's newest version to
-/// be changed: whoever sends it again has seen that there is another one.
+/// Renders the form again with the user's input and the error. It now targets the post's newest
+/// version, since a user who resubmits has seen the conflict.
 fn again(
     request: &PageRequest,
     id: ItemId,
@@ -145,7 +145,7 @@ fn change(request: &PageRequest, id: ItemId, sent: &Fields) -> Result<Response, 
     if item.is_none() {
         return Err(PageError::known("edit-gone"));
     }
-    // Changed on another page or device meanwhile: that would be undone without a word.
+    // Do not silently overwrite an edit from another tab or device.
     let seen: Option<Millis> = sent.get("written").and_then(|at| at.parse().ok());
     if let (Some(item), Some(seen)) = (&item, seen)
         && item.written() != seen
@@ -160,7 +160,7 @@ fn change(request: &PageRequest, id: ItemId, sent: &Fields) -> Result<Response, 
     Ok(go(&format!("/at/{}/{id}", request.own())))
 }
 
-/// All versions of a post, the newest first.
+/// Lists a post's versions, newest first.
 pub(super) async fn history(
     request: PageRequest,
     Path((account, id)): Path<(String, String)>,

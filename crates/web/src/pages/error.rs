@@ -31,14 +31,14 @@ use ourspace_node::friends::FriendError;
 #[derive(Debug)]
 pub(crate) struct PageError {
     status: StatusCode,
-    /// What to tell; a general text where it is empty.
+    /// The message. If empty, a generic one is shown.
     text: String,
-    /// The text for it in the languages of the app, where there is one.
+    /// Key of the localized message, if there is one.
     key: Option<&'static str>,
 }
 
 impl PageError {
-    /// There is no such thing.
+    /// A 404 error.
     pub(super) fn absent() -> Self {
         Self {
             status: StatusCode::NOT_FOUND,
@@ -47,7 +47,7 @@ impl PageError {
         }
     }
 
-    /// What a person asked for cannot be done, for a reason that they can mend.
+    /// An error that the user can fix.
     pub(super) fn refused(why: impl std::fmt::Display) -> Self {
         Self {
             status: StatusCode::UNPROCESSABLE_ENTITY,
@@ -56,7 +56,7 @@ impl PageError {
         }
     }
 
-    /// The same, for a reason that the app has a text for.
+    /// An error that the user can fix, with a localized message.
     pub(super) fn known(key: &'static str) -> Self {
         Self {
             status: StatusCode::UNPROCESSABLE_ENTITY,
@@ -82,18 +82,18 @@ impl PageError {
         }
     }
 
-    /// Adds what exactly is wrong.
+    /// Adds details to the message.
     pub(super) fn because(self, why: &impl std::fmt::Display) -> Self {
         let text = why.to_string();
         Self { text, ..self }
     }
 
-    /// Tells the text with this key, if there is one, and else what the error says.
+    /// Uses the localized message for `key` if given, or else the error's own text.
     fn told(error: &impl std::fmt::Display, key: Option<&'static str>) -> Self {
         key.map_or_else(|| Self::refused(error), Self::known)
     }
 
-    /// Something failed that no person can mend here.
+    /// An internal error that the user cannot fix.
     pub(super) fn failed(error: impl std::fmt::Display) -> Self {
         tracing::error!(%error, "could not build a page");
         Self {
@@ -103,7 +103,7 @@ impl PageError {
         }
     }
 
-    /// What is told, and with which status.
+    /// The status and the message to show.
     pub(super) fn said(self, words: Locale) -> (StatusCode, String) {
         let text = match (self.key, self.text.is_empty(), self.status) {
             (Some(key), true, _) => words.t(key),
@@ -116,7 +116,7 @@ impl PageError {
     }
 }
 
-/// Errors of reading: nothing that a person has done.
+/// Converts read errors, which are not the user's fault.
 macro_rules! failures {
     ($($error:ty),*) => {$(
         impl From<$error> for PageError {
@@ -127,7 +127,7 @@ macro_rules! failures {
     )*};
 }
 
-/// Errors that say what to do.
+/// Converts errors whose text tells the user what to do.
 macro_rules! refusals {
     ($($error:ty),*) => {$(
         impl From<$error> for PageError {
@@ -141,7 +141,7 @@ macro_rules! refusals {
 failures!(HomeError, ReadError, FindError, std::io::Error);
 refusals!(FollowError, MirrorError);
 
-/// Errors that people meet, each with the key of its text. What is rare says it in English.
+/// Maps common errors to localized messages. Rare ones keep their English text.
 macro_rules! known {
     ($($error:ty: $key:expr),*) => {$(
         impl From<$error> for PageError {

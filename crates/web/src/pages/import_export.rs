@@ -33,7 +33,7 @@ struct Page {
     categories: Vec<Category>,
 }
 
-/// What can be moved, or how far it is.
+/// Shows the import and export options, or the running job's progress.
 pub(super) async fn page(request: PageRequest) -> Response {
     request
         .answer(|request| {
@@ -55,7 +55,7 @@ pub(super) async fn page(request: PageRequest) -> Response {
         .await
 }
 
-/// Does something in a thread of its own: the program may end meanwhile, and nothing is harmed.
+/// Runs a job on a detached thread. The process can safely exit while it runs.
 fn begin(
     request: &PageRequest,
     work: impl FnOnce(&AppState) -> State + Send + 'static,
@@ -117,7 +117,7 @@ pub(super) async fn keep(request: PageRequest, Fields(form): Fields<Keep>) -> Re
         .await
 }
 
-/// Begins to pack the own site.
+/// Starts exporting the user's site as an archive.
 pub(super) async fn pack(request: PageRequest) -> Response {
     request
         .answer(|request| {
@@ -132,7 +132,7 @@ pub(super) async fn pack(request: PageRequest) -> Response {
         .await
 }
 
-/// The packed site.
+/// Serves the site archive.
 pub(super) async fn packed(request: PageRequest) -> Response {
     request
         .answer(|request| {
@@ -144,7 +144,7 @@ pub(super) async fn packed(request: PageRequest) -> Response {
         .await
 }
 
-/// Begins to take in what somebody has elsewhere.
+/// Starts importing an uploaded file.
 pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
     request

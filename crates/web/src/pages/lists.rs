@@ -1,4 +1,4 @@
-//! Putting somebody on lists.
+//! The form that sets an account's list memberships.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use super::{
     request::{PageRequest, go},
 };
 
-/// On which lists somebody shall be: those that are ticked, and one with a new name.
+/// The lists that an account should be on: the checked ones, and optionally a new one.
 #[derive(Debug, Deserialize)]
 pub(super) struct Fields {
     account: Account,
@@ -22,7 +22,7 @@ pub(super) struct Fields {
     ticked: BTreeMap<String, String>,
 }
 
-/// Before the name of a list in a form.
+/// Prefix of a list's form field name.
 const ON: &str = "on-";
 
 pub(super) async fn put(request: PageRequest, Form(wish): Form<Fields>) -> Response {

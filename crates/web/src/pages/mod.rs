@@ -70,10 +70,9 @@ use request::PageRequest;
 
 use crate::{assets, auth::Session, live, state::AppState};
 
-/// Bytes of a form without files: the longest text, as browsers write it.
+/// Maximum size in bytes of a form without files, enough for the longest text when URL-encoded.
 const BODY: usize = 8 << 20;
 
-/// The app of a home.
 pub(crate) fn router(app: Arc<AppState>) -> Router {
     Router::new()
         .route("/", get(timeline::timeline))
@@ -214,7 +213,7 @@ fn friends_and_groups() -> Router<Arc<AppState>> {
         .route("/moves", get(moves::page).post(moves::decide))
 }
 
-/// The pages on which the account was made: whoever goes back to them has it.
+/// Redirects the setup pages to the app, since the account already exists.
 fn begun() -> Router<Arc<AppState>> {
     let pages = [
         "/new", "/words", "/check", "/sign-in", "/wallet", "/return", "/join", "/finish",
@@ -223,12 +222,12 @@ fn begun() -> Router<Arc<AppState>> {
     pages.into_iter().fold(Router::new(), leads)
 }
 
-/// Forms with files: these are written to the disk as they come.
+/// Disables the body limit for forms with files, which are streamed to disk.
 pub(super) fn files() -> DefaultBodyLimit {
     DefaultBodyLimit::disable()
 }
 
-/// What everybody may see who comes by a right name: nothing of anybody.
+/// Routes that need only an allowed host name. They serve no user data.
 fn open<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new()
         .route("/assets/{version}/{*name}", get(assets::asset))
@@ -244,7 +243,7 @@ async fn media(
     crate::files::give(&app, (&account, format!("media/{path}")), &parts, true).await
 }
 
-/// What a page has heard of already.
+/// A page's position in the event stream.
 #[derive(Debug, serde::Deserialize)]
 struct Heard {
     after: Option<String>,
@@ -267,8 +266,7 @@ async fn hear(
     )
 }
 
-/// What a form was sent to has no page of its own: whoever comes back to it, or has its address from somewhere, finds the
-/// form.
+/// Redirects a GET of a form's action URL, which has no page of its own, to the form.
 async fn elsewhere(method: Method, uri: Uri) -> Response {
     if !matches!(method, Method::GET | Method::HEAD) {
         return StatusCode::METHOD_NOT_ALLOWED.into_response();

@@ -1,4 +1,4 @@
-//! How the own node is doing, in plain words.
+//! The Network page: the node's status in plain language.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,19 +34,19 @@ use crate::{
 #[template(path = "network.html")]
 struct Page {
     shell: Shell,
-    /// None where no node runs.
+    /// `None` if the node is not running.
     network: Option<NetworkView>,
     /// Connected OurSpace nodes; the other peers are IPFS nodes.
     peers: usize,
     report: Report,
-    /// Connected nodes that follow somebody whom this home follows, or the person of it.
+    /// Connected nodes that follow the user or an account that the user follows.
     friends: usize,
-    /// People who are known to keep the own posts.
+    /// Accounts known to mirror the user's posts.
     kept_by: usize,
-    /// Whether the newest post waits for somebody to take it.
+    /// Whether the newest post has yet to reach a peer.
     waits: bool,
     kept: Kept,
-    /// Addresses at which everybody may read; none while that is off.
+    /// URLs of the public web page; `None` while it is off.
     shared: Option<Vec<String>>,
 }
 
@@ -83,9 +83,9 @@ impl Report {
     }
 }
 
-/// Followers that are counted.
+/// Maximum followers to count.
 const FOLLOWERS: usize = 2_000;
-/// The page that checks the feed in anybody's browser.
+/// Path of the page that verifies the feed in a visitor's browser.
 const READER: &str = ".well-known/ourspace/reader/";
 
 /// The position of a switch.
@@ -94,7 +94,7 @@ pub(super) struct Sharing {
     on: Option<String>,
 }
 
-/// Switches the public side on or off, for good.
+/// Turns the public web server on or off and saves the setting.
 pub(super) async fn share(request: PageRequest, Form(wish): Form<Sharing>) -> Response {
     let on = wish.on.is_some();
     let shared = request.node().daemon().set_public_server(on).await;
@@ -129,7 +129,7 @@ pub(super) async fn gittorrent(request: PageRequest, Form(switch): Form<Sharing>
         .await
 }
 
-/// Switches it on where it was on when the program ended.
+/// Starts the public web server if it was on at the last shutdown.
 pub(crate) async fn go_on_sharing(app: Arc<AppState>) {
     if !matches!(PUBLIC_SERVER.get(app.node.home()), Ok(true)) {
         return;
@@ -139,10 +139,10 @@ pub(crate) async fn go_on_sharing(app: Arc<AppState>) {
     }
 }
 
-/// Where the public side is, by all addresses that this machine is known to have.
+/// URLs of the public web page at this machine's known addresses.
 fn addresses(network: Option<&NetworkView>, port: u16) -> Vec<String> {
     let listen = network.iter().flat_map(|network| &network.listen);
-    // The machine of a relay is somebody else's.
+    // A relayed address has the relay's IP, not ours.
     let listen = listen.filter(|address| !address.contains("/p2p-circuit"));
     let hosts = listen.filter_map(|address| address.strip_prefix("/ip4/")?.split('/').next());
     let hosts: BTreeSet<&str> = hosts.collect();
@@ -150,10 +150,10 @@ fn addresses(network: Option<&NetworkView>, port: u16) -> Vec<String> {
     hosts.into_iter().map(at).collect()
 }
 
-/// What is kept of others.
+/// Summary of the mirrored feeds.
 struct Kept {
     mirrors: Vec<Mirror>,
-    /// What came since the start, by the way on which it came.
+    /// Amounts downloaded since startup, by transport.
     brought: Vec<String>,
     used: String,
     quota: String,
@@ -195,26 +195,26 @@ impl Kept {
         })
     }
 
-    /// Whether something is coming, so that the page is worth another look.
+    /// Whether a download is in progress, so that the page should refresh.
     fn comes(&self) -> bool {
         self.mirrors.iter().any(|one| one.comes)
     }
 }
 
-/// What is kept of somebody.
+/// Status of one mirrored feed.
 struct Mirror {
     person: Person,
     posts: u64,
     size: String,
-    /// All is here that is wanted.
+    /// All wanted content is stored.
     is_whole: bool,
-    /// Something of it is coming, or looked for.
+    /// A download or lookup is in progress.
     comes: bool,
     brought: Vec<String>,
     error: Option<String>,
 }
 
-/// How much came by which way, in words.
+/// Formats the amount downloaded over each transport.
 fn brought<'t>(words: Locale, transfers: impl Iterator<Item = &'t Transfer>) -> Vec<String> {
     let mut all: BTreeMap<&str, u64> = BTreeMap::new();
     for (way, bytes) in transfers.flat_map(|transfer| &transfer.brought) {

@@ -19,7 +19,7 @@ const SHOWN: usize = 100;
 struct Page {
     shell: Shell,
     alerts: Vec<Alert>,
-    /// Those of people beyond two hops, folded.
+    /// Notifications from accounts more than two hops away, shown collapsed.
     strangers: Vec<Alert>,
     missed_calls: Vec<[String; 3]>,
 }
@@ -43,7 +43,7 @@ struct Alert {
     about: Option<String>,
     /// The first words of the user's post.
     excerpt: String,
-    /// What they wrote.
+    /// The other user's post.
     post: Option<Post>,
     tip: Option<PaymentRow>,
 }
@@ -113,13 +113,13 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
                 (alerts, strangers) = (all, Vec::new());
             }
             let mut shell = request.shell(&view, "alerts", request.words.t("alerts"))?;
-            // Also those that are not shown: else they would be counted for ever.
+            // Also mark those not shown, or they would count as unread forever.
             if request.visits {
                 request.node().mark_notifications_read(None)?;
                 if shell.unread.0 > 0 {
                     let nothing_else = request.node().event_position() == shell.heard;
                     request.node().refresh_clients();
-                    // This page shows what was new until it is left.
+                    // Keep showing what was new until the user leaves the page.
                     if nothing_else {
                         shell.heard = request.node().event_position();
                     }
@@ -203,7 +203,7 @@ fn page_of(reason: &str, account: Account) -> Option<String> {
     Some(page.to_owned())
 }
 
-/// How many are not read, as a bare number for an open page.
+/// The unread count as plain text, for updating an open page.
 pub(super) async fn count(request: PageRequest) -> Response {
     request
         .answer(|request| {
@@ -214,7 +214,7 @@ pub(super) async fn count(request: PageRequest) -> Response {
         .await
 }
 
-/// Marks all of them as read.
+/// Marks all notifications as read.
 pub(super) async fn read(request: PageRequest) -> Response {
     request
         .answer(|request| {

@@ -46,7 +46,7 @@ struct Page {
 
 struct Followed {
     person: Person,
-    /// Whether their posts are here.
+    /// Whether their posts are stored locally.
     here: bool,
     quiet: bool,
 }
@@ -139,7 +139,7 @@ impl Suggestions {
     }
 }
 
-/// The own link as a QR code.
+/// Serves the user's invite link as a QR code.
 pub(super) async fn qr(request: PageRequest) -> Response {
     match request.node().daemon().network().await {
         Some(network) => picture(&network.link),
@@ -147,7 +147,7 @@ pub(super) async fn qr(request: PageRequest) -> Response {
     }
 }
 
-/// A text as a QR code.
+/// Renders text as a QR code.
 fn picture(text: &str) -> Response {
     match Qr::of(text) {
         Ok(code) => ([(CONTENT_TYPE, "image/svg+xml")], code.svg()).into_response(),

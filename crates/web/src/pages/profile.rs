@@ -1,4 +1,4 @@
-//! Somebody's page.
+//! The profile page.
 
 use askama::Template;
 use axum::{
@@ -33,16 +33,16 @@ use crate::{
 
 use ourspace_node::friends::FriendState;
 
-/// Posts of a page.
+/// Posts per page.
 const POSTS: usize = 20;
 /// The most posts of a page that has grown while it was open.
 const MAX_GROWN: usize = 400;
-/// Followers that are shown.
+/// Maximum followers to show.
 const FOLLOWERS: usize = 500;
 
 #[derive(Debug, Deserialize)]
 pub(super) struct Where {
-    /// The place after which it goes on, and the one at which it ends.
+    /// Cursors for the start and end of the page.
     before: Option<String>,
     until: Option<String>,
     tab: Option<String>,
@@ -59,7 +59,7 @@ struct Page {
     tab: Tab,
     posts: Posts,
     source: Source,
-    /// Whom they follow, or who follows them.
+    /// The account's follows or followers.
     people: Vec<Person>,
     /// What was tried to find them, while their feed has never arrived.
     tried: Option<Vec<String>>,
@@ -76,21 +76,21 @@ enum Source {
     Preview(preview::Section),
 }
 
-/// What is known of somebody.
+/// An account's details and the user's relationship to it.
 struct About {
-    /// Harmless HTML.
+    /// Sanitized HTML.
     bio: String,
     contact: Contact,
     own: bool,
-    /// What one has done to see less of them.
+    /// Whether the account is muted or blocked.
     away: Away,
-    /// What to say where none of their posts is here.
+    /// The empty-state message.
     nothing: String,
     header: Header,
     block_lists: BlockLists,
-    /// How they are followed.
+    /// The follow options, if followed.
     follow: Option<Follow>,
-    /// All lists, and whether they are on them.
+    /// Each list, and whether the account is on it.
     lists: Vec<(String, bool)>,
     friend: Option<FriendState>,
 }
@@ -119,13 +119,13 @@ struct BlockLists {
     subscribed: bool,
 }
 
-/// How far somebody is kept away.
+/// An account's mute or block state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Away {
     Not,
-    /// Nothing of them is shown.
+    /// Its content is hidden.
     Muted,
-    /// Nor is anything fetched.
+    /// Its content is neither shown nor fetched.
     Blocked,
 }
 
@@ -155,7 +155,7 @@ impl About {
         self.follow.is_some()
     }
 
-    /// Whether lists are offered: also to take somebody off whom one follows no longer.
+    /// Whether to show list controls. An unfollowed account must still be removable from its lists.
     fn listed(&self) -> bool {
         self.followed() || self.lists.iter().any(|(_, on)| *on)
     }
@@ -326,7 +326,7 @@ fn about(
     })
 }
 
-/// Why there is no post of somebody.
+/// The message that explains an empty tab.
 fn nothing(view: &View<'_>, account: Account, tab: Tab) -> Result<String, PageError> {
     let (snapshot, words) = (view.snapshot, view.words);
     match tab {
@@ -337,7 +337,7 @@ fn nothing(view: &View<'_>, account: Account, tab: Tab) -> Result<String, PageEr
     if let Some(feed) = snapshot.web_feed(account)? {
         return Ok(match (&feed.error, feed.next) {
             (Some(error), _) => words.x("profile-unread", error),
-            // It is being asked.
+            // A fetch is due or in progress.
             (None, next) if next <= view.now => words.t("profile-coming"),
             (None, _) => words.t("profile-empty"),
         });
@@ -351,7 +351,7 @@ fn nothing(view: &View<'_>, account: Account, tab: Tab) -> Result<String, PageEr
     ))
 }
 
-/// Links that lead to the web: whatever else stands there is shown by its name only.
+/// The profile's links as label and URL, omitting unsafe ones.
 fn links(profile: &Profile) -> Vec<(String, String)> {
     let links = profile.links.value.iter();
     let links = links.filter(|link| markdown::is_safe_link(&link.url));
@@ -405,7 +405,7 @@ fn followed(view: &View<'_>, account: Account) -> Result<Vec<Account>, PageError
     Ok(accounts.collect())
 }
 
-/// Those whose feeds are here.
+/// The followers whose feeds are stored locally.
 fn followers(view: &View<'_>, account: Account) -> Result<Vec<Person>, PageError> {
     Ok(view.people(view.snapshot.followers(account, FOLLOWERS)?)?)
 }

@@ -40,31 +40,31 @@ use crate::{
     view::{Person, View},
 };
 
-/// Forms name room for files in gigabytes.
+/// The unit of media quotas in forms.
 pub(super) const GIGABYTE: u64 = 1_000_000_000;
-/// Unread notifications that are counted: who has more has many.
+/// Cap on the unread notification count.
 pub(super) const UNREAD: usize = 100;
-/// For so long it is said that something was published just now.
+/// How long a post counts as just published.
 const JUST: Millis = 60_000;
-/// With this, a page asks for a part of itself.
+/// Request header that asks for a page fragment.
 pub(super) const SWAPS: HeaderName = HeaderName::from_static("x-part");
-/// How a browser has come to ask.
+/// Request header that distinguishes navigations from other fetches.
 const MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
 
 /// An authenticated request to the web app.
 pub(crate) struct PageRequest {
     pub(super) app: Arc<AppState>,
     pub(super) words: Locale,
-    /// A page asks for a part of itself, instead of another page.
+    /// Whether the request is for a fragment rather than a full page.
     pub(super) swaps: bool,
-    /// Somebody goes to the page, as far as the browser says: it does not look by itself what is new.
+    /// Whether the browser reports a navigation rather than a background refresh.
     pub(super) visits: bool,
-    /// All that has changed in the node until now.
+    /// The node's current event position.
     heard: String,
     posted: Option<(ItemId, Option<MediaWarning>)>,
-    /// Nobody is connected who would keep what was posted.
+    /// No connected peer would mirror the new post.
     alone: bool,
-    /// The page of the app on which somebody was.
+    /// Path of the referring page.
     from: Option<String>,
     pub(super) channel: Channel,
 }
@@ -76,7 +76,7 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
         parts: &mut Parts,
         app: &Arc<AppState>,
     ) -> Result<Self, Infallible> {
-        // Before anything is read: what comes meanwhile, the page asks for.
+        // Take the position before reading anything, so that the page fetches later changes.
         let heard = app.node.event_position();
         let posted = posted(parts.uri.query().unwrap_or_default());
         let network = match posted {
@@ -101,25 +101,24 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
     }
 }
 
-/// What stands around every page.
+/// Data for the layout shared by all pages.
 #[derive(Clone, Debug)]
 pub(super) struct Shell {
     pub(super) words: Locale,
-    /// Of the page.
     pub(super) title: String,
-    /// Which part of the app it is.
+    /// The active section of the app.
     pub(super) part: &'static str,
     pub(super) own: Person,
     /// The numbers of unread notifications and conversations.
     pub(super) unread: (usize, usize),
-    /// `light` or `dark`; empty where the browser says.
+    /// `light` or `dark`; empty to follow the browser's preference.
     pub(super) look: String,
-    /// All that had changed in the node when the page was made.
+    /// The node's event position when the page was rendered.
     pub(super) heard: String,
     pub(super) banners: Banners,
-    /// What was written already, where it could not be published.
+    /// Composer input to restore after publishing failed.
     pub(super) typed: Typed,
-    /// The folder of styles and scripts, which changes with them.
+    /// The versioned URL prefix of styles and scripts.
     pub(super) assets: String,
 }
 
@@ -150,14 +149,14 @@ pub(super) struct Typed {
     pub(super) unconfirmed: usize,
 }
 
-/// A line that says that a post was published just now, and takes it back.
+/// A banner that confirms a new post and offers to undo it.
 #[derive(Clone, Debug, Template)]
 #[template(path = "posted.html")]
 pub(super) struct Posted {
     words: Locale,
     account: Account,
     pub(super) id: ItemId,
-    /// It waits here, for nobody is connected who would keep it.
+    /// The post is pending because no connected peer would mirror it.
     waits: bool,
     /// A warning about one of its files.
     warning: Option<String>,
@@ -168,12 +167,12 @@ pub(super) struct Posted {
 struct ErrorPage {
     shell: Shell,
     text: String,
-    /// Where one was.
+    /// Path of the previous page.
     back: Option<String>,
 }
 
 impl PageRequest {
-    /// Answers with what `make` gives. It may read and write the disk.
+    /// Responds with the result of `make`, which may block on disk I/O.
     pub(super) async fn answer(
         mut self,
         make: impl FnOnce(&Self) -> Result<Response, PageError> + Send + 'static,
@@ -187,7 +186,7 @@ impl PageRequest {
         made.await.unwrap_or_else(|error| broken(&error))
     }
 
-    /// What went wrong: a page, or a line for the page that asked for a part of itself.
+    /// Renders an error as a page, or as plain text for a fragment request.
     fn error(&self, error: PageError) -> Response {
         let (status, text) = error.said(self.words);
         if self.swaps {
@@ -235,18 +234,18 @@ impl PageRequest {
         self.app.node.account()
     }
 
-    /// Leads to a page, also where a script asks.
+    /// Redirects a navigation or a script's request.
     pub(super) fn lead(&self, path: &str) -> Response {
         lead(path, self.swaps)
     }
 
-    /// Leads back to where somebody was, or to this page where the browser does not say that.
+    /// Redirects to the referring page, or to `path` if that is unknown.
     pub(super) fn back(&self, path: &str) -> Response {
         go(self.from.as_deref().unwrap_or(path))
     }
 
-    /// What was published just now. A link that somebody else has made does not say so of anything older: what
-    /// is taken back is gone.
+    /// The banner for a just-published post. Older posts get none, so that a crafted link cannot
+    /// offer an undo that permanently deletes one.
     pub(super) fn posted(&self, view: &View<'_>) -> Result<Option<Posted>, PageError> {
         let Some((id, warning)) = self.posted else {
             return Ok(None);
@@ -265,7 +264,7 @@ impl PageRequest {
         }))
     }
 
-    /// What is shown of a snapshot.
+    /// Creates a view of a snapshot.
     pub(super) fn view<'r>(&self, snapshot: &'r Snapshot<'r>) -> Result<View<'r>, PageError> {
         let now = self.app.node.now();
         let mut view = View::new(snapshot, self.own(), (self.words, now))?;
@@ -329,7 +328,7 @@ impl Shell {
         self.part == part
     }
 
-    /// Stands for one form: sent twice by a double click, it publishes once.
+    /// A per-form idempotency key, so that a double click publishes once.
     pub(super) fn once() -> String {
         format!("{:x}", RandomState::new().hash_one(()))
     }
@@ -339,7 +338,7 @@ impl Shell {
         matches!(relation, Some(("reply", _)))
     }
 
-    /// What a person is asked who writes about something, or about nothing else.
+    /// The composer's prompt for a quote, reply or new post.
     pub(super) fn ask(&self, relation: &Option<(&'static str, String)>) -> String {
         match relation {
             Some(("quote", _)) => self.words.t("write-quote"),
@@ -349,7 +348,7 @@ impl Shell {
     }
 }
 
-/// Browsers say it on the way to the same place only (`referrer-policy`).
+/// The referrer's path. `referrer-policy` limits the header to same-origin requests.
 fn from(parts: &Parts) -> Option<String> {
     let page = parts.headers.get(REFERER)?.to_str().ok()?;
     let (_, page) = page.split_once("://")?;
@@ -357,27 +356,27 @@ fn from(parts: &Parts) -> Option<String> {
     Some(format!("/{path}"))
 }
 
-/// What a page is told of a post that was published just now.
+/// Parses a just-published post's ID and media warning from the query string.
 fn posted(query: &str) -> Option<(ItemId, Option<MediaWarning>)> {
     let value = |name| query.split('&').find_map(|pair| pair.strip_prefix(name));
     let warning = value("note=").and_then(|number| MediaWarning::from_number(number.parse().ok()?));
     Some((value("posted=")?.parse().ok()?, warning))
 }
 
-/// What made a page has panicked.
+/// The response when a page handler panics.
 pub(super) fn broken(error: &tokio::task::JoinError) -> Response {
     tracing::error!(%error, "page handler panicked");
     StatusCode::INTERNAL_SERVER_ERROR.into_response()
 }
 
-/// A page, or a part of one.
+/// Renders a page or fragment.
 pub(super) fn html(page: &impl Template) -> Result<Response, PageError> {
     let text = page.render().map_err(PageError::failed)?;
     let kind = [(CONTENT_TYPE, "text/html; charset=utf-8")];
     Ok((kind, text).into_response())
 }
 
-/// Sends the browser to a page of the app; what leads elsewhere leads to the first page.
+/// Redirects within the app. External targets are replaced with `/`.
 pub(super) fn go(path: &str) -> Response {
     let inside = path.starts_with('/') && !path.starts_with("//") && !path.contains(['\\', '\t']);
     let path = if inside { path } else { "/" };
@@ -387,7 +386,7 @@ pub(super) fn go(path: &str) -> Response {
     response
 }
 
-/// Leads to a page. A script is told where it is, and not given all of it.
+/// Redirects. A script gets a 204 with `Location`, so that it does not download the page.
 pub(super) fn lead(path: &str, script: bool) -> Response {
     let mut response = go(path);
     if script {
@@ -396,7 +395,7 @@ pub(super) fn lead(path: &str, script: bool) -> Response {
     response
 }
 
-/// An item by `ACCOUNT/ID`, as links and forms name it.
+/// Parses an `ACCOUNT/ID` reference from a link or form.
 pub(super) fn item(text: &str) -> Result<(Account, ItemId), PageError> {
     let parts = text.split_once('/');
     let parsed = parts.and_then(|(account, id)| Some((account.parse().ok()?, id.parse().ok()?)));

@@ -35,7 +35,7 @@ use super::{
 };
 use crate::{assets, i18n::Locale};
 
-/// Bytes of a key file: more than any program writes.
+/// Maximum keystore size in bytes, more than any program writes.
 const KEY_BYTES: u64 = 64 * 1024;
 
 #[derive(Template)]
@@ -44,9 +44,9 @@ struct Return {
     words: Locale,
     assets: String,
     error: Option<String>,
-    /// Which of the ways is open.
+    /// The restore method whose section is expanded.
     way: &'static str,
-    /// The words as they were typed: one of them may be wrong.
+    /// The phrase as typed, so that the user can correct it.
     list: String,
     /// The address of a lost account, as it was typed.
     account: String,
@@ -60,11 +60,11 @@ struct Join {
     assets: String,
     error: Option<String>,
     code: String,
-    /// The code as a picture.
+    /// The link code as a QR code.
     qr: String,
-    /// Six words that the other device has to show, too.
+    /// Six verification words, which must match on the other device.
     fingerprint: String,
-    /// What the other device has answered, where it was read already.
+    /// The other device's confirmation code, if already scanned.
     answer: String,
 }
 
@@ -106,7 +106,7 @@ async fn ways(headers: HeaderMap) -> Response {
     page(&Return::new(&headers, "words", None))
 }
 
-/// Reads a form of the page and does the last step with it.
+/// Reads a restore form and runs the final setup step with it.
 async fn take(
     (beginning, headers, body): (Arc<Beginning>, HeaderMap, Multipart),
     way: &'static str,
@@ -232,7 +232,7 @@ async fn take_backup(
 ) -> Response {
     let step = |beginning: &Beginning, mut form: Form| {
         let (file, _) = form.files.pop().ok_or_else(no_file)?;
-        // Who asked a wallet before, or looked at this device's code, has thought better of it.
+        // Cancel any pending wallet signature or device link.
         let home = beginning.begin().map_err(PageError::refused)?;
         devices::ask_no_more(&home)?;
         account::wait_no_more(&home).map_err(PageError::refused)?;
@@ -263,14 +263,14 @@ async fn take_key(
     take((beginning, headers, body), "key", step).await
 }
 
-/// The answer of the first device.
+/// The confirmation code from the first device.
 #[derive(Debug, Deserialize)]
 struct Answer {
     answer: String,
 }
 
 impl Join {
-    /// The code of this device, the same until it has joined.
+    /// Builds the page with this device's link code, which stays the same until it is linked.
     async fn new(
         beginning: &Arc<Beginning>,
         words: Locale,
@@ -283,7 +283,7 @@ impl Join {
         });
         let request = asked.await.map_err(|error| error.to_string())??;
         let code = request.encode();
-        // In upper case it fits the denser mode of QR codes, and means the same.
+        // The code is case-insensitive, and uppercase allows a denser QR mode.
         let qr = Qr::of(&code.to_ascii_uppercase()).map_err(|error| error.to_string())?;
         Ok(Self {
             words,
@@ -297,7 +297,7 @@ impl Join {
     }
 }
 
-/// An answer that was read by a camera.
+/// A scanned confirmation code.
 #[derive(Debug, Deserialize)]
 struct Read {
     #[serde(default)]
@@ -315,8 +315,8 @@ async fn join(
     }
 }
 
-/// Reads the answer of the other device from its screen. A page that looks through a camera is told nothing as
-/// long as there is no code in its pictures.
+/// Scans the confirmation code from a photo of the other device's screen. Live camera frames
+/// without a code get a 204.
 async fn scan_answer(
     State(beginning): State<Arc<Beginning>>,
     headers: HeaderMap,
@@ -369,7 +369,7 @@ async fn take_answer(
     }
 }
 
-/// The password of a key whose account is not there yet.
+/// The keystore password for an unfinished account.
 #[derive(Deserialize)]
 struct Password {
     password: String,
@@ -383,7 +383,7 @@ async fn unfinished(headers: HeaderMap) -> Response {
     })
 }
 
-/// Goes on where the making of an account was interrupted.
+/// Resumes an interrupted account setup.
 async fn finish(
     State(beginning): State<Arc<Beginning>>,
     headers: HeaderMap,

@@ -1,4 +1,4 @@
-//! Reading a QR code in a photo: whom to follow, or a device that wants to join.
+//! Scans a photo for a QR code with an account to follow or a device to link.
 
 use std::io::Read as _;
 
@@ -12,7 +12,7 @@ use ourspace_node::{api::FollowOptions, attach::decodable};
 
 use super::{devices, error::PageError, request::PageRequest, upload::Form};
 
-/// The text of the code in the photo of a form; none where no code is in it.
+/// Decodes the QR code in a form's photo. `None` if there is no code.
 pub(super) fn code(mut form: Form) -> Result<Option<String>, PageError> {
     let mut photo = Vec::new();
     if let Some((file, _)) = form.files.pop() {
@@ -22,8 +22,8 @@ pub(super) fn code(mut form: Form) -> Result<Option<String>, PageError> {
     code.map_err(PageError::refused)
 }
 
-/// Leads to what a photo shows. A page that looks through a camera sends one picture after another, and is
-/// told nothing as long as there is no code in them.
+/// Redirects to the target of a scanned code. Live camera scanning sends one frame at a time, and
+/// gets a 204 for each without a code.
 pub(super) async fn scan(request: PageRequest, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
     request

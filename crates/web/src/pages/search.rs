@@ -1,4 +1,4 @@
-//! Searching in what is here: people by their names, posts by their words.
+//! Local search: accounts by name and posts by text.
 
 use std::collections::HashSet;
 
@@ -15,12 +15,12 @@ use super::{
 };
 use crate::view::{Person, View};
 
-/// Posts of a page, and people that are shown.
+/// Posts per page, and maximum accounts to show.
 const POSTS: usize = 20;
 const PEOPLE: usize = 12;
-/// Strangers whose names are looked at.
+/// Maximum unfollowed accounts to search by name.
 const STRANGERS: usize = 500;
-/// People who are offered while one writes.
+/// Maximum mention suggestions in the composer.
 const NAMES: usize = 5;
 
 #[derive(Debug, Deserialize)]
@@ -42,7 +42,7 @@ struct Page {
 pub(super) async fn search(request: PageRequest, Query(asked): Query<Asked>) -> Response {
     request
         .answer(move |request| {
-            // The link of a post leads to it.
+            // Redirect a post's link to that post.
             if let Ok(Target::Item(account, id)) = asked.q.trim().parse() {
                 return Ok(go(&format!("/at/{account}/{id}")));
             }
@@ -83,7 +83,7 @@ fn posts(view: &View<'_>, asked: &Asked) -> Result<Posts, PageError> {
     })
 }
 
-/// People whose names begin so, for a text that is being written.
+/// Mention suggestions for the composer.
 #[derive(Template)]
 #[template(path = "names.html")]
 struct Names {
@@ -101,7 +101,7 @@ pub(super) async fn names(request: PageRequest, Query(asked): Query<Asked>) -> R
         .await
 }
 
-/// Of those whom one follows, oneself, and those who have told something: by a part of the name. Whoever is named by their address.
+/// Finds any account by address, or by name substring among follows, the user and notice senders.
 fn people(view: &View<'_>, query: &str) -> Result<Vec<Person>, PageError> {
     if let Ok(account) = query.trim().parse::<Account>() {
         return Ok(vec![view.person(account)?]);

@@ -39,9 +39,9 @@ use crate::{
     view::{Person, View},
 };
 
-/// Before a post that is hidden, in a form.
+/// Prefix of a hidden post in a form value.
 const POST: &str = "post:";
-/// People on the deny-list that are shown.
+/// Maximum blocked accounts to show.
 const BLOCKED: usize = 200;
 
 #[derive(Template)]
@@ -107,22 +107,22 @@ pub(super) struct Open {
     tab: Option<String>,
 }
 
-/// What a person does not want to see.
+/// The user's moderation settings.
 struct Unseen {
     muted: Vec<Hidden>,
-    /// Whose posts are neither fetched nor shown.
+    /// Accounts whose posts are neither fetched nor shown.
     blocked: Vec<Person>,
-    /// Whose advice to hide something counts, and who is shown all the same.
+    /// Authors of subscribed block lists, and accounts exempt from those lists.
     advisers: Vec<Person>,
     exempted: Vec<Person>,
 }
 
-/// Something that is not shown.
+/// A mute rule.
 struct Hidden {
     name: String,
-    /// As a form names it: a word; `ourspace:` and an account or thread; `post:` and a post.
+    /// The form value: a word, `ourspace:` with an account or thread, or `post:` with a post.
     what: String,
-    /// Until when.
+    /// Expiry time.
     ends: Option<String>,
 }
 
@@ -131,7 +131,7 @@ impl Page {
         Locale::all().collect()
     }
 
-    /// Days for which something can be muted.
+    /// The mute durations offered, in days.
     fn terms() -> [u64; 3] {
         [1, 7, 30]
     }
@@ -229,17 +229,17 @@ fn hidden(view: &View<'_>) -> Result<Vec<Hidden>, PageError> {
     Ok(all)
 }
 
-/// A word that is not to be shown, or something that is to be shown again.
+/// A form that mutes a word or removes a mute.
 #[derive(Debug, Deserialize)]
 pub(super) struct Mute {
     what: String,
     again: Option<String>,
-    /// So many days; none, or no number, for good.
+    /// Duration in days; permanent if empty or not a number.
     #[serde(default)]
     days: String,
 }
 
-/// Somebody, a thread or a post, as a form names it; what is none of these is a word.
+/// Parses a form value as an account, thread or post. `None` means that it is a word.
 fn named(what: &str) -> Option<Muted> {
     if let Some(post) = what.strip_prefix(POST) {
         return item(post)
@@ -271,7 +271,7 @@ pub(super) async fn mute(request: PageRequest, Fields(sent): Fields<Mute>) -> Re
         .await
 }
 
-/// Saves name, picture, words about oneself, and the language.
+/// Saves the profile, language and theme.
 pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
     request
@@ -283,7 +283,7 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
                 Some((file, _)) => Some(Some(attacher.add_avatar(file)?)),
                 None => form.given("remove-avatar").map(|_| None),
             };
-            // What was not touched stays as it is by now, also where this page is an old one.
+            // Apply only edited fields, so that a stale page does not revert newer changes.
             let touched = |name: &str, before: &str| {
                 let [typed, was] = [name, before].map(|name| form.text(name).replace("\r\n", "\n"));
                 (typed != was).then_some(typed)
@@ -320,7 +320,7 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
         .await
 }
 
-/// Says of what one is told: the reasons that are ticked.
+/// Enables the checked notification types and hides the rest.
 pub(super) async fn alerts(
     request: PageRequest,
     Fields(ticked): Fields<BTreeMap<String, String>>,
@@ -335,15 +335,15 @@ pub(super) async fn alerts(
         .await
 }
 
-/// Gigabytes that the form offers at most.
+/// The form's maximum storage limit in gigabytes.
 const MOST: u64 = 100_000;
 
-/// How much is kept.
+/// The storage settings form.
 #[derive(Debug, Deserialize)]
 pub(super) struct Storage {
     /// Gigabytes.
     quota: u64,
-    /// Sent where media shall wait.
+    /// Sent to pause media downloads.
     paused: Option<String>,
 }
 
@@ -368,7 +368,7 @@ pub(super) async fn storage(request: PageRequest, Fields(sent): Fields<Storage>)
 pub(super) struct TokenForm {
     #[serde(default)]
     name: String,
-    /// Sent where the program may write, too.
+    /// Sent if the token also has write access.
     writes: Option<String>,
     /// Sent if it also covers friends-only posts.
     friends: Option<String>,

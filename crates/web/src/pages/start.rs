@@ -1,5 +1,5 @@
-//! The first pages: a person makes their account. Nothing is written before they have seen the words
-//! of it; a browser that is closed in between leaves nothing behind.
+//! Account creation pages. Nothing is saved until the user has seen the recovery phrase, so closing
+//! the browser earlier leaves nothing behind.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -32,10 +32,10 @@ use crate::{assets, auth::Auth, i18n::Locale};
 struct Welcome {
     words: Locale,
     assets: String,
-    /// What was wrong with what was typed.
+    /// The validation error.
     error: Option<String>,
     name: String,
-    /// Somebody has begun to make this a further device of an account.
+    /// The user has started linking this device to an account.
     joining: bool,
     tor_only: bool,
 }
@@ -47,7 +47,7 @@ struct Lists {
     assets: String,
     own: Vec<&'static str>,
     successor: Vec<&'static str>,
-    /// Whose words they are: what this page makes, and no other that was begun beside it.
+    /// The phrase's account, so that this page cannot complete another concurrent setup.
     account: Account,
     tor_only: bool,
 }
@@ -73,7 +73,7 @@ struct Seen {
     answers: BTreeMap<String, String>,
 }
 
-/// The first pages.
+/// Routes of the setup pages.
 pub(crate) fn router(beginning: Arc<Beginning>, auth: Auth) -> Router {
     Router::new()
         .route("/", get(first))
@@ -91,8 +91,8 @@ pub(crate) fn router(beginning: Arc<Beginning>, auth: Auth) -> Router {
         .with_state(beginning)
 }
 
-/// Where something was begun, it goes on there. Who has only looked how to add a device may have come for
-/// something else.
+/// Resumes an unfinished setup. Device linking is not resumed automatically, since the user may
+/// only have looked at it.
 async fn first(State(beginning): State<Arc<Beginning>>, headers: HeaderMap) -> Response {
     if beginning.draft().is_some() {
         return go("/words");
@@ -115,7 +115,7 @@ async fn welcome(State(beginning): State<Arc<Beginning>>, headers: HeaderMap) ->
     })
 }
 
-/// Makes the words of a new account.
+/// Generates the phrases for a new account.
 async fn make_words(
     State(beginning): State<Arc<Beginning>>,
     headers: HeaderMap,
@@ -167,7 +167,7 @@ async fn make_words(
     go("/words")
 }
 
-/// Shows them: the same ones however often the page is loaded.
+/// Shows the phrases, which stay the same across reloads.
 async fn show_words(State(beginning): State<Arc<Beginning>>, headers: HeaderMap) -> Response {
     match &*beginning.draft() {
         Some(draft) => page(&Lists {
@@ -206,7 +206,7 @@ fn outdated(words: Locale) -> Response {
     })
 }
 
-/// Makes the account whose words were shown.
+/// Creates the account whose phrase was shown.
 async fn make(
     State(beginning): State<Arc<Beginning>>,
     headers: HeaderMap,
@@ -222,7 +222,7 @@ async fn make(
         return refused(&check);
     }
     let Some(draft) = beginning.take(seen.account) else {
-        // Somebody has clicked twice.
+        // The form was submitted twice.
         if *beginning.ending() == Some(seen.account) {
             beginning.opened().await;
             return go("/");

@@ -1,4 +1,4 @@
-//! A post with what it answers and what answers it.
+//! The thread page: a post with its ancestors and replies.
 
 use std::collections::HashSet;
 
@@ -25,12 +25,13 @@ use crate::{
     view::{Post, View},
 };
 
-/// Answers that are shown at once, and at most.
+/// Default and maximum number of replies per page.
 const PART: usize = 20;
 const MOST: usize = 1_000;
-/// So many answers of strangers to the own words are not folded: somebody new has no others yet.
+/// Up to this many out-of-network replies to the user's post stay expanded, because a new user has
+/// no others yet.
 const FEW: usize = 3;
-/// Steps that fit on a phone.
+/// Indentation levels that fit on a phone.
 const DEEPEST: usize = 3;
 
 #[derive(Template)]
@@ -38,59 +39,59 @@ const DEEPEST: usize = 3;
 struct Page {
     shell: Shell,
     root: Option<Post>,
-    /// Whether its author has deleted the first post, and whether that one was asked for.
+    /// Whether the root post was deleted, and whether it is the requested post.
     deleted: bool,
     asks_first: bool,
     answers: Answers,
-    /// Where the thread begins, when other answers stand before these.
+    /// Link to the start of the thread, if earlier replies are omitted.
     whole: Option<String>,
-    /// What is written there answers the post that was asked for.
+    /// Makes the composer reply to the requested post.
     relation: Option<(&'static str, String)>,
 }
 
-/// Some of the answers.
+/// A page of replies.
 #[derive(Template)]
 #[template(path = "replies.html")]
 struct Answers {
     words: Locale,
     list: Vec<Answer>,
-    /// Where more of these are.
+    /// URL of the next page.
     more: Option<String>,
-    /// After the last of those who are near.
+    /// Shown after the last in-network reply.
     far: Option<Far>,
 }
 
-/// Those of strangers, which are folded.
+/// The collapsible section of out-of-network replies.
 struct Far {
     count: usize,
-    /// Whether the one that was asked for is among them, or they are few below the own words.
+    /// Expanded if it contains the requested post, or only a few replies to the user's post.
     open: bool,
     list: Vec<Answer>,
     more: Option<String>,
 }
 
 struct Answer {
-    /// Steps to the right.
+    /// Indentation level.
     depth: usize,
     post: Post,
-    /// Whether it is the one that was asked for.
+    /// Whether this is the requested post.
     asked: bool,
-    /// Why others advise not to show it.
+    /// A block list's reason for hiding it.
     advised: Option<String>,
 }
 
-/// Which part of a thread.
+/// Pagination parameters.
 #[derive(Debug, Deserialize)]
 pub(super) struct Part {
-    /// The answer with which it begins.
+    /// The first reply to show.
     from: Option<String>,
-    /// How many are on the page already.
+    /// Number of replies already on the page.
     shown: Option<usize>,
 }
 
 type Named = (Account, ItemId);
 
-/// Who advises to hide something, and why, in words.
+/// Formats a block list entry's author and reason.
 pub(super) fn advice(view: &View<'_>, why: &Listing) -> Result<String, ReadError> {
     let by = view.words.x("advised-by", &view.person(why.by)?.name);
     Ok(format!("{by} {}", why.reason))
@@ -123,7 +124,7 @@ pub(super) async fn thread(
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let outline = snapshot.thread_outline(asked.0, asked.1)?;
-            // What passes on something that is not here stands by itself.
+            // A repost of a missing post is shown on its own.
             let root = match post(&view, outline.root)? {
                 None if outline.replies.is_empty() => post(&view, asked)?,
                 root => root,
@@ -162,24 +163,23 @@ pub(super) async fn thread(
         .await
 }
 
-/// The answers of a thread in the order in which somebody sees them: the own ones first, with what is below them,
-/// then those of its author and of people whom one follows, then those of people near its author or near whoever reads
-/// it, then those of strangers. Who is near is looked up
-/// for as many as are shown.
+/// A thread's replies in display order: the user's own with their subtrees, then those by the
+/// thread's author and followed accounts, then those in the author's or user's network, then the
+/// rest. Network membership is checked lazily, only for as many as are shown.
 struct Ranked {
     root: Named,
     asked: Named,
     near: Vec<Branch>,
     far: Vec<Branch>,
-    /// Whom the author of the thread and whoever reads it follow.
+    /// Accounts followed by the thread's author or the user.
     circle: Circle,
-    /// Whom whoever reads it follows, also in secret.
+    /// The user's follows, including quiet ones.
     follows: HashSet<Account>,
-    /// Those that nobody has looked at yet.
+    /// Replies not yet classified.
     rest: std::vec::IntoIter<Branch>,
 }
 
-/// The answers to the first post that some people gave, each with all below it, and the others.
+/// Partitions top-level replies by author, keeping each with its subtree.
 fn parted(all: Vec<Branch>, by: impl Fn(Account) -> bool) -> (Vec<Branch>, Vec<Branch>) {
     let mut first = false;
     all.into_iter().partition(|branch| {
@@ -214,7 +214,7 @@ impl Ranked {
         Ok(ranked)
     }
 
-    /// Looks at one more; false when there is none.
+    /// Classifies the next reply. Returns `false` if none is left.
     fn next(&mut self, view: &View<'_>) -> Result<bool, ReadError> {
         let Some(branch) = self.rest.next() else {
             return Ok(false);
@@ -233,7 +233,7 @@ impl Ranked {
         Ok(true)
     }
 
-    /// Where a part begins: with an answer that was named, or so that the one that was asked for is in it.
+    /// The index at which a page starts: at `from`, or so that it includes the requested post.
     fn start(&mut self, view: &View<'_>, from: Option<Named>) -> Result<usize, ReadError> {
         let wanted = from.unwrap_or(self.asked);
         if wanted == self.root {
@@ -250,13 +250,14 @@ impl Ranked {
             (None, ..PART) => return Ok(0),
             (None, _) => {}
         }
-        // With what it answers.
+        // Include its ancestors.
         let before: Vec<_> = self.near.iter().chain(&self.far).take(at + 1).collect();
         let top = before.iter().rposition(|branch| branch.depth == 1);
         Ok(top.unwrap_or(0))
     }
 
-    /// So many answers from one on. Strangers are folded below the last of the others, or stand by themselves.
+    /// Builds a page of `count` replies from `start`. Out-of-network replies are collapsed after
+    /// the last in-network one, or listed on their own.
     fn part(
         &mut self,
         view: &View<'_>,
@@ -273,7 +274,7 @@ impl Ranked {
                 far: None,
             });
         }
-        // All were looked at.
+        // All replies are classified by now.
         let whole = self.near.len();
         let end = (end - whole).min(self.far.len());
         let strangers = self.shown(view, self.far.get(start.saturating_sub(whole)..end))?;
@@ -301,7 +302,7 @@ impl Ranked {
         })
     }
 
-    /// Where the answers from one on are.
+    /// URL of the page that starts at `next`.
     fn more(&self, next: &Branch) -> String {
         let ((whose, which), (account, id)) = (next.key, self.asked);
         format!("/at/{account}/{id}?from={whose}/{which}")

@@ -1,4 +1,4 @@
-//! The first page: what those whom one follows have posted, and the own posts.
+//! The home timeline: posts by the user and followed accounts.
 
 use askama::Template;
 use axum::{extract::Query, response::Response};
@@ -25,24 +25,24 @@ use crate::{
     view::{Joint, Post, View},
 };
 
-/// Posts of a page, and of one that has grown while it was open.
+/// Posts per page, and the limit for a page that has grown while open.
 const POSTS: usize = 20;
 const GROWN: usize = 60;
 
-/// Where in the timeline.
+/// The timeline's query parameters.
 #[derive(Debug, Deserialize)]
 pub(super) struct Where {
-    /// The [place](Cursor) after which it goes on.
+    /// The [cursor](Cursor) after which the page starts.
     before: Option<String>,
     /// `ACCOUNT/ID` of its first post.
     from: Option<String>,
-    /// The place at which it ends.
+    /// The cursor at which the page ends.
     until: Option<String>,
-    /// Only what the people of this list have posted.
+    /// Restricts the timeline to this list's members.
     list: Option<String>,
 }
 
-/// A way of reading what others have posted.
+/// A navigation tab.
 pub(super) struct Tab {
     pub(super) name: String,
     pub(super) href: String,
@@ -50,7 +50,7 @@ pub(super) struct Tab {
 }
 
 impl Tab {
-    /// All of them; the one at `open` is.
+    /// All timeline tabs, with the one at URL `open` selected.
     pub(super) fn all(
         words: Locale,
         snapshot: &Snapshot<'_>,
@@ -90,33 +90,33 @@ struct Page {
     shell: Shell,
     tabs: Vec<Tab>,
     posts: Posts,
-    /// Whether it begins with the newest.
+    /// Whether the page starts at the newest post.
     newest: bool,
-    /// Whether it is noted where one is when one leaves.
+    /// Whether to save the reading position on leaving.
     notes: bool,
-    /// The post that one was at when one left.
+    /// The post at the saved reading position.
     left: Option<String>,
     start: Start,
     /// Whether the demo accounts are followed.
     neighbours: bool,
-    /// What to say where there is no post: the keys of a title and a text.
+    /// Message keys of the empty state's title and text.
     empty: (&'static str, &'static str),
-    /// What is written there is about nothing else.
+    /// `None`, because the composer here writes top-level posts.
     relation: Option<(&'static str, String)>,
 }
 
-/// Some posts, and where older ones are.
+/// A page of posts, with a link to older ones.
 #[derive(Template)]
 #[template(path = "posts.html")]
 pub(super) struct Posts {
     pub(super) words: Locale,
     pub(super) posts: Vec<Post>,
-    /// The first of them that was there at the last visit.
+    /// Index of the first post that was present at the last visit.
     pub(super) read: Option<usize>,
     pub(super) older: Option<String>,
 }
 
-/// A post that was published from a page that is open, and nothing else of it.
+/// The fragment for a post just published from an open page.
 #[derive(Template)]
 #[template(path = "fresh.html")]
 struct Fresh {
@@ -124,7 +124,7 @@ struct Fresh {
     post: Post,
 }
 
-/// The timeline, or more of it for a page that has come to its end.
+/// Renders the timeline, or its next fragment for infinite scrolling.
 pub(super) async fn timeline(request: PageRequest, Query(place): Query<Where>) -> Response {
     request
         .answer(move |request| {
@@ -223,7 +223,7 @@ fn posts(request: &PageRequest, view: &View<'_>, place: &Where) -> Result<Posts,
     let older = found.next.map(|next| format!("{more}{BEFORE}{next}"));
     let mut posts = Vec::new();
     for (hit, joint) in super::conversations::grouped(&found.hits) {
-        // What one has passed on is for others, and what others have passed on of one's own one knows.
+        // Skip the user's reposts and reposts of the user's posts: the user has seen both.
         let about = hit.item.about.as_ref().map(|about| &about.target);
         let is_own = matches!(about, Some(Target::Item(whose, _)) if *whose == request.own());
         let own = hit.item.kind == Kind::Repost && (hit.account == request.own() || is_own);
@@ -242,10 +242,10 @@ fn posts(request: &PageRequest, view: &View<'_>, place: &Where) -> Result<Posts,
     })
 }
 
-/// How the address of older posts names the place.
+/// The cursor parameter in the URL of older posts.
 pub(super) const BEFORE: &str = "before=";
 
-/// The place that an address names: a [`Cursor`], or a post.
+/// Parses a URL parameter that is a [`Cursor`] or a post reference.
 pub(super) fn cursor(snapshot: &Snapshot<'_>, place: &str) -> Result<Cursor, PageError> {
     let known = match Cursor::parse(place) {
         Some(place) => Some(place),
@@ -258,13 +258,13 @@ pub(super) fn cursor(snapshot: &Snapshot<'_>, place: &str) -> Result<Cursor, Pag
 }
 
 impl Posts {
-    /// The place at which they end, when there are older ones: a page that is open asks for what is newer.
+    /// The end cursor, if there are older posts. An open page refreshes everything newer.
     pub(super) fn end(&self) -> Option<&str> {
         let (_, place) = self.older.as_ref()?.split_once(BEFORE)?;
         Some(place)
     }
 
-    /// Whether there are none, nor older ones.
+    /// Whether there are no posts on this page or older ones.
     pub(super) fn is_empty(&self) -> bool {
         self.posts.is_empty() && self.older.is_none()
     }
@@ -273,7 +273,7 @@ impl Posts {
         self.read == Some(*at)
     }
 
-    /// Notes which of them were there already: those that are no newer.
+    /// Sets the read marker above the posts that are no newer than `newest`.
     fn note_read(&mut self, newest: Millis) {
         let newest = rfc3339(newest);
         let is_read = |post: &Post| post.by.is_none() && post.body.written.date <= newest;
@@ -286,7 +286,7 @@ impl Posts {
     }
 }
 
-/// The newest posts alone, for a page that is open.
+/// Renders the newest posts as a fragment for an open page.
 pub(super) async fn newest(request: PageRequest, Query(place): Query<Where>) -> Response {
     request
         .answer(move |request| {

@@ -1,5 +1,5 @@
-//! Forms with files: read as they come, files straight to the disk of the home. A page that runs a script
-//! sends its files before the form, which then names them.
+//! Multipart forms, with files streamed to the data directory. With JavaScript, a page uploads its
+//! files first and the form references them.
 
 use std::{
     collections::BTreeMap,
@@ -14,17 +14,16 @@ use ourspace_protocol::limits;
 use super::error::PageError;
 use crate::uploads::{self, Upload};
 
-/// Bytes of a field that is no file: a text and what a browser makes of its line ends.
+/// Maximum size of a text field in bytes, allowing for browsers' CRLF line endings.
 const TEXT: usize = 2 * limits::TEXT_BYTES;
-/// Fields of a form: two for each file, and some more.
+/// Maximum fields per form: two per file, plus some extra.
 const FIELDS: usize = 2 * limits::ATTACHMENTS + 16;
 
-/// A form that was read.
+/// A parsed form.
 #[derive(Debug, Default)]
 pub(super) struct Form {
     texts: BTreeMap<String, String>,
-    /// Files that were chosen, each with its description. They have no names and are gone when
-    /// they are closed.
+    /// The selected files with their alt text. They are anonymous and are deleted on close.
     pub(super) files: Vec<(File, String)>,
     /// The profile banner, which is not among them.
     pub(super) banner: Option<File>,
@@ -33,7 +32,7 @@ pub(super) struct Form {
 }
 
 impl Form {
-    /// Reads a form. The field `alt` describes the file before it: a `file`, or the id of an `upload`.
+    /// Reads a form. Each `alt` field describes the preceding `file` or `upload` ID.
     pub(super) async fn read(mut body: Multipart, scratch: &Path) -> Result<Self, PageError> {
         let mut form = Self::default();
         let mut chosen = false;
@@ -76,12 +75,12 @@ impl Form {
         Err(PageError::refused("this form has too many fields"))
     }
 
-    /// Forgets the files that were sent before, for they are published.
+    /// Removes the form's uploads after publishing.
     pub(super) fn done(&self) {
         self.uploads.iter().for_each(Upload::forget);
     }
 
-    /// A field; empty where it was left out.
+    /// A field's value; empty if missing.
     pub(super) fn text(&self, name: &str) -> &str {
         self.texts.get(name).map_or("", String::as_str)
     }
@@ -91,7 +90,7 @@ impl Form {
         self.texts.get(name).map(String::as_str)
     }
 
-    /// A field that was filled in.
+    /// A field's trimmed value, unless it is blank.
     pub(super) fn given(&self, name: &str) -> Option<&str> {
         Some(self.text(name).trim()).filter(|text| !text.is_empty())
     }
@@ -108,7 +107,7 @@ async fn text(mut field: Field<'_>) -> Result<String, PageError> {
     String::from_utf8(bytes).map_err(|_| PageError::refused("this text is not valid UTF-8"))
 }
 
-/// Nothing where no file was chosen: browsers send an empty one then.
+/// Saves a file field. `None` if it is empty, which browsers send when no file is selected.
 async fn file(mut field: Field<'_>, scratch: &Path) -> Result<Option<File>, PageError> {
     let mut file: Option<File> = None;
     while let Some(piece) = field.chunk().await.map_err(PageError::refused)? {

@@ -1,5 +1,5 @@
-//! An account whose key is in a browser's wallet: it signs one permission, and is not asked again for a
-//! year. The key never leaves the wallet.
+//! Account setup with a browser wallet, which signs one grant that lasts a year. The account key
+//! never leaves the wallet.
 
 use std::sync::Arc;
 
@@ -53,7 +53,7 @@ struct Sign {
     words: Locale,
     assets: String,
     account: Account,
-    /// What the wallet shows and signs: typed data (EIP-712), as a list of one in JSON.
+    /// The EIP-712 typed data that the wallet shows and signs, as a one-element JSON array.
     request: String,
     /// The same as text, for wallets that refuse the typed data.
     texts: String,
@@ -75,8 +75,7 @@ pub(super) async fn connect(
     })
 }
 
-/// Drafts the permission of the account that the wallet has told the page, and shows what the wallet is
-/// going to be asked.
+/// Drafts a grant for the account that the wallet reported, and previews the signing request.
 pub(super) async fn choose(
     State(beginning): State<Arc<Beginning>>,
     headers: HeaderMap,
@@ -143,8 +142,7 @@ fn draft(
     Ok((asked, list.words()))
 }
 
-/// Takes the wallet's signature, and makes the account. Where it is another account's, the wallet can
-/// be asked again.
+/// Creates the account from the wallet's signature. If another account signed, the user can retry.
 pub(super) async fn sign(
     State(beginning): State<Arc<Beginning>>,
     headers: HeaderMap,
@@ -158,7 +156,7 @@ pub(super) async fn sign(
             return Err(words.t("wallet-again"));
         };
         finish(&making, asked, &signed.signature).map_err(|error| match error {
-            // What a person can do nothing with.
+            // These details would not help the user.
             InitError::Elsewhere(
                 ElsewhereError::NotHex
                 | ElsewhereError::RecoveryByte { .. }
@@ -166,7 +164,7 @@ pub(super) async fn sign(
             ) => words.t("wallet-wrong"),
             error => error.to_string(),
         })?;
-        // The home is the node's from here on.
+        // Release the data directory to the node.
         drop(waiting.take());
         Ok(())
     };
@@ -182,7 +180,7 @@ fn finish(beginning: &Beginning, asked: &Asked, signature: &str) -> Result<(), I
     account::wait_elsewhere(&asked.home, &asked.grant, Some(asked.successor))?;
     let finished = account::finish_elsewhere(&asked.home, signature, beginning.now());
     if finished.is_err() {
-        // Only this program knows what the wallet is asked: the next one begins anew.
+        // Only this process knows the pending request, so the next one must start over.
         account::wait_no_more(&asked.home)?;
     }
     finished?;

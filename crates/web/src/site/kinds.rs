@@ -1,5 +1,4 @@
-//! What a file is called in HTTP, by its name alone: what strangers' bytes look like
-//! never decides.
+//! Content types, chosen by file name only. Untrusted content is never sniffed.
 
 use ourspace_protocol::feed::check::forms;
 
@@ -7,11 +6,11 @@ use ourspace_protocol::feed::check::forms;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Kind {
     pub(crate) mime: &'static str,
-    /// Whether a browser may show it; else it is saved.
+    /// Whether to serve it inline rather than as a download.
     pub(crate) shown: bool,
 }
 
-/// The kind of the file at a path of the tree, or beside it.
+/// Classifies a file in or alongside the feed's tree by its path.
 pub(crate) fn kind(path: &str) -> Kind {
     let name = path.rsplit('/').next().unwrap_or(path);
     let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
@@ -46,11 +45,11 @@ pub(crate) fn kind(path: &str) -> Kind {
     Kind { mime, shown: true }
 }
 
-/// A kept file: only the endings that items can name are shown. Nothing else is, for it
-/// could hold a script.
+/// Classifies a media file. Only extensions allowed in items are served inline, because other files
+/// could contain scripts.
 fn media(ending: &str) -> Kind {
     let mut types = forms::types_of(ending);
-    // RFC 5334: what ends in .ogg is sound; a film in it is played all the same.
+    // RFC 5334: .ogg is audio. A video with that extension still plays.
     let mime = match ending {
         "ogg" => types.find(|mime| mime.starts_with("audio/")),
         _ => types.next(),

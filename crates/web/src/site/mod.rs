@@ -40,12 +40,12 @@ pub(crate) use reply::found;
 /// Browsers ask for it beside any page; it is not part of the feed.
 static ICON: &[u8] = include_bytes!("../../assets/favicon.ico");
 
-/// The feed of one home.
+/// A data directory's feed, served as a site.
 #[derive(Debug)]
 pub struct Site(PublicFiles, PodcastFiles);
 
 impl Site {
-    /// The feed of `home`, which may be open for reading only, and the blocks that it gives to others.
+    /// Creates the site for `home`, which may be read-only, and the blocks that it serves to peers.
     ///
     /// # Errors
     /// [`HomeError::NoAccount`].
@@ -56,26 +56,26 @@ impl Site {
         ))
     }
 
-    /// The home.
+    /// The data directory.
     #[must_use]
     pub fn home(&self) -> &Arc<Home> {
         self.0.home()
     }
 
-    /// Whose feed it is.
+    /// The feed's account.
     #[must_use]
     pub fn account(&self) -> Account {
         self.0.account()
     }
 
-    /// What answers requests, to those who call it by one of `hosts`.
+    /// A router that accepts requests for `hosts`.
     pub fn router(self: Arc<Self>, hosts: Hosts) -> Router {
         Router::new()
             .fallback(answer)
             .with_state((self, Arc::new(hosts)))
     }
 
-    /// A picture, sound or video of somebody's feed, as the app shows it.
+    /// Finds an image, audio or video file in any account's feed, for display in the app.
     ///
     /// # Errors
     /// [`FindError`].
@@ -126,7 +126,7 @@ async fn answer(
     );
     let openly = hosts.are_any();
     let podcast = PodcastFiles::has(&path).then(|| base(&parts)).flatten();
-    // Rendering and reading block.
+    // Rendering and reading are blocking operations.
     let found = tokio::task::spawn_blocking(move || match path.strip_prefix(READER) {
         Some(pay::FILE) => Ok(Found::in_memory(&path, pay::answer(&site.0, &query, words))),
         _ => match podcast {

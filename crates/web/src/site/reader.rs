@@ -1,5 +1,5 @@
-//! The page with which anybody's browser checks a feed itself: its scripts believe neither this program nor
-//! the host that hands them on.
+//! The public web page, which verifies a feed in the visitor's browser. Its scripts trust neither
+//! this program nor the host that serves them.
 
 use std::sync::LazyLock;
 
@@ -7,10 +7,10 @@ use axum::body::Bytes;
 
 use crate::{i18n, identicon};
 
-/// Where it lies beside the tree.
+/// The page's path, alongside the feed's tree.
 pub(super) const READER: &str = ".well-known/ourspace/reader/";
 
-/// Each by its name.
+/// Name and content of each file.
 static FILES: [(&str, &[u8]); 9] = [
     (
         "profile.js",
@@ -35,10 +35,10 @@ static FILES: [(&str, &[u8]); 9] = [
     ("verify.js", include_bytes!("../../assets/reader/verify.js")),
 ];
 
-/// What it says, in all languages.
+/// The page's messages in all languages.
 static WORDS: LazyLock<Bytes> = LazyLock::new(|| i18n::of_reader().into());
 
-/// One of its files; the page itself where none is named.
+/// Looks up one of the page's files. An empty name selects `index.html`.
 pub(super) fn part(name: &str) -> Option<(&'static str, Bytes)> {
     let name = if name.is_empty() { "index.html" } else { name };
     if name == "words.js" {

@@ -1,5 +1,4 @@
-//! Answers: their headers, ranges and conditions (RFC 9110), and the pages that say what
-//! is wrong.
+//! Site responses: headers, range and conditional requests (RFC 9110), and error pages.
 
 use std::ops::Range;
 
@@ -19,16 +18,16 @@ use axum::{
 
 use super::{Content, Found, Resource, kinds::kind, stream};
 
-/// What the pages of a feed may do: load what lies beside them.
+/// CSP for a feed's pages: same-origin resources only.
 const OWN_PAGES: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; \
     media-src 'self' blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; \
     frame-ancestors 'none'";
-/// What other files may do, opened by themselves: nothing.
+/// CSP for other files when opened directly: nothing is allowed.
 const OTHER_FILES: &str = "default-src 'none'; sandbox";
-/// How long what never changes may be kept without asking: a year.
+/// Caches immutable content for a year without revalidation.
 const LASTING: &str = "public, max-age=31536000, immutable";
 
-/// Every answer has these.
+/// Headers on every response.
 const ALWAYS: [(HeaderName, &str); 5] = [
     (X_CONTENT_TYPE_OPTIONS, "nosniff"),
     (REFERRER_POLICY, "no-referrer"),
@@ -43,7 +42,7 @@ const ALWAYS: [(HeaderName, &str); 5] = [
     ),
 ];
 
-/// What everybody may read, pages of other sites may read, too.
+/// Allows cross-origin reads of a public response.
 pub(crate) fn open(mut response: Response) -> Response {
     let headers = response.headers_mut();
     let any = HeaderValue::from_static("*");
@@ -53,7 +52,7 @@ pub(crate) fn open(mut response: Response) -> Response {
     response
 }
 
-/// The answer to a request for what was found.
+/// Builds the response for a lookup result.
 pub(crate) fn found(request: &Parts, found: Found) -> Response {
     match found {
         Found::Nothing | Found::Coming(..) => page(
@@ -156,7 +155,7 @@ fn put_range(headers: &mut HeaderMap, value: &str) {
     }
 }
 
-/// Whether the browser has these bytes already.
+/// Whether `If-None-Match` matches `tag`.
 fn names_tag(headers: &HeaderMap, tag: &str) -> bool {
     let mut tags = headers
         .get_all(IF_NONE_MATCH)
@@ -167,7 +166,7 @@ fn names_tag(headers: &HeaderMap, tag: &str) -> bool {
     tags.any(|found| found == tag || found == "*")
 }
 
-/// Which bytes are wanted.
+/// The requested byte range.
 #[derive(Debug, PartialEq, Eq)]
 enum Wanted {
     All,
@@ -176,8 +175,7 @@ enum Wanted {
     Nothing,
 }
 
-/// One range is given, several at once are answered with the whole, as is one of other
-/// bytes than these.
+/// Evaluates `Range`. Multiple ranges or a mismatched `If-Range` select the whole file.
 fn wanted(headers: &HeaderMap, tag: &str, size: u64) -> Wanted {
     let text = |name| {
         headers
@@ -212,7 +210,7 @@ fn parse_range(text: &str, size: u64) -> Option<Wanted> {
     })
 }
 
-/// The request was meant for somebody else.
+/// The response for a host name that is not allowed.
 pub(crate) fn misdirected() -> Response {
     page(
         StatusCode::MISDIRECTED_REQUEST,
@@ -221,7 +219,7 @@ pub(crate) fn misdirected() -> Response {
     )
 }
 
-/// Nothing can be changed here.
+/// The response for methods other than GET and HEAD.
 pub(crate) fn method_not_allowed() -> Response {
     let mut response = page(
         StatusCode::METHOD_NOT_ALLOWED,
@@ -233,7 +231,7 @@ pub(crate) fn method_not_allowed() -> Response {
     response
 }
 
-/// The store failed; the log says how.
+/// The response for a store error. Details go to the log.
 pub(crate) fn failed() -> Response {
     page(
         StatusCode::INTERNAL_SERVER_ERROR,

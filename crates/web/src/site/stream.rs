@@ -1,5 +1,5 @@
-//! A kept file as the body of an answer: read in pieces by a thread that may block, a few
-//! pieces ahead of whoever takes them.
+//! Streams a stored file as a response body. A blocking thread reads a few chunks ahead of the
+//! client.
 
 use std::{
     io::{self, Read, Seek as _, SeekFrom},
@@ -16,9 +16,9 @@ use tokio::sync::mpsc;
 
 use ourspace_node::friends::{Cipher, DecryptingStream, Decryptor};
 
-/// Bytes that are sent at once.
+/// Chunk size in bytes.
 const PIECE: usize = 256 * 1024;
-/// Pieces that are read ahead.
+/// Chunks to read ahead.
 const AHEAD: usize = 2;
 
 /// A range of a stored file, or with a `cipher` a range of its plaintext.
@@ -34,7 +34,7 @@ pub(crate) fn stored(mut file: KeptFile, cipher: Option<Cipher>, range: Range<u6
         };
         if let Err(error) = sent {
             tracing::error!(%error, %cid, "could not read a stored file");
-            // The length was promised: the connection has to break.
+            // `Content-Length` was already promised, so abort the connection.
             sender.blocking_send(Err(error)).ok();
         }
     });
@@ -52,7 +52,7 @@ fn send(
         file.read_exact(&mut piece)?;
         rest -= length as u64;
         if to.blocking_send(Ok(Bytes::from(piece))).is_err() {
-            // Whoever asked has gone.
+            // The client disconnected.
             return Ok(());
         }
     }

@@ -5,9 +5,9 @@
 use ourspace_node::compose::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
 use ourspace_protocol::{account::Account, feed::text::push_escaped};
 
-/// Elements whose text is left as it is.
+/// Elements whose text is not linkified.
 const CLOSED: [(&str, &str); 3] = [("<a ", "</a>"), ("<code", "</code>"), ("<pre", "</pre>")];
-/// Characters of an address, after its `@`.
+/// Length of an address, without its `@`.
 pub(super) const ADDRESS: usize = 42;
 
 /// How mentions are shown.
@@ -40,7 +40,7 @@ pub(super) fn linked(html: &str, by_name: bool, name: impl Fn(Account) -> String
     out
 }
 
-/// A piece of text between two tags of HTML.
+/// Linkifies a run of text between two HTML tags.
 fn push_words(out: &mut String, text: &str, mentions: &Mentions<impl Fn(Account) -> String>) {
     let mut rest = text;
     let mut before = None;
@@ -52,7 +52,7 @@ fn push_words(out: &mut String, text: &str, mentions: &Mentions<impl Fn(Account)
             true => push_link(out, marked, mentions),
             false => 0,
         };
-        // What is no link stays, and its mark is passed.
+        // If there is no link, copy the `@` or `#` and move past it.
         let (shown, after) = marked.split_at(marked.ceil_char_boundary(length.max(1)));
         if length == 0 {
             out.push_str(shown);
@@ -63,7 +63,7 @@ fn push_words(out: &mut String, text: &str, mentions: &Mentions<impl Fn(Account)
     out.push_str(rest);
 }
 
-/// Writes the link that a text begins with, and says how long its words were; nothing where there is none.
+/// Writes the link at the start of `marked`. Returns the bytes consumed, or 0 if there is no link.
 fn push_link(
     out: &mut String,
     marked: &str,

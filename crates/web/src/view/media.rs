@@ -6,7 +6,7 @@ use ourspace_protocol::{
     feed::model::{Attachment, File},
 };
 
-/// How something is shown.
+/// How an attachment is displayed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shape {
     Picture,
@@ -15,23 +15,23 @@ pub(crate) enum Shape {
     File,
 }
 
-/// Something attached to a post.
+/// An attachment of a post.
 #[derive(Clone, Debug)]
 pub(crate) struct Media {
-    /// Where the app serves it.
+    /// Its URL in the app.
     pub(crate) url: String,
     pub(crate) mime: String,
     pub(crate) alt: String,
     pub(crate) title: Option<String>,
     pub(crate) size: u64,
     pub(crate) pixels: Option<(u32, u32)>,
-    /// How long it plays, as `1:02:03`.
+    /// Duration, such as `1:02:03`.
     pub(crate) length: Option<String>,
-    /// Smaller sizes: width and address, smallest first.
+    /// Width and URL of each smaller variant, smallest first.
     sizes: Vec<(u32, String)>,
     pub(crate) poster: Option<String>,
-    /// None where the whole file is here. Where it is not: what it looks like from afar (a thumbhash, as an
-    /// address has it), or nothing.
+    /// `None` if the file is fully downloaded. Otherwise its URL-safe thumbhash, which may be
+    /// empty.
     pub(crate) absent: Option<String>,
 }
 
@@ -81,13 +81,13 @@ impl Media {
         self.absent.is_none()
     }
 
-    /// The smallest size that is so wide.
+    /// URL of the smallest variant that is at least `width` wide.
     pub(super) fn at_least(&self, width: u32) -> String {
         let fits = self.sizes.iter().find(|(own, _)| *own >= width);
         fits.map_or(&self.url, |(_, url)| url).clone()
     }
 
-    /// All sizes, as the attribute `srcset` has them.
+    /// The `srcset` attribute for all sizes.
     pub(crate) fn srcset(&self) -> String {
         let own = self.pixels.map(|(width, _)| (width, &self.url));
         let all = self.sizes.iter().map(|(width, url)| (*width, url));
@@ -103,13 +103,13 @@ impl Media {
         self.shape() == Shape::Sound
     }
 
-    /// What a player or a file is called.
+    /// The label for a player or file.
     pub(crate) fn label(&self) -> &str {
         self.title.as_deref().unwrap_or(&self.alt)
     }
 }
 
-/// Hours, minutes and seconds, as players show them.
+/// Formats a duration as `m:ss` or `h:mm:ss`.
 pub(super) fn time(seconds: u64) -> String {
     match seconds / 3600 {
         0 => format!("{}:{:02}", seconds / 60, seconds % 60),
@@ -117,7 +117,7 @@ pub(super) fn time(seconds: u64) -> String {
     }
 }
 
-/// Its thumbhash in Base64 as addresses have it (RFC 4648, 5).
+/// The attachment's thumbhash in base64url (RFC 4648, 5).
 fn preview(attachment: &Attachment) -> String {
     let hash = attachment.thumbhash.as_deref().unwrap_or_default();
     hash.trim_end_matches('=')
@@ -134,7 +134,7 @@ fn shape(mime: &str) -> Shape {
     }
 }
 
-/// `media/2026/11/CID.webp` of an account, under the app's own address.
+/// The app URL for an account's file, such as `media/2026/11/CID.webp`.
 fn url(account: Account, file: &File) -> String {
     let inner = file.path.strip_prefix("media/").unwrap_or(&file.path);
     format!("/media/{account}/{inner}")

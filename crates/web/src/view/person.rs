@@ -5,36 +5,36 @@ use ourspace_protocol::{account::Account, feed::model::Profile};
 
 use super::{View, media::Media};
 
-/// The least width of a face in pixels, so that it is sharp on a good screen.
+/// Minimum avatar width in pixels, to look sharp on high-density screens.
 const FACE: u32 = 96;
 /// The same for a banner.
 const BANNER: u32 = 900;
 
-/// Somebody.
+/// An account as shown on a page.
 #[derive(Clone, Debug)]
 pub(crate) struct Person {
     pub(crate) account: Account,
-    /// What they call themselves, or the short address.
+    /// The display name, or else the short address.
     pub(crate) name: String,
     /// The verified name or the short address; for a web feed, its host.
     pub(crate) short: String,
     /// Whether `short` is a verified name.
     pub(crate) verified: bool,
-    /// The address of their picture.
+    /// The avatar URL.
     pub(crate) face: String,
-    /// Where a feed of the ordinary web is.
+    /// The feed URL, for a web feed.
     pub(crate) web: Option<String>,
 }
 
 impl Person {
-    /// Their page.
+    /// The profile page's URL.
     pub(crate) fn href(&self) -> String {
         format!("/at/{}", self.account)
     }
 }
 
 impl View<'_> {
-    /// Somebody, as far as they are known here.
+    /// Builds an account's view model from local data.
     pub(crate) fn person(&self, account: Account) -> Result<Person, ReadError> {
         if let Some(known) = self.people.borrow().get(&account) {
             return Ok(known.clone());
@@ -71,7 +71,7 @@ impl View<'_> {
             .map(|banner| banner.at_least(BANNER)))
     }
 
-    /// Some people, in the order in which they are named.
+    /// Builds view models for several accounts, in the given order.
     pub(crate) fn people(
         &self,
         accounts: impl IntoIterator<Item = Account>,
@@ -80,7 +80,7 @@ impl View<'_> {
         people.collect()
     }
 
-    /// Somebody whose profile was read already.
+    /// Builds an account's view model from an already loaded profile.
     pub(crate) fn with_profile(
         &self,
         account: Account,

@@ -29,10 +29,10 @@ use crate::{assets, i18n::Locale};
 
 use ourspace_node::friends::Audience;
 
-/// Before the path of a picture in a text that was made from Markdown.
+/// The start of an inline image in rendered Markdown.
 const PICTURE: &str = "<img src=\"media/";
 
-/// Characters of an answered post that are shown.
+/// Length of a parent post's excerpt, in characters.
 const EXCERPT: usize = 90;
 
 /// A post, with its buttons.
@@ -44,11 +44,11 @@ pub(crate) struct Post {
     pub(crate) id: ItemId,
     pub(crate) author: Person,
     pub(crate) body: Body,
-    /// What it answers, or is about and is not here: after the key of the words that say so.
+    /// The parent post, or a missing repost or quote target, with its label's message key.
     pub(crate) answers: Option<(&'static str, Named)>,
-    /// Who passed it on, where it stands there for that.
+    /// The reposter, if the post is shown as a repost.
     pub(crate) by: Option<Person>,
-    /// What it quotes.
+    /// The quoted post.
     pub(crate) quoted: Option<Box<Quoted>>,
     pub(crate) echo: Echo,
     pub(crate) mine: Mine,
@@ -64,14 +64,13 @@ pub(crate) enum Joint {
     Reply,
 }
 
-/// What a post has to do with whoever looks.
+/// A post's state for the viewing user.
 #[derive(Clone, Debug)]
 pub(crate) struct Mine {
-    /// They wrote it.
+    /// The user wrote it.
     pub(crate) own: bool,
-    /// They marked it to come back to.
     pub(crate) bookmarked: bool,
-    /// Nobody else has it yet.
+    /// No peer has received it yet.
     pub(crate) waits: bool,
     /// The name of its audience, unless it is public.
     pub(crate) audience: Option<String>,
@@ -87,39 +86,39 @@ pub(crate) struct Written {
     pub(crate) edited: bool,
 }
 
-/// What is in a post.
+/// A post's content.
 #[derive(Clone, Debug)]
 pub(crate) struct Body {
     pub(crate) written: Written,
     pub(crate) title: Option<String>,
-    /// Harmless HTML.
+    /// Sanitized HTML.
     pub(crate) html: String,
     pub(crate) language: Option<String>,
     pub(crate) warning: Option<String>,
     pub(crate) media: Vec<Media>,
-    /// When the parts of its sound or film begin, and what they are called.
+    /// Start time and title of each audio or video chapter.
     pub(crate) chapters: Vec<(String, String)>,
     /// What a linked page is, and its picture.
     pub(crate) card: Option<(Card, Option<Media>)>,
     /// Whether missing media waits because the author is reached only through a limited relay.
     pub(crate) relayed: bool,
-    /// Where it stood before it came here.
+    /// The original location of an imported post.
     pub(crate) origin: Option<String>,
 }
 
-/// Something with a name and a place.
+/// A labeled link.
 #[derive(Clone, Debug)]
 pub(crate) struct Named {
     pub(crate) name: String,
     pub(crate) href: String,
-    /// Its first words; empty where it is not here.
+    /// The target's first words; empty if it is not stored.
     pub(crate) excerpt: String,
 }
 
-/// Bytes of HTML that a timeline shows whole.
+/// Maximum bytes of HTML that a timeline shows in full.
 const LONG: usize = 8_000;
 
-/// A post within another one.
+/// A quoted post.
 #[derive(Clone, Debug)]
 pub(crate) struct Quoted {
     pub(crate) author: Person,
@@ -128,13 +127,13 @@ pub(crate) struct Quoted {
 }
 
 impl Post {
-    /// Its name, as links and forms give it. An address takes a hash to write: once is enough.
+    /// The post's `ACCOUNT/ID` for links and forms. Reuse it: formatting an address costs a hash.
     fn named(&self) -> String {
         format!("{}/{}", self.author.account, self.id)
     }
 
-    /// What is different when the post looks different, but for how long ago it was: of what it says, a dot, and of
-    /// its buttons too, which a page exchanges alone.
+    /// A fingerprint of the post's appearance, excluding its relative time: a hash of the content,
+    /// a dot, and a hash that also covers the buttons, which a page can replace separately.
     fn state(&self) -> String {
         let mut hasher = DefaultHasher::new();
         let quoted = self.quoted.iter().map(|quoted| &quoted.body);
@@ -164,7 +163,7 @@ impl Post {
 }
 
 impl Body {
-    /// Whether a timeline shows the beginning of its text only.
+    /// Whether a timeline truncates the text.
     pub(crate) fn is_long(&self) -> bool {
         self.html.len() > LONG
     }
@@ -181,8 +180,8 @@ impl Body {
 }
 
 impl View<'_> {
-    /// A post with all that stands around it. A repost is shown as what it passes on, where that is
-    /// here.
+    /// Builds a post's view model with its context. A repost is shown as the original post, if that
+    /// is stored.
     pub(crate) fn post(&self, account: Account, item: &Item) -> Result<Post, ReadError> {
         if let Some((whose, passed)) = self.snapshot.reposted(item)? {
             let mut post = self.post(whose, &passed)?;
@@ -199,7 +198,7 @@ impl View<'_> {
         let about = about.zip(target(item));
         let about = about.map(|(how, target)| Ok::<_, ReadError>((how, self.named(target)?)));
         let echo = self.snapshot.reactions((account, item.id))?;
-        // Whoever has answered has it.
+        // Any reaction proves that a peer has received it.
         let heard = echo.replies + echo.passed_on + echo.likes > 0;
         Ok(Post {
             words: self.words,
@@ -236,7 +235,7 @@ impl View<'_> {
             }))
     }
 
-    /// Whether a post that was published then is the first of the page that nobody else has yet.
+    /// Whether a post with this date is the first on the page that no peer has received.
     fn waits(&self, date: Millis) -> bool {
         let waits = date > self.reached.get() && date.saturating_add(UNDER_WAY) < self.now;
         if waits {
@@ -245,7 +244,7 @@ impl View<'_> {
         waits
     }
 
-    /// A version of a post by itself.
+    /// Builds the content of one version of a post.
     pub(crate) fn body(&self, account: Account, item: &Item) -> Result<Body, ReadError> {
         let html = match StarterPack::of(account, item) {
             Some(pack) => {
@@ -270,7 +269,7 @@ impl View<'_> {
                 card_picture = Some(one).filter(Media::here);
                 continue;
             }
-            // What stands in the text is not shown again below it.
+            // Do not repeat inline images below the text.
             if !html.contains(&one.url) {
                 media.push(one);
             }
@@ -294,12 +293,12 @@ impl View<'_> {
         })
     }
 
-    /// Whose post, or which page of the web.
+    /// A link to a target: a post, labeled with its author, or a web page.
     fn named(&self, target: &Target) -> Result<Named, ReadError> {
         Ok(match target {
             Target::Item(account, id) => {
                 let known = self.snapshot.item(*account, *id)?;
-                // What is behind a warning stays there, and what is hidden is.
+                // Show no excerpt of a hidden post or one with a content warning.
                 let shown = |item: &Item| {
                     Ok::<_, ReadError>(
                         item.labels.warning.is_none() && !self.snapshot.hides(*account, item)?,
@@ -361,7 +360,7 @@ impl View<'_> {
         }
     }
 
-    /// A post in one line, with how long ago it was.
+    /// A one-line summary of a post, with its relative time.
     pub(crate) fn line(&self, account: Account, item: &Item) -> Named {
         let text = item
             .labels
@@ -399,8 +398,8 @@ fn target(item: &Item) -> Option<&Target> {
     item.about.as_ref().map(|about| &about.target)
 }
 
-/// The text, with pictures and links that lead to places in the app. One that was written for a
-/// renderer that is not known here is shown as it was typed.
+/// Renders the text, pointing images and links at app URLs. Text for an unknown renderer version is
+/// shown verbatim.
 fn html(account: Account, item: &Item) -> String {
     if item.renderer > ourspace_protocol::feed::model::RENDERER {
         let mut out = "<pre>".to_owned();
