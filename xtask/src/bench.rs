@@ -1,7 +1,7 @@
-//! `cargo xtask bench`: every bench of the workspace, or those whose names are given.
+//! `cargo xtask bench`: runs all benchmarks, or the named ones.
 //!
-//! A bench is a program of the crate `ourspace-bench` or of `ourspace-sim`. It measures, prints its figures beside
-//! the limit or the peer, and fails when a limit is missed.
+//! A benchmark is a binary of `ourspace-bench` or `ourspace-sim`. It prints its results next to a
+//! limit or a third-party baseline, and fails if it misses a limit.
 
 use std::process::ExitCode;
 
@@ -13,7 +13,7 @@ use crate::{
     run,
 };
 
-/// Of the programs of these.
+/// Packages whose binaries are benchmarks.
 const PACKAGES: [&str; 2] = ["ourspace-bench", "ourspace-sim"];
 
 /// Runs the task.
@@ -35,7 +35,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The programs, each with its package.
+/// The package and name of each benchmark.
 fn benches(metadata: &Metadata) -> Vec<(String, String)> {
     let packages = metadata.workspace_packages();
     let packages = packages.iter().filter(|package| {

@@ -1,4 +1,4 @@
-//! `cargo xtask ci`: what a change must pass, the quick steps first.
+//! `cargo xtask ci`: the checks that a change must pass, fastest first.
 
 use std::{process::ExitCode, time::Instant};
 
@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 
 use crate::{no_arguments, run, scripts, test, tidy};
 
-/// A step's headline, and what it does.
+/// A step's name and function.
 type Step = (&'static str, fn() -> Result<()>);
 
 const STEPS: [Step; 5] = [
@@ -17,7 +17,7 @@ const STEPS: [Step; 5] = [
     ("docs", docs),
 ];
 
-/// Runs the task. The first step that fails ends it.
+/// Runs the task, stopping at the first failed step.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     no_arguments(arguments)?;
     for (name, step) in STEPS {
@@ -51,7 +51,7 @@ fn lints() -> Result<()> {
     run::succeed(run::cargo().args(arguments))
 }
 
-/// Private items too: their links must not rot either.
+/// Builds the docs, including private items so that their links are checked too.
 fn docs() -> Result<()> {
     let arguments = [
         "doc",

@@ -1,8 +1,8 @@
-//! `cargo xtask fuzz TARGET [--seconds N]`: looks for bytes that break a parser, guided by
-//! coverage (libFuzzer; needs a C++ compiler).
+//! `cargo xtask fuzz TARGET [--seconds N]`: coverage-guided fuzzing of a parser (libFuzzer; needs a
+//! C++ compiler).
 //!
-//! What it learns stays in the folder that cargo builds in; the corpus in the repository
-//! is where it begins. Bytes that broke something are named at the end.
+//! Starts from the repository's corpus and saves new inputs in cargo's target directory. Crashing
+//! inputs are reported at the end.
 
 use std::{fs, process::ExitCode};
 
@@ -11,14 +11,14 @@ use cargo_metadata::MetadataCommand;
 
 use crate::run;
 
-/// As cargo-fuzz does: count edges, and tell the fuzzer what is compared with what.
+/// The same instrumentation as cargo-fuzz: edge counters and comparison tracing.
 const FLAGS: &str = "--cfg fuzzing -Ccodegen-units=1 -Cdebug-assertions -Cpasses=sancov-module \
     -Cllvm-args=-sanitizer-coverage-level=4 \
     -Cllvm-args=-sanitizer-coverage-inline-8bit-counters \
     -Cllvm-args=-sanitizer-coverage-pc-table \
     -Cllvm-args=-sanitizer-coverage-trace-compares";
 
-/// Strangers' bytes are no larger than this, but for media, which are longer in vain.
+/// Maximum input size. Only media is larger in practice, and longer media inputs gain nothing.
 const LONGEST: u32 = 64 * 1024;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -79,7 +79,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Named to cargo, so that what runs while building is built without the fuzzer's flags.
+/// The host triple. Passing it to cargo keeps the fuzzer's flags out of build-time code.
 fn host() -> Result<String> {
     let version = run::output(run::command("rustc").arg("-vV"))?;
     let host = version.lines().find_map(|line| line.strip_prefix("host: "));

@@ -30,7 +30,7 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 
-/// A task: its name, what may follow it, and what it does.
+/// A subcommand and its help text.
 struct Task {
     name: &'static str,
     arguments: &'static str,
@@ -101,7 +101,7 @@ const TASKS: &[Task] = &[
     },
 ];
 
-/// Exit code for a call that is not understood.
+/// Exit code for a usage error.
 const USAGE: u8 = 2;
 
 fn main() -> ExitCode {
@@ -129,7 +129,7 @@ fn usage() -> ExitCode {
     ExitCode::from(USAGE)
 }
 
-/// Refuses arguments where a task takes none.
+/// Rejects arguments to a task that takes none.
 fn no_arguments(arguments: &[String]) -> Result<()> {
     anyhow::ensure!(arguments.is_empty(), "takes no arguments: {arguments:?}");
     Ok(())

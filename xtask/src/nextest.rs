@@ -10,21 +10,21 @@ use anyhow::{Context as _, Result, bail};
 
 use crate::run;
 
-/// Built where there is none, for machines that have Rust and a C compiler only.
+/// The version to build if none is installed, for machines with only Rust and a C compiler.
 const VERSION: &str = "0.9.143";
 
 /// Tests that need third-party programs are in modules called `peers_*`.
 pub(crate) const WITHOUT_PEERS: &str = "not test(/^peers_/)";
 const ONLY_PEERS: &str = "test(/^peers_/)";
 
-/// A nextest that is there.
+/// An installed nextest.
 pub(crate) struct Nextest {
-    /// The program, if it is not the system's.
+    /// Path of the cached binary; `None` uses the system's.
     built: Option<PathBuf>,
 }
 
 impl Nextest {
-    /// The system's one, or the one in the cache; built into the cache if there is neither.
+    /// Finds nextest on the system or in the cache, or else builds it into the cache.
     pub(crate) fn find_or_build() -> Result<Self> {
         if run::find("cargo-nextest").is_some() {
             return Ok(Self { built: None });
@@ -49,8 +49,7 @@ impl Nextest {
     }
 
     fn command(&self, verb: &str, profile: &str) -> Command {
-        // Called itself and not through cargo, which looks for it on a `PATH` that whoever
-        // runs the command may still change.
+        // Run the cached binary directly: cargo would search `PATH`, which the caller may change.
         let mut nextest = match &self.built {
             Some(program) => run::like_cargo(program),
             None => run::cargo(),
@@ -105,7 +104,7 @@ impl Counts {
     }
 }
 
-/// Runs tests and reads the report that `.config/nextest.toml` orders.
+/// Runs tests and reads the JUnit report configured in `.config/nextest.toml`.
 pub(crate) fn run_counted(command: &mut Command, profile: &str) -> Result<Counts> {
     // Below the workspace root, wherever cargo builds.
     let report = run::root().join(format!("target/nextest/{profile}/junit.xml"));
@@ -119,7 +118,7 @@ pub(crate) fn run_counted(command: &mut Command, profile: &str) -> Result<Counts
     agree(counts(&text)?, status)
 }
 
-/// A report of nothing but passed tests and a failed run cannot both be true.
+/// Checks that the report is consistent with the exit status.
 fn agree(counts: Counts, status: ExitStatus) -> Result<Counts> {
     if counts == Counts::default() {
         bail!("no test ran: none has such a name");

@@ -1,4 +1,4 @@
-//! Running other programs: cargo above all.
+//! Helpers for running cargo and other programs.
 
 use std::{
     ffi::OsStr,
@@ -14,19 +14,19 @@ pub(crate) fn root() -> PathBuf {
     own.parent().unwrap_or(own).to_path_buf()
 }
 
-/// A command in the root of the workspace that reads nothing from the terminal.
+/// A command that runs in the workspace root with null stdin.
 pub(crate) fn command(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
     command.current_dir(root()).stdin(Stdio::null());
     command
 }
 
-/// The cargo that runs this program, without what it told this program about itself.
+/// The cargo that started xtask, without the package variables that it set.
 pub(crate) fn cargo() -> Command {
     like_cargo(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
-/// A program that is run as cargo is.
+/// A command with the same cleaned environment as `cargo`.
 pub(crate) fn like_cargo(program: impl AsRef<OsStr>) -> Command {
     let mut cargo = command(program);
     let own = std::env::vars_os().map(|(name, _)| name).filter(|name| {
@@ -39,7 +39,7 @@ pub(crate) fn like_cargo(program: impl AsRef<OsStr>) -> Command {
     cargo
 }
 
-/// Runs a command to its end; an error if it fails.
+/// Runs a command to completion and checks its exit status.
 pub(crate) fn succeed(command: &mut Command) -> Result<()> {
     let status = command
         .status()
@@ -50,8 +50,7 @@ pub(crate) fn succeed(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-/// What a command writes to its standard output; an error with what it wrote elsewhere if
-/// it fails.
+/// Runs a command and returns its stdout. On failure, the error includes its stderr.
 pub(crate) fn output(command: &mut Command) -> Result<String> {
     let output = command
         .output()
@@ -63,7 +62,7 @@ pub(crate) fn output(command: &mut Command) -> Result<String> {
     String::from_utf8(output.stdout).context("its output is not text")
 }
 
-/// The program and its first words, as in a terminal.
+/// Formats the program and its first arguments as a command line.
 fn words(command: &Command) -> String {
     let mut words = vec![command.get_program()];
     words.extend(command.get_args().take(6));
@@ -71,7 +70,7 @@ fn words(command: &Command) -> String {
     words.join(" ")
 }
 
-/// Where a program lies, if it is in the folders of `PATH`.
+/// Finds a program on `PATH`.
 pub(crate) fn find(program: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     std::env::split_paths(&path)
@@ -79,7 +78,7 @@ pub(crate) fn find(program: &str) -> Option<PathBuf> {
         .find(|file| file.is_file())
 }
 
-/// The folder that keeps things from one run to the next, outside the clone.
+/// The persistent cache directory, outside the clone.
 pub(crate) fn cache() -> Result<PathBuf> {
     let named = std::env::var_os("XDG_CACHE_HOME").filter(|name| !name.is_empty());
     let folder = match named {

@@ -91,7 +91,7 @@ const fn exit_code(counts: Counts, not_run: u64) -> u8 {
     }
 }
 
-/// Leaves a person's own home and password out of it, and lends or leaves out the peers.
+/// Unsets the user's data directory and password, and provides the peers or skips their tests.
 fn prepare(tests: &mut Command, peers: Option<&Peers>) -> Result<()> {
     for name in ["OURSPACE_HOME", "OURSPACE_PASSWORD", "OURSPACE_PEERS"] {
         tests.env_remove(name);
@@ -105,7 +105,7 @@ fn prepare(tests: &mut Command, peers: Option<&Peers>) -> Result<()> {
     }
 }
 
-/// The examples in the documentation, which nextest does not run.
+/// Runs the doctests, which nextest does not.
 fn run_examples(peers: Option<&Peers>) -> Result<Counts> {
     let mut cargo = run::cargo();
     cargo.args(["test", "--quiet", "--workspace", "--doc", "--no-fail-fast"]);

@@ -1,5 +1,5 @@
-//! Peers of a single bench: they are installed when it runs, in a folder beside that of the
-//! tests, so that nobody else has to fetch them.
+//! Peers needed by a single benchmark. They are installed on demand in a separate directory, so
+//! that other tasks need not download them.
 
 use std::process::Command;
 
@@ -7,10 +7,10 @@ use anyhow::Result;
 
 use super::{Part, install, npm, own_folder, pypi};
 
-/// Where the bench looks for them.
+/// Environment variable through which a benchmark finds its peers.
 const VARIABLE: &str = "OURSPACE_BENCH_PEERS";
 
-/// What a bench of this name needs beside what the tests have.
+/// The peers that a benchmark needs in addition to those of the tests.
 pub(super) fn parts(bench: &str) -> Result<Vec<Part>> {
     match bench {
         "ingest" => Ok(vec![pypi::ingest()?, npm::ingest()?]),
@@ -19,7 +19,7 @@ pub(super) fn parts(bench: &str) -> Result<Vec<Part>> {
     }
 }
 
-/// Installs what a bench needs, and lets its command find it.
+/// Installs a benchmark's peers and passes their directory to `command`.
 pub(crate) fn lend(bench: &str, command: &mut Command) -> Result<()> {
     let parts = parts(bench)?;
     if parts.is_empty() {

@@ -1,5 +1,5 @@
-//! Peers from Debian. Debian replaces versions in place, so the least version is pinned and
-//! the one that is there is said.
+//! Peers from Debian. Debian replaces versions in place, so this pins minimum versions and reports
+//! the installed ones.
 
 use std::{path::Path, process::Command};
 
@@ -7,10 +7,10 @@ use anyhow::{Result, bail};
 
 use crate::run;
 
-/// Download and disk when nothing is there.
+/// Download size and disk usage of a fresh install.
 pub(super) const SIZE: &str = "330 MB download, 1.1 GB on disk";
 
-/// How to see that a package is there, whoever brought it.
+/// How to detect a package, however it was installed.
 enum Sign {
     Program(&'static str),
     File(&'static str),
@@ -101,7 +101,7 @@ impl Package {
     }
 }
 
-/// Installs what is not there, or says how and ends with the names of what is absent.
+/// Installs missing packages, or fails with their names and installation instructions.
 pub(super) fn install() -> Result<()> {
     let absent = absent();
     if absent.is_empty() {
@@ -142,12 +142,12 @@ fn is_root() -> Result<bool> {
     Ok(run::output(run::command("id").arg("-u"))?.trim() == "0")
 }
 
-/// What dpkg knows of the packages: name and version. Nothing where there is no dpkg.
+/// Names and versions of the packages according to dpkg. Empty without dpkg.
 fn installed() -> Vec<(String, String)> {
     let mut ask = run::command("dpkg-query");
     ask.args(["-W", "-f", "${Package} ${Version}\n"])
         .args(PACKAGES.iter().map(|package| package.name));
-    // It fails when one is unknown, and tells of the others all the same.
+    // dpkg-query fails if a package is unknown, but still lists the others.
     let Ok(output) = ask.output() else {
         return Vec::new();
     };
@@ -159,7 +159,7 @@ fn installed() -> Vec<(String, String)> {
         .collect()
 }
 
-/// The packages with the versions that are there.
+/// Lists the packages with their installed versions.
 pub(super) fn versions() -> String {
     let installed = installed();
     let version = |package: &Package| {
@@ -189,7 +189,7 @@ fn too_old(installed: &[(String, String)]) -> Vec<String> {
     pairs.collect()
 }
 
-/// The numbers of a version, without Debian's epoch and what Debian changed.
+/// A version's numeric components, without the Debian epoch and revision.
 fn numbers(version: &str) -> Vec<u64> {
     let version = version.split_once(':').map_or(version, |(_, rest)| rest);
     version

@@ -23,7 +23,7 @@ use anyhow::{Context as _, Result};
 
 use crate::{no_arguments, run};
 
-/// Where the tests look for the peers.
+/// Environment variable through which tests find the peers.
 const VARIABLE: &str = "OURSPACE_PEERS";
 
 /// `cargo xtask peers`.
@@ -45,8 +45,8 @@ pub(crate) struct Peers {
 }
 
 impl Peers {
-    /// Says what is needed and installs what is not there yet. With everything in place
-    /// this takes well under a second.
+    /// Prints the requirements and installs any that are missing. Takes well under a second if all
+    /// are present.
     pub(crate) fn install() -> Result<Self> {
         let parts = parts()?;
         let folder = folder(&parts)?;
@@ -57,8 +57,8 @@ impl Peers {
         Ok(Self { folder, kubo })
     }
 
-    /// Lets a command find the peers: the same Node.js everywhere, and no files written
-    /// beside the scripts.
+    /// Sets up a command's environment for the peers, with the pinned Node.js and without Python
+    /// bytecode files.
     pub(crate) fn lend(&self, command: &mut Command) -> Result<()> {
         let mut path = vec![self.folder.join("node22/bin")];
         path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
@@ -79,14 +79,14 @@ pub(crate) fn linters() -> Result<PathBuf> {
     Ok(folder)
 }
 
-/// A group of peers that is installed at once.
+/// A group of peers that are installed together.
 struct Part {
-    /// Of the stamp that says it is there.
+    /// Name of the stamp file that marks it as installed.
     name: &'static str,
     about: &'static str,
-    /// Download and disk.
+    /// Download size and disk usage.
     size: &'static str,
-    /// The pin files and what is in them.
+    /// Name and content of each pin file.
     pins: Vec<(&'static str, Vec<u8>)>,
     put: fn(&Path) -> Result<()>,
 }
@@ -121,7 +121,7 @@ impl Part {
         hash.hex()
     }
 
-    /// The stamp is written last, so a part that was cut short is begun again.
+    /// Installs the part. The stamp is written last, so an interrupted install is retried.
     fn install(&self, folder: &Path) -> Result<()> {
         let stamp = folder.join(format!(".installed-{}", self.name));
         let key = self.key();
@@ -145,7 +145,7 @@ fn parts() -> Result<Vec<Part>> {
     ])
 }
 
-/// A file of the repository's folder `peers/`; one of another folder is named with it.
+/// The path of a pin file. A bare name is in `peers/`; others are relative to the repository root.
 fn pin(name: &str) -> PathBuf {
     match name.contains('/') {
         true => run::root().join(name),
@@ -161,7 +161,7 @@ fn folder(parts: &[Part]) -> Result<PathBuf> {
     own_folder(parts)
 }
 
-/// Clones with other pins get a folder of their own.
+/// A cache directory keyed by the pins, so that clones with different pins do not share it.
 fn own_folder(parts: &[Part]) -> Result<PathBuf> {
     let mut hash = Fnv::new();
     for part in parts {
@@ -170,14 +170,14 @@ fn own_folder(parts: &[Part]) -> Result<PathBuf> {
     Ok(run::cache()?.join("peers").join(hash.hex()))
 }
 
-/// Installs what is not there yet.
+/// Installs the missing parts.
 fn install(parts: &[Part], folder: &Path) -> Result<()> {
     fs::create_dir_all(folder).with_context(|| format!("cannot make {}", folder.display()))?;
     let _lock = lock(folder)?;
     parts.iter().try_for_each(|part| part.install(folder))
 }
 
-/// Two runs at once do not install into one another.
+/// Locks the directory against concurrent installs.
 fn lock(folder: &Path) -> Result<File> {
     let path = folder.join(".lock");
     let file = File::create(&path).with_context(|| format!("cannot write {}", path.display()))?;
@@ -196,7 +196,7 @@ fn print_needs(parts: &[Part], folder: &Path) {
 }
 
 impl Part {
-    /// What people would recognise: the packages that are named with a version.
+    /// A readable list of the main packages and their versions.
     fn versions(&self) -> String {
         let texts = self.pins.iter().take(1).map(|(name, text)| {
             let text = String::from_utf8_lossy(text);
@@ -210,7 +210,7 @@ impl Part {
     }
 }
 
-/// FNV-1a over 64 bits: tells pin files apart, and is the same in every build.
+/// 64-bit FNV-1a, for pin file hashes that are stable across builds.
 struct Fnv(u64);
 
 impl Fnv {
@@ -246,7 +246,7 @@ mod tests {
         }
     }
 
-    /// Leaves one more byte in a file each time.
+    /// Appends one byte to a file per call.
     fn count(folder: &Path) -> Result<()> {
         let file = folder.join("count");
         let mut found = fs::read(&file).unwrap_or_default();

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 use super::{Part, pin};
 use crate::run;
 
-/// Named on the screen; the rest of the pin file is what these need.
+/// The packages to print. The rest of the pin file lists their dependencies.
 const TOOLS: [&str; 10] = [
     "coincurve",
     "eth-account",
@@ -55,7 +55,7 @@ pub(super) fn api() -> Result<Part> {
     )
 }
 
-/// Beside the bench of ingest.
+/// Peers of the `ingest` benchmark.
 pub(super) fn ingest() -> Result<Part> {
     Part::new(
         ("nostr", "PyPI", "7 MB download, 45 MB on disk"),
@@ -98,7 +98,7 @@ pub(super) fn photos() -> Result<Part> {
     )
 }
 
-/// Makes a Python environment, or brings one that is there to the pinned versions.
+/// Creates a Python virtual environment, or updates one to the pinned versions.
 fn environment(folder: &Path, name: &str, pins: &str) -> Result<()> {
     let python = folder.join(name).join("bin/python");
     if !python.exists() {
@@ -113,7 +113,7 @@ fn environment(folder: &Path, name: &str, pins: &str) -> Result<()> {
         "--quiet",
         "--disable-pip-version-check",
     ]);
-    // Only what is named: a package that another one adds would have no pinned version.
+    // Unlisted transitive dependencies would not be pinned.
     pip.arg("--no-deps");
     run::succeed(pip.arg("--requirement").arg(pin(pins)))
 }
@@ -161,7 +161,7 @@ fn unpack(folder: &Path, kind: &str) -> Result<()> {
     Ok(())
 }
 
-/// "pillow 13.0.0, ..." out of a list of requirements.
+/// Formats a requirements file as "pillow 13.0.0, ...".
 pub(super) fn named(text: &str) -> String {
     let all: Vec<(&str, &str)> = text
         .lines()

@@ -1,7 +1,7 @@
-//! No cycles among a crate's modules.
+//! Forbids cycles among a crate's modules.
 //!
-//! At every level, of the modules that lie side by side none may need itself by way of
-//! the others. A module and those inside it may use each other.
+//! At every level, dependencies between sibling modules must be acyclic. A module and its
+//! descendants may use each other.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use super::{
 
 type Path = Vec<String>;
 
-/// From a module to the ones beside it that it needs, with a place where it does.
+/// Maps a module to the siblings that it uses, each with one source location.
 type Graph = BTreeMap<Path, BTreeMap<Path, String>>;
 
 pub(super) fn check(tree: &Tree) -> Complaints {
@@ -60,13 +60,13 @@ fn graph(modules: &[Module]) -> Graph {
     graph
 }
 
-/// The ancestors of two modules that lie side by side, unless one is inside the other.
+/// The ancestors of two modules that are siblings. `None` if one module contains the other.
 fn beside(from: &[String], to: &[String]) -> Option<(Path, Path)> {
     let same = from.iter().zip(to).take_while(|(a, b)| a == b).count();
     (same < from.len() && same < to.len()).then(|| (from[..=same].to_vec(), to[..=same].to_vec()))
 }
 
-/// The module that a path leads to, if it is one of this crate.
+/// Resolves a path to a module of this crate.
 fn target(
     modules: &BTreeMap<&[String], &Module>,
     from: &Module,
@@ -101,7 +101,7 @@ fn target(
     Some(at)
 }
 
-/// Where a name that a module offers comes from: the module itself, or one it imports from.
+/// The module that defines `name`, following re-exports from `at`.
 fn home(modules: &BTreeMap<&[String], &Module>, at: &Path, name: &str, depth: usize) -> Path {
     let Some(module) = modules.get(at.as_slice()) else {
         return at.clone();
@@ -125,7 +125,7 @@ fn home(modules: &BTreeMap<&[String], &Module>, at: &Path, name: &str, depth: us
         .unwrap_or_else(|| at.clone())
 }
 
-/// The groups of modules that reach each other.
+/// The strongly connected components that contain a cycle.
 fn cycles(graph: &Graph) -> Vec<BTreeSet<Path>> {
     let reached: BTreeMap<&Path, BTreeSet<&Path>> = graph
         .keys()
@@ -160,7 +160,7 @@ mod tests {
     use super::*;
     use crate::tidy::modules;
 
-    /// What is said of a crate with these files.
+    /// The violations in a crate with these files.
     fn said(files: &[(&str, &str)]) -> Complaints {
         let folder = tempfile::tempdir().unwrap();
         for (name, text) in files {

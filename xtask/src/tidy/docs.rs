@@ -1,4 +1,4 @@
-//! What the Markdown files promise exists: tasks, and files that they link to.
+//! Checks that the tasks and files referenced in Markdown exist.
 
 use std::path::Path;
 
@@ -14,7 +14,7 @@ pub(super) fn check(tree: &Tree) -> Complaints {
     texts.flat_map(|text| check_text(text, &root)).collect()
 }
 
-/// Markdown that people wrote, not posts in golden files.
+/// Whether a file is Markdown documentation rather than a test's golden file.
 fn is_document(path: &str) -> bool {
     path.ends_with(".md") && !path.contains("/tests/")
 }
@@ -40,7 +40,7 @@ fn check_text(text: &Text, root: &Path) -> Complaints {
     complaints
 }
 
-/// The words after `cargo xtask`.
+/// The task names that follow `cargo xtask`.
 fn tasks(line: &str) -> impl Iterator<Item = &str> {
     line.split("cargo xtask ").skip(1).filter_map(|rest| {
         let end = rest
@@ -50,7 +50,7 @@ fn tasks(line: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// The targets of links to files beside this one.
+/// The targets of relative links.
 fn links(line: &str) -> impl Iterator<Item = &str> {
     line.split("](").skip(1).filter_map(|rest| {
         let target = rest.split([')', '#', ' ']).next()?;

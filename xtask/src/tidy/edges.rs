@@ -1,11 +1,11 @@
-//! Which of our crates may know which.
+//! Allowed dependencies between workspace crates.
 
 use cargo_metadata::{DependencyKind, Metadata};
 
 use super::Complaints;
 
-/// A crate and the ones of ours that it may depend on. One that is not here is refused:
-/// a new crate gets a line, and a thought.
+/// Each crate and the workspace crates that it may depend on. Unlisted crates are rejected, so that
+/// adding one is a deliberate decision.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-protocol", &[]),
     ("ourspace-media", &[]),
@@ -41,7 +41,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-testkit", &["ourspace-protocol"]),
 ];
 
-/// These may know all of ours: the program itself, and what is never shipped.
+/// Crates that may depend on any workspace crate: the main binary, and those never shipped.
 const FREE: [&str; 5] = [
     "ourspace",
     "ourspace-fuzz",
@@ -53,7 +53,7 @@ const FREE: [&str; 5] = [
 /// Only for tests.
 const TESTKIT: &str = "ourspace-testkit";
 
-/// Crates that are never shipped, so they may use what is only for tests.
+/// Crates that are never shipped, so they may use test-only crates.
 const NOT_SHIPPED: [&str; 4] = ["ourspace-fuzz", "ourspace-bench", "ourspace-sim", "xtask"];
 
 /// An edge between two of our crates.

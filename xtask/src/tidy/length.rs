@@ -1,4 +1,4 @@
-//! Files and functions that can be read in one go, tests included.
+//! Length limits that keep files and functions readable, including tests.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use syn::{
 use super::{Complaints, source::Source};
 
 const FILE_LINES: usize = 500;
-/// Lines with code between the braces; comments and empty lines are free.
+/// Maximum lines of code in a function body, excluding comments and blank lines.
 const FUNCTION_LINES: usize = 60;
 
 pub(super) fn check(source: &Source) -> Complaints {
@@ -47,7 +47,7 @@ fn mark(tokens: TokenStream, lines: &mut BTreeSet<usize>) {
             TokenTree::Group(group) => {
                 lines.insert(group.span_open().start().line);
                 lines.insert(group.span_close().start().line);
-                // Documentation comes as `#[doc]`, with the span of the comment.
+                // Doc comments are tokenized as `#[doc]`, with the comment's span.
                 mark(group.stream(), lines);
             }
             _ => lines.extend(span.start().line..=span.end().line),

@@ -1,4 +1,4 @@
-//! What every crate's manifest must say.
+//! Required settings in every crate's manifest.
 
 use std::fs;
 
@@ -7,7 +7,7 @@ use cargo_metadata::Metadata;
 
 use super::Complaints;
 
-/// Only the program has features: what it is built with is decided in one place.
+/// Only the main binary has features, so that build options are decided in one place.
 const WITH_FEATURES: &str = "ourspace";
 
 /// The one crate that calls a C library, and therefore has its own copy of the lints.

@@ -26,7 +26,7 @@ use cargo_metadata::{Metadata, MetadataCommand};
 use crate::{no_arguments, run};
 use source::Tree;
 
-/// What is wrong, and where.
+/// Rule violations, with their locations.
 type Complaints = Vec<String>;
 
 /// Runs the task.
@@ -37,7 +37,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Holds the tree to every rule.
+/// Checks the tree against every rule.
 pub(crate) fn tidy() -> Result<()> {
     let complaints = complaints()?;
     if !complaints.is_empty() {
@@ -66,7 +66,7 @@ fn complaints() -> Result<Complaints> {
     Ok(all)
 }
 
-/// What cargo knows of our own crates.
+/// Cargo metadata for the workspace's crates.
 fn metadata() -> Result<Metadata> {
     let mut command = MetadataCommand::new();
     Ok(command.current_dir(run::root()).no_deps().exec()?)

@@ -1,4 +1,4 @@
-//! A crate's tree of modules, and what each of them names.
+//! A crate's module tree, and the paths that each module references.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -11,41 +11,41 @@ use syn::{Attribute, Expr, Item, ItemMod, Lit, Meta};
 
 use super::paths::{self, Mention};
 
-/// A module that is not for tests.
+/// A non-test module.
 #[derive(Debug, Default)]
 pub(super) struct Module {
-    /// From the crate's root: `["feed", "json"]`.
+    /// Path from the crate root, such as `["feed", "json"]`.
     pub(super) path: Vec<String>,
     pub(super) file: String,
-    /// Every path that is written in it.
+    /// Every path that it references.
     pub(super) mentions: Vec<Mention>,
-    /// What it defines by itself.
+    /// Names that it defines.
     pub(super) defines: BTreeSet<String>,
-    /// What `use` brings in, by the name that it has here.
+    /// Its `use` imports, by local name.
     pub(super) imports: BTreeMap<String, Vec<String>>,
-    /// Modules that it imports everything from.
+    /// Modules that it glob-imports.
     pub(super) globs: Vec<Vec<String>>,
 }
 
 #[derive(Default)]
 pub(super) struct Found {
     pub(super) modules: Vec<Module>,
-    /// Files of modules that are compiled for tests only, from the root.
+    /// Files of test-only modules, relative to the repository root.
     pub(super) tests: Vec<String>,
 }
 
-/// Where the reading of modules stands.
+/// The current position in the module traversal.
 struct Place<'a> {
     root: &'a Path,
-    /// The file that is read.
+    /// The current file.
     file: PathBuf,
-    /// The folder of its children's files.
+    /// The directory of its submodules.
     children: PathBuf,
     path: Vec<String>,
     test: bool,
 }
 
-/// Reads a crate from its first file.
+/// Reads a crate, starting at its root file.
 pub(super) fn read(root: &Path, first: &Path) -> Result<Found> {
     let mut found = Found::default();
     let place = Place {

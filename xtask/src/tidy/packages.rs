@@ -1,4 +1,4 @@
-//! Which other people's packages may be used, and where.
+//! Rules for which crates may use which third-party packages.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use cargo_metadata::{DependencyKind, Metadata};
 use super::Complaints;
 use crate::run;
 
-/// Packages that hide behind one crate of ours (or a few), and who may name them.
+/// Encapsulated packages, and the workspace crates that may depend on them directly.
 const OWNERS: &[(&[&str], &[&str])] = &[
     (&["comrak", "entities"], &["ourspace-protocol"]),
     (
@@ -137,7 +137,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
 /// Never shipped: these may use anything.
 const FREE: [&str; 4] = ["xtask", "ourspace-bench", "ourspace-fuzz", "ourspace-sim"];
 
-/// What must not even be reached by way of others from the protocol: the world outside.
+/// I/O and randomness packages that `protocol` must not depend on, even transitively.
 const NOT_IN_PROTOCOL: [&str; 9] = [
     "tokio",
     "mio",
@@ -150,18 +150,18 @@ const NOT_IN_PROTOCOL: [&str; 9] = [
     "rustix",
 ];
 
-/// What the program must not be built from: other TLS than rustls, and build tools that
-/// a machine with only Rust and a C compiler does not have.
+/// Packages banned from the shipped binary: TLS other than rustls, and those that need build tools
+/// beyond Rust and a C compiler.
 ///
-/// (The package `cmake` comes with `aws-lc-sys`, which libp2p's QUIC needs, and is not used
-/// where a C compiler is enough: decision 0011.)
+/// `cmake` is allowed: it comes with `aws-lc-sys`, which libp2p's QUIC needs, and is unused where a
+/// C compiler is enough (decision 0011).
 const NOT_SHIPPED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen", "protobuf-src"];
 
 /// `prost-build` runs `protoc`. These packages give it the output of `protox` instead, which is
 /// written in Rust.
 const USES_PROTOX: [&str; 1] = ["rlibphonenumber"];
 
-/// Licences that go with ours.
+/// Licenses compatible with ours.
 const LICENCES: [&str; 16] = [
     "0BSD",
     "MIT",
@@ -238,8 +238,8 @@ fn banned(found: &BTreeMap<String, String>, banned: &[&str], what: &str) -> Comp
     found.map(|name| format!("{what} {name}")).collect()
 }
 
-/// All packages that a crate alone is built from on this kind of machine, tests left out,
-/// and their licences.
+/// A crate's transitive dependencies and their licenses when it is built alone on this platform,
+/// excluding dev-dependencies.
 fn built_from(name: &str) -> Result<BTreeMap<String, String>> {
     let mut tree = run::cargo();
     tree.args(["tree", "--package", name, "--edges", "normal,build"])
@@ -259,8 +259,8 @@ fn built_from(name: &str) -> Result<BTreeMap<String, String>> {
     Ok(found)
 }
 
-/// Whether an SPDX expression leaves a licence that we accept. `AND` is read as binding
-/// weaker than `OR`, which can only refuse more.
+/// Whether an SPDX expression can be satisfied with accepted licenses. `AND` gets lower precedence
+/// than `OR`, which only makes the check stricter.
 fn may_use(expression: &str) -> bool {
     let flat = expression.replace('/', " OR ").replace(['(', ')'], "");
     flat.split(" AND ").all(|part| {

@@ -1,4 +1,4 @@
-//! Which paths a piece of source names.
+//! Collects the paths that source code references.
 
 use proc_macro2::{TokenStream, TokenTree};
 use syn::{
@@ -13,14 +13,14 @@ pub(super) struct Mention {
     pub(super) line: usize,
 }
 
-/// Every path in a file, but for its tests.
+/// Every path in a file, excluding tests.
 pub(super) fn of_file(file: &syn::File) -> Vec<Mention> {
     let mut collector = Collector::default();
     collector.visit_file(file);
     collector.found
 }
 
-/// Every path in an item, but for its tests.
+/// Every path in an item, excluding tests.
 pub(super) fn of_item(item: &Item) -> Vec<Mention> {
     let mut collector = Collector::default();
     collector.visit_item(item);
@@ -98,7 +98,7 @@ impl<'ast> Visit<'ast> for Collector {
     }
 }
 
-/// The paths in what is given to a macro, which is not parsed as Rust.
+/// Collects paths from macro arguments, which are not parsed as Rust.
 fn of_tokens(tokens: TokenStream, found: &mut Vec<Mention>) {
     let mut path: Vec<String> = Vec::new();
     let (mut line, mut colons) = (0, 0);
@@ -134,7 +134,7 @@ fn flush(path: &mut Vec<String>, line: usize, found: &mut Vec<Mention>) {
     }
 }
 
-/// What a `use` brings in: the local name (none for everything) and the path.
+/// The imports of a `use`: each local name (`None` for a glob) and path.
 pub(super) fn imports(tree: &UseTree) -> Vec<(Option<String>, Vec<String>)> {
     let mut found = Vec::new();
     flatten(tree, &mut Vec::new(), &mut found);
@@ -179,7 +179,7 @@ fn flatten(
     }
 }
 
-/// Whether `#[test]` or `#[cfg(test)]` stands before something.
+/// Whether the attributes include `#[test]` or `#[cfg(test)]`.
 pub(super) fn is_for_tests(attributes: &[Attribute]) -> bool {
     attributes.iter().any(|attribute| match &attribute.meta {
         Meta::Path(path) => path.is_ident("test"),
@@ -188,7 +188,6 @@ pub(super) fn is_for_tests(attributes: &[Attribute]) -> bool {
     })
 }
 
-/// What stands before an item.
 pub(super) fn attributes(item: &Item) -> &[Attribute] {
     match item {
         Item::Const(item) => &item.attrs,

@@ -1,5 +1,4 @@
-//! Which paths may be named where: sockets behind the `Net` seam, nothing of the outside
-//! world in the protocol.
+//! Restricts I/O APIs: sockets stay behind the `Net` trait, and `protocol` stays pure.
 
 use super::{
     Complaints,
@@ -7,7 +6,7 @@ use super::{
     source::Source,
 };
 
-/// The one file that may open sockets: everything else goes through the `Net` seam.
+/// The one file that may open sockets. Other code uses the `Net` trait.
 const NET: &str = "crates/ourspace/src/net.rs";
 
 /// A process of its own, whose C library opens sockets regardless of the seam.
@@ -16,8 +15,8 @@ const TOX_HELPER: &str = "crates/tox/src/helper.rs";
 /// The Tor adapter, whose two processes talk over Unix sockets. It may open no other kind.
 const TOR: &str = "crates/tor/src/";
 
-/// Types whose functions open sockets. To be handed one that `Net` opened is fine, so the
-/// names alone are; a function of theirs, or another name for them, is not.
+/// Socket types. Naming them is allowed, so that code can receive a socket from `Net`; using their
+/// associated functions or aliasing them is not.
 const SOCKETS: [&str; 7] = [
     "TcpListener",
     "TcpStream",
@@ -28,10 +27,10 @@ const SOCKETS: [&str; 7] = [
     "UnixStream",
 ];
 
-/// What turns names into addresses.
+/// DNS resolution APIs.
 const LOOKUPS: [&str; 2] = ["ToSocketAddrs", "lookup_host"];
 
-/// Modules and crates with sockets in them. What only sets something on one that is open may be named.
+/// Modules and crates that provide sockets. APIs that only set options on an open one are allowed.
 const SOCKET_ROOMS: [&[&str]; 7] = [
     &["socket2", "Socket"],
     &["socket2", "*"],
@@ -42,7 +41,7 @@ const SOCKET_ROOMS: [&[&str]; 7] = [
     &["std", "os", "unix", "net", "*"],
 ];
 
-/// What the protocol may not reach for: files, sockets, processes, threads, surroundings.
+/// APIs banned in `protocol`: files, sockets, processes, threads and the environment.
 const OUTSIDE: [&[&str]; 8] = [
     &["std", "fs"],
     &["std", "net"],
@@ -57,7 +56,7 @@ const OUTSIDE: [&[&str]; 8] = [
 /// Clocks, whose `now` the protocol may not read.
 const CLOCKS: [&str; 2] = ["SystemTime", "Instant"];
 
-/// Holds a source to what it may name. Tests may name anything.
+/// Checks a source file for banned paths. Tests are exempt.
 pub(super) fn check(source: &Source) -> Complaints {
     if source.test {
         return Complaints::new();

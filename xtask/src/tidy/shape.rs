@@ -1,4 +1,4 @@
-//! The shape of what is written: few fields, reasons at exceptions.
+//! Limits the number of struct fields, and requires reasons for lint exceptions.
 
 use syn::{
     Attribute, Fields, ItemStruct, Meta,
@@ -9,18 +9,18 @@ use super::{Complaints, source::Source};
 
 const FIELDS: usize = 10;
 
-/// Structs that have more fields because what they stand for does.
+/// Structs exempt from the field limit because the data that they model has more fields.
 const WIDE: [(&str, &str); 10] = [
-    // An item and a profile of a feed, and the forms of JSON Feed's objects.
+    // Feed items and profiles, and JSON Feed's wire types.
     ("crates/protocol/src/feed/model.rs", "Item"),
     ("crates/protocol/src/feed/model.rs", "Profile"),
     ("crates/protocol/src/feed/json/wire.rs", "Feed"),
     ("crates/protocol/src/feed/json/wire.rs", "WireItem"),
     ("crates/protocol/src/feed/json/wire.rs", "ProfileFile"),
-    // An item as the database keeps it, written and read.
+    // An item's database encoding, for writing and reading.
     ("crates/store/src/tables/codec.rs", "Lean"),
     ("crates/store/src/tables/codec.rs", "Kept"),
-    // What an import finds in other formats, and its counts as they are printed.
+    // Data imported from other formats, and the import report's counters.
     ("crates/node/src/import/draft.rs", "Draft"),
     ("crates/node/src/import/input.rs", "Decoded"),
     ("crates/node/src/import/report.rs", "Tally"),

@@ -1,4 +1,4 @@
-//! What the rules look at: the files of the repository, Rust among them parsed.
+//! The rules' input: the repository's files, with Rust sources parsed.
 
 use std::{fs, path::Path};
 
@@ -8,9 +8,9 @@ use cargo_metadata::Metadata;
 use super::modules::{self, Module};
 use crate::run;
 
-/// A text of the repository.
+/// A text file in the repository.
 pub(super) struct Text {
-    /// From the root, with `/`.
+    /// Relative to the repository root, with `/` separators.
     pub(super) path: String,
     pub(super) text: String,
 }
@@ -20,7 +20,7 @@ pub(super) struct Source {
     pub(super) path: String,
     pub(super) text: String,
     pub(super) file: syn::File,
-    /// Whether all of it is compiled for tests only.
+    /// Whether the whole file is test-only.
     pub(super) test: bool,
 }
 
@@ -36,7 +36,7 @@ impl Source {
     }
 }
 
-/// A crate's modules, tests left out.
+/// A crate's modules, excluding tests.
 pub(super) struct Crate {
     pub(super) name: String,
     pub(super) modules: Vec<Module>,
@@ -49,7 +49,7 @@ pub(super) struct Tree {
 }
 
 impl Tree {
-    /// Reads what git keeps, and what it would keep if it were added.
+    /// Reads tracked files, and untracked ones that git does not ignore.
     pub(super) fn read(root: &Path, metadata: &Metadata) -> Result<Self> {
         let mut git = run::command("git");
         git.current_dir(root).args(["ls-files", "-z", "--cached"]);
@@ -57,7 +57,7 @@ impl Tree {
         let listed = run::output(&mut git)?;
         let mut texts = Vec::new();
         for path in listed.split('\0').filter(|path| !path.is_empty()) {
-            // Deleted, but git does not know yet; or no text.
+            // Skip binary files and unstaged deletions.
             let Ok(text) = fs::read_to_string(root.join(path)) else {
                 continue;
             };
@@ -81,12 +81,12 @@ impl Tree {
     }
 }
 
-/// `crates/NAME/tests/...`, and what only tests use.
+/// Whether a path is in a `tests` directory or the testkit.
 fn is_test_file(path: &str) -> bool {
     path.split('/').any(|folder| folder == "tests") || path.starts_with("crates/testkit/")
 }
 
-/// The modules of every crate, and the files of modules that only tests have.
+/// Reads every crate's modules, and lists the files of test-only modules.
 fn read_crates(root: &Path, metadata: &Metadata) -> Result<(Vec<Crate>, Vec<String>)> {
     let (mut crates, mut tests) = (Vec::new(), Vec::new());
     for package in metadata.workspace_packages() {

@@ -1,11 +1,11 @@
-//! What no file of the repository says.
+//! Strings banned throughout the repository.
 
 use super::{
     Complaints,
     source::{Text, Tree},
 };
 
-/// Work that was put off. Written apart, so that this file may name them.
+/// Markers of unfinished work, split so that this file passes its own check.
 const PUT_OFF: [&str; 5] = [
     concat!("TO", "DO"),
     concat!("FIX", "ME"),
@@ -14,14 +14,14 @@ const PUT_OFF: [&str; 5] = [
     concat!("unimpl", "emented!"),
 ];
 
-/// Where a machine keeps somebody's things.
+/// Machine-specific path prefixes.
 const FOLDERS: [&str; 3] = [
     concat!("/wo", "rk/"),
     concat!("/ro", "ot/"),
     concat!("/tm", "p/bash"),
 ];
 
-/// Inputs for parsers, made by machines: they may hold any words.
+/// Generated parser inputs, which are exempt.
 const NOT_WRITTEN: [&str; 1] = ["fuzz/corpus/"];
 
 pub(super) fn check(tree: &Tree) -> Complaints {
@@ -45,7 +45,7 @@ fn check_text(text: &Text) -> Complaints {
     complaints
 }
 
-/// Whether a line holds a word that is no part of a longer one.
+/// Whether a line contains `word` as a whole word.
 fn has_word(line: &str, word: &str) -> bool {
     let part = |c: Option<char>| c.is_some_and(|c| c.is_alphanumeric() || c == '_');
     line.match_indices(word).any(|(at, _)| {
