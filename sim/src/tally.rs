@@ -44,7 +44,7 @@ pub struct Tally {
     pub questions: [u64; 8],
     /// Responses, and the total nodes listed in them.
     pub answers: (u64, u64),
-    /// DHT entries and provider records sent.
+    /// DHT entries sent.
     pub stores: u64,
     /// Total bytes of `stores`.
     pub store_bytes: u64,
