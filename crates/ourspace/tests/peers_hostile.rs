@@ -1,4 +1,4 @@
-//! Strangers of another make (js-libp2p) who mean no good, and a real program.
+//! The binary against hostile js-libp2p peers.
 
 use std::{path::PathBuf, process::Command, thread, time::Duration};
 
@@ -37,7 +37,7 @@ fn streams_that_end_at_once_cost_next_to_nothing() {
         let mut stranger = Lines::start(stranger).unwrap();
         let said = stranger.next(Duration::from_secs(60)).unwrap();
         assert_eq!(said["opened"], 8, "{protocol}");
-        // A core that is taken shows in the CPU time, whatever else this machine does.
+        // A busy loop shows up in CPU time regardless of the machine's load.
         thread::sleep(Duration::from_secs(3));
         let took = node.cpu() - before;
         assert!(took < 1.5, "{protocol}: {took} s of CPU for nothing");

@@ -1,5 +1,4 @@
-//! A feed that the program exported, on an ordinary web server that knows nothing of us
-//! (Python's): found, mirrored and followed from there.
+//! Resolves, mirrors and follows an exported feed on a plain web server (Python's).
 
 #![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
@@ -41,7 +40,7 @@ impl Net for Loopback {
     }
 }
 
-/// Python's web server, which ends with this.
+/// Python's web server, killed on drop.
 struct Server {
     child: Child,
     address: String,
@@ -84,7 +83,7 @@ fn now() -> u64 {
     u64::try_from(since.as_millis()).unwrap()
 }
 
-/// A home with posts and pictures, exported into `site`.
+/// An account with posts and images, exported to `site`.
 fn exported() -> (Place, Account) {
     let place = Place::new();
     for n in 0..30 {
@@ -110,14 +109,14 @@ fn exported() -> (Place, Account) {
     (place, account)
 }
 
-/// A second home, of somebody else.
+/// The data directory of a second account.
 fn reader() -> (Place, Home) {
     let place = Place::new();
     let home = Home::open(&place.home()).unwrap();
     (place, home)
 }
 
-/// Somebody who follows the account, and knows one location of it.
+/// A follower that knows one of the account's locations.
 struct Follower {
     home: Home,
     sites: Sites,
@@ -137,7 +136,7 @@ impl Follower {
         }
     }
 
-    /// Finds the newest record and fetches what is new of its tree.
+    /// Resolves the newest record and fetches the missing blocks of its tree.
     async fn catch_up(&self) -> Result<Box<dyn Session>, MirrorError> {
         let mut lookup = self.sites.resolve(self.account, &self.locations);
         let candidate = lookup.next().await.unwrap();
@@ -190,7 +189,7 @@ async fn an_exported_feed_is_mirrored_from_a_plain_web_server() {
     let counts = follower.sites.counts();
     assert_eq!((counts.altered, counts.missing), (0, 0));
 
-    // The author goes on; only what is new is fetched.
+    // The author posts again; only new blocks are fetched.
     author.run(&["post", "One more"]).ok();
     author.run(&["export", "site"]).ok();
     follower.catch_up().await.unwrap();
@@ -198,7 +197,7 @@ async fn an_exported_feed_is_mirrored_from_a_plain_web_server() {
     assert!(again < counts.blocks, "{again} of {}", counts.blocks);
     assert_eq!(follower.posts()[0], "One more");
 
-    // A host that changes files: they are refused, and what is here stays.
+    // Files altered by the host are rejected, and the local copy is unchanged.
     author.run(&["post", "And another"]).ok();
     author.run(&["export", "site"]).ok();
     alter(&author.folder().join("site"));
@@ -211,7 +210,7 @@ async fn an_exported_feed_is_mirrored_from_a_plain_web_server() {
     assert_eq!(follower.posts()[0], "One more");
 }
 
-/// Puts other words into the newest files, and takes away their signed bytes.
+/// Alters the text of the newest files and deletes their original blocks.
 fn alter(site: &Path) {
     for file in ["feed.json", "index.html"] {
         let text = fs::read_to_string(site.join(file)).unwrap();
@@ -220,7 +219,7 @@ fn alter(site: &Path) {
     }
     for block in fs::read_dir(site.join(".well-known/ourspace/blocks")).unwrap() {
         let block = block.unwrap();
-        // Raw blocks, as their CIDs begin.
+        // The CID prefix of raw blocks.
         if block.file_name().to_str().unwrap().starts_with("bafk") {
             fs::remove_file(block.path()).unwrap();
         }
@@ -238,7 +237,7 @@ async fn its_rss_is_followed_like_anybodys() {
         private: true,
         ..WebFeedOptions::default()
     };
-    // The address of the page: the feed is found by what the page names.
+    // Given the page's URL, the feed is found by autodiscovery.
     let account = webfeeds::follow(&home, now(), &server.address, wish).unwrap();
     let polled = webfeeds::poll(&home, &client, (account, now()))
         .await
@@ -280,7 +279,7 @@ async fn its_rss_is_followed_like_anybodys() {
             .value
             .is_empty()
     );
-    // Python's server knows dates: nothing has changed.
+    // Python's server supports `If-Modified-Since`, and nothing has changed.
     let later = row.next + 1;
     let polled = webfeeds::poll(&home, &client, (account, later))
         .await

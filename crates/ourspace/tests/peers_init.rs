@@ -1,5 +1,5 @@
-//! Accounts of real wallets: viem and eth-account sign the grant that `init --wallet` and
-//! `device` ask for, and a key store that eth-account wrote is taken.
+//! Third-party wallets: viem and eth-account sign the grants for `init --wallet` and `device`, and
+//! a keystore written by eth-account is imported.
 
 #![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
@@ -76,7 +76,7 @@ fn wallets_elsewhere_sign_the_first_grant_and_the_next() {
         let asked = place.json(&init);
         assert_eq!(asked["complete"], false);
         assert_eq!(asked["successor_words"].as_array().unwrap().len(), 12);
-        // Asked again it is the same grant, and the words are not shown twice.
+        // A second run returns the same grant, without the successor phrase.
         let again = place.json(&init);
         assert_eq!(again["typed_data"], asked["typed_data"]);
         assert_eq!(again["successor_words"], Value::Null);
@@ -136,6 +136,6 @@ fn a_key_store_of_eth_account_is_taken() {
     assert_eq!(made["account"], ADDRESS);
     assert_eq!(made["words"], Value::Null);
     assert_eq!(made["successor_words"].as_array().unwrap().len(), 12);
-    // From now on the home's own password opens it.
+    // The data directory's password now unlocks the key.
     place.run(&["device", "renew"]).ok();
 }

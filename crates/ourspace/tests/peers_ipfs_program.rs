@@ -1,8 +1,7 @@
-//! The real program, with stock Kubo and Helia: they find a feed in the DHT of IPFS and fetch
-//! it by its CID, and who follows the account gets it back from them when its author is gone.
+//! The binary against stock Kubo and Helia. They find a feed in the IPFS DHT, fetch it by CID, and
+//! serve it to followers while its author is offline.
 //!
-//! Needs Kubo and Helia: `cargo xtask test` installs them and says where in
-//! `OURSPACE_PEERS`.
+//! `cargo xtask test` installs Kubo and Helia and sets `OURSPACE_PEERS`.
 
 use std::{collections::BTreeMap, fs, path::Path};
 
@@ -10,7 +9,7 @@ use crate::nodes::{Node, until};
 use crate::support::Place;
 use ourspace_testkit::{peers::IpfsNode, random::Random};
 
-/// Where others reach a node over TCP, which Helia has; not by way of somebody else.
+/// A node's direct (not relayed) address for TCP, which Helia supports.
 fn over_tcp(node: &Node) -> String {
     let status = node.place.json(&["status"]);
     let mut listen = status["listen"].as_array().unwrap().iter();
@@ -19,7 +18,7 @@ fn over_tcp(node: &Node) -> String {
     tcp.unwrap().to_owned()
 }
 
-/// A feed with a picture and a recording; gives its root.
+/// Writes a feed with an image and an audio file, and returns its root.
 fn write_feed(place: &Place) -> String {
     let file = |name: &str, bytes: &[u8]| {
         let path = place.folder().join(name);
@@ -39,8 +38,7 @@ fn write_feed(place: &Place) -> String {
     status["root"].as_str().unwrap().to_owned()
 }
 
-/// The feed as a web host gets it, without what lies beside the tree: the record, and the
-/// blocks of directories.
+/// The exported site, minus the files outside the tree: the record and the directory blocks.
 fn export(place: &Place) -> BTreeMap<String, Vec<u8>> {
     place.run(&["export", "site"]).ok();
     let mut files = read(&place.folder().join("site"));
@@ -78,9 +76,9 @@ fn fetch(peer: &mut IpfsNode, root: &str, files: &BTreeMap<String, Vec<u8>>) {
 
 #[test]
 fn stock_nodes_find_a_feed_and_keep_it_alive() {
-    // They all know one node, which has no feed of anybody else and follows nobody.
+    // The shared bootstrap node, which follows and mirrors nothing.
     let common = Node::new();
-    // New roots are said at most every ten minutes: this one is the first.
+    // New roots are announced at most every ten minutes, so this one must be the first.
     let place = Place::new();
     let root = write_feed(&place);
     let files = export(&place);
@@ -101,7 +99,7 @@ fn stock_nodes_find_a_feed_and_keep_it_alive() {
     until("word of Kubo in the DHT", || {
         helia.providers(&root).unwrap().contains_key(&kubo.id)
     });
-    // What Kubo pinned is all that is left of it that anybody is told of: the author is gone.
+    // With the author offline, Kubo's pin is the only advertised copy.
     let media = author.place.json(&["status"])["media_bytes"].clone();
     author.kill();
     let mut follower = Node::new();
@@ -116,7 +114,7 @@ fn stock_nodes_find_a_feed_and_keep_it_alive() {
     let peers = follower.place.json(&["peers"]);
     let mut peers = peers.as_array().unwrap().iter();
     assert!(peers.any(|peer| peer["peer"] == kubo.id), "not from Kubo");
-    // Helia has all of it and says so to nobody; it is asked once a person has named it.
+    // Helia has the feed but does not advertise it; it is queried once the user dials it.
     follower.kill();
     drop(kubo);
     let late = Node::new();
@@ -130,7 +128,7 @@ fn stock_nodes_find_a_feed_and_keep_it_alive() {
     assert!(peers.any(|peer| peer["peer"] == helia.id), "not from Helia");
 }
 
-/// Two seconds of noise; of several leaves, so that it is a tree of its own.
+/// A WAV file of noise, large enough to span several leaves and form its own tree.
 fn recording() -> Vec<u8> {
     const BYTES: u32 = 3 << 20;
     let mut random = Random::new(7);
@@ -138,7 +136,7 @@ fn recording() -> Vec<u8> {
     wav.extend((BYTES + 36).to_le_bytes());
     wav.extend(*b"WAVEfmt ");
     wav.extend(16u32.to_le_bytes());
-    // Samples as they are, two channels, 16 bits.
+    // PCM, two channels, 16 bits.
     wav.extend([1u16, 2].map(u16::to_le_bytes).concat());
     wav.extend([44_100u32, 176_400].map(u32::to_le_bytes).concat());
     wav.extend([4u16, 16].map(u16::to_le_bytes).concat());

@@ -1,5 +1,5 @@
-//! Real programs on eight hosts of a small internet: behind routers of all kinds, over links that
-//! are slow, lose packets and change their order; and what happens when it falls in two.
+//! Runs the binary on eight hosts of a simulated internet, with every NAT type, latency, packet
+//! loss, reordering and a network partition.
 
 use std::{
     io::{BufRead as _, BufReader},
@@ -13,7 +13,7 @@ use crate::support::Place;
 use ourspace_testkit::lab::{Host, Lab, Nat, Weather};
 use serde_json::Value;
 
-/// As between continents, on a bad day. One way.
+/// One-way conditions of a poor intercontinental link.
 const WEATHER: Weather = Weather {
     delay: Duration::from_millis(50),
     lost: 10,
@@ -21,7 +21,7 @@ const WEATHER: Weather = Weather {
     lateness: Duration::from_millis(15),
 };
 
-/// Longer than anything takes, and than a dead connection goes unnoticed.
+/// Longer than any step, including the detection of a dead connection.
 const LIMIT: Duration = Duration::from_secs(70);
 
 /// A node that runs on a host until it is killed.
@@ -67,7 +67,7 @@ impl Node {
         self.place.run(&["follow", &whom.account]).ok();
     }
 
-    /// The texts of an account's posts that are here, newest first.
+    /// The texts of an account's locally stored posts, newest first.
     fn texts(&self, of: &Self) -> Vec<String> {
         let items = self.place.json(&["timeline", "--account", &of.account]);
         let items = items.as_array().unwrap().iter();
@@ -76,7 +76,7 @@ impl Node {
             .collect()
     }
 
-    /// How it is connected to another.
+    /// The type of its connection to `other`.
     fn way(&self, other: &Self) -> &'static str {
         let id = other.listen[0].rsplit('/').next().unwrap();
         let peers = self.place.json(&["peers"]);
@@ -90,7 +90,7 @@ impl Node {
         }
     }
 
-    /// What went through relays: bytes in and out.
+    /// Relayed bytes, in and out.
     fn relayed(&self) -> (u64, u64) {
         let status = self.place.json(&["status"]);
         schema::holds("status", &status);
@@ -98,7 +98,7 @@ impl Node {
         (bytes("bytes_in"), bytes("bytes_out"))
     }
 
-    /// Whether others reach it directly, as `doctor` says.
+    /// Whether `doctor` reports it as publicly reachable.
     fn is_reached(&self) -> bool {
         self.place
             .run(&["doctor"])
@@ -114,7 +114,7 @@ impl Drop for Node {
     }
 }
 
-/// Waits until `holds`; fails when it never does.
+/// Waits until `holds` returns true; panics on timeout.
 fn until(what: &str, mut holds: impl FnMut() -> bool) {
     let begin = Instant::now();
     while !holds() {
@@ -126,17 +126,17 @@ fn until(what: &str, mut holds: impl FnMut() -> bool) {
 
 /// All hosts of the test, with a node on each.
 struct Net {
-    /// In the open; all others know it, and nobody else.
+    /// Publicly reachable; the only bootstrap peer of the others.
     meeting: Node,
     open: Node,
-    /// An author behind a symmetric router, and one of his followers.
+    /// An author behind a symmetric NAT, and a follower.
     author: Node,
     symmetric: Node,
-    /// An author behind a port-restricted router, and one of her followers.
+    /// An author behind a port-restricted NAT, and a follower.
     second: Node,
     restricted: Node,
     cone: Node,
-    /// Of the first author too, behind a port-restricted router.
+    /// The first author's second device, behind a port-restricted NAT.
     device: Node,
     lab: Lab,
 }
@@ -202,12 +202,12 @@ fn news_gets_through_all_routers_and_over_a_cut() {
     cut(&net);
 }
 
-/// Nobody knows more than an address of sixty characters and one node that follows nobody.
+/// Followers start with only the account address and a bootstrap node that follows no one.
 fn first_contact(net: &Net) {
     let (author, second) = (&net.author, &net.second);
     author.post("from a symmetric one");
     second.post("from a restricted one");
-    // Two routers that choose ports anew for each destination: no hole can be punched.
+    // Both NATs pick a new port per destination, so hole punching fails.
     net.symmetric.follow(author);
     until("a post through a relay", || {
         net.symmetric.texts(author) == ["from a symmetric one"]
@@ -224,7 +224,7 @@ fn first_contact(net: &Net) {
         bytes_in > 1_000 && bytes_out > 1_000,
         "{bytes_in} {bytes_out}"
     );
-    // Two that keep their ports: by a relay at first, then by a hole that both punch.
+    // Both NATs keep their port mappings: relayed at first, then hole-punched.
     net.restricted.follow(second);
     until("a post through a hole", || {
         net.restricted.texts(second) == ["from a restricted one"]
@@ -238,7 +238,7 @@ fn first_contact(net: &Net) {
         });
         net.restricted.relayed() == before
     });
-    // In the open, and through a router that lets everybody in, nothing is relayed for long.
+    // With no NAT or a full-cone NAT, connections do not stay relayed for long.
     for follower in [&net.cone, &net.open] {
         follower.follow(author);
         until("a post by a direct way", || {
@@ -272,7 +272,7 @@ fn news(net: &Net) {
     });
 }
 
-/// The author is cut off with half of the followers; the other device goes on at the others.
+/// Partitions the author and half the followers from the second device and the rest.
 fn cut(net: &Net) {
     let (here, there) = ([&net.symmetric, &net.restricted], [&net.cone, &net.open]);
     net.lab
@@ -301,7 +301,7 @@ fn cut(net: &Net) {
     }
 }
 
-/// Providers give new addresses at night, and laptops are carried about.
+/// ISPs reassign addresses overnight, and laptops change networks.
 #[test]
 fn news_comes_whoever_of_the_two_gets_another_address() {
     let mut lab = Lab::new(WEATHER).unwrap();
@@ -327,7 +327,7 @@ fn news_comes_whoever_of_the_two_gets_another_address() {
     comes(&author, &follower, "so am I");
 }
 
-/// Some networks let nothing but TCP through, which by itself takes a quarter of an hour to find out.
+/// Some networks allow only TCP, which by default takes 15 minutes to detect a dead peer.
 #[test]
 fn who_is_gone_is_noticed_where_only_tcp_gets_through() {
     let mut lab = Lab::new(WEATHER).unwrap();

@@ -1,8 +1,8 @@
-//! What the commands answer is what their schemas in `spec/schemas` say, judged by Python's
-//! jsonschema; with real photos, sound and video made by Pillow and FFmpeg.
+//! Validates command output against `spec/schemas` with Python's jsonschema, using real images,
+//! audio and video from Pillow and FFmpeg.
 //!
-//! Needs jsonschema, Pillow and imageio-ffmpeg in a Python environment: `cargo xtask test`
-//! installs them and says where in `OURSPACE_PEERS`.
+//! Needs jsonschema, Pillow and imageio-ffmpeg in a Python environment: `cargo xtask test` installs
+//! them and sets `OURSPACE_PEERS`.
 
 #![expect(clippy::expect_used, reason = "a test's helpers fail by panicking")]
 
@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 const OTHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
 
-/// Somebody's feed to be imported.
+/// A third-party feed to import.
 const FEED: &str = r#"{"version": "https://jsonfeed.org/version/1.1", "title": "Old",
  "items": [{"id": "1", "url": "https://example.org/1", "content_text": "Imported",
             "date_published": "2015-01-02T03:04:05Z"}]}"#;
@@ -29,7 +29,7 @@ fn python() -> Command {
     Command::new(PathBuf::from(peers).join("venv/bin/python"))
 }
 
-/// What is wrong with answers, each with the name of its schema.
+/// Validates each output against its named schema and returns the errors.
 fn faults(answers: &[(&str, Value)]) -> Value {
     let schemas = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../spec/schemas");
     let request = json!({ "schemas": schemas, "answers": answers });
@@ -47,21 +47,21 @@ fn faults(answers: &[(&str, Value)]) -> Value {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
-/// Real pictures, a recording and a video in `folder`.
+/// Generates images, audio and a video in `folder`.
 fn media(folder: &Path) {
     let script = include_str!("../../protocol/tests/peers/media.py");
     let made = python().args(["-c", script]).arg(folder).status().unwrap();
     assert!(made.success());
 }
 
-/// A place, and every answer that it gave.
+/// A test environment that records every command's output.
 struct Asked {
     place: Place,
     answers: Vec<(&'static str, Value)>,
 }
 
 impl Asked {
-    /// Runs a command: words between `|`, the first one its name and its schema's.
+    /// Runs `|`-separated arguments; the first names both the command and its schema.
     fn ask(&mut self, command: &str) -> Value {
         const NAMES: [&str; 9] = [
             "delete", "edit", "import", "post", "profile", "search", "show", "status", "timeline",
@@ -73,14 +73,14 @@ impl Asked {
         answer
     }
 
-    /// Publishes something and gives its id.
+    /// Publishes a post and returns its ID.
     fn post(&mut self, rest: &str) -> String {
         let answer = self.ask(&format!("post|{rest}"));
         answer["id"].as_str().unwrap().to_owned()
     }
 }
 
-/// Every kind of media in one post, as a reader is told of them.
+/// Attaches every media type to one post and checks the metadata that readers see.
 fn post_media(asked: &mut Asked) {
     media(asked.place.folder());
     let id = asked.post(
@@ -150,7 +150,7 @@ fn every_answer_is_as_its_schema_says() {
     let mut answers = asked.answers;
     assert_eq!(faults(&answers), json!([]));
 
-    // A judge that passes everything would be none.
+    // Check that the validator can fail.
     for (_, answer) in &mut answers {
         let object = match answer {
             Value::Array(items) => items.first_mut(),

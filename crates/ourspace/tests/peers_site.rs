@@ -1,9 +1,9 @@
-//! Other people's programs on an exported site and on the served feed: they find the same
-//! root, the same signers, the same posts.
+//! Third-party programs find the same root, signers and posts in an exported site and in the served
+//! feed.
 //!
-//! Needs viem, ethers and Helia's importer for Node.js, eth-account and jsonschema for
-//! Python, newsboat, gPodder and xsltproc from the system: `cargo xtask test` installs
-//! them and says where in `OURSPACE_PEERS`.
+//! Needs viem, ethers and Helia's importer for Node.js, eth-account and jsonschema for Python, and
+//! the system's newsboat, gPodder and xsltproc: `cargo xtask test` installs them and sets
+//! `OURSPACE_PEERS`.
 
 #![expect(
     clippy::expect_used,
@@ -37,7 +37,7 @@ fn python() -> Command {
     Command::new(peers().join("venv/bin/python"))
 }
 
-/// Runs a peer to its end, with something on its standard input.
+/// Runs a peer to completion with `input` on stdin.
 fn run(command: &mut Command, input: &str) -> String {
     let mut child = command
         .stdin(Stdio::piped())
@@ -71,7 +71,7 @@ fn node_says(arguments: &[&str]) -> Value {
     serde_json::from_str(&run(&mut node, "")).unwrap()
 }
 
-/// A program that serves and says its address on its first line.
+/// A server process that prints its address on its first line.
 struct Server {
     child: Child,
     url: String,
@@ -96,7 +96,7 @@ impl Server {
         }
     }
 
-    /// Any folder, by Python.
+    /// Serves `folder` with Python.
     fn of(folder: &Path) -> Self {
         let arguments = ["-u", "-m", "http.server", "--bind", "127.0.0.1", "0"];
         Self::start(python().args(arguments).current_dir(folder))
@@ -110,7 +110,7 @@ impl Drop for Server {
     }
 }
 
-/// A home with posts and a sound, and its export.
+/// An account with posts and an audio file, and its exported site.
 fn place() -> (Place, PathBuf) {
     let place = Place::new();
     let media = include_str!("../../protocol/tests/peers/media.py");
@@ -224,7 +224,7 @@ fn what_is_served_is_what_is_exported() {
     judge(&place, &verified);
 }
 
-/// The answers are what their schemas say.
+/// Validates the command outputs against their schemas.
 fn judge(place: &Place, verified: &Value) {
     let exported = place.json(&["export", "site"]);
     let schemas = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../spec/schemas");

@@ -1,4 +1,5 @@
-//! A lost machine: its account comes back from a backup, or goes on without it. Real programs.
+//! End-to-end tests of losing a device: the account is restored from a backup, or continues without
+//! that device.
 
 use crate::nodes::{Node, until};
 use crate::support::Place;
@@ -8,7 +9,7 @@ fn has(node: &Node, whom: &str, texts: &[&str]) -> bool {
     node.texts(whom) == texts
 }
 
-/// Another device of an account, whose key is at `owner`.
+/// Links another device to the account whose key `owner` holds.
 fn device_of(owner: &Node) -> Node {
     let place = Place::empty();
     let code = place.json(&["device", "join"])["code"].clone();
@@ -58,7 +59,7 @@ fn who_restores_and_posts_at_once_loses_nothing() {
     let all = ["at once", "after", "before"];
     until("them at a follower", || has(&ben, &ada, &all));
     until("them at home", || has(&restored, &ada, &all));
-    // Whoever comes now has them from anybody.
+    // A new follower can get the posts from any mirror.
     let cleo = Node::new();
     cleo.follow(&ada, &ben);
     until("them at a new follower", || has(&cleo, &ada, &all));
@@ -83,7 +84,7 @@ fn a_device_that_was_taken_back_leaves_nothing_at_those_that_stay() {
         until("the feed", || has(device, &ada, &["kept"]));
     }
     stolen.dial(&laptop);
-    // The phone is in a pocket: it hears of nothing.
+    // The phone is offline and misses what follows.
     phone.stop();
     stolen.place.run(&["delete", &kept, "--yes"]).ok();
     stolen.post(&["by the thief"]);

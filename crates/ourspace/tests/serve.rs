@@ -1,4 +1,4 @@
-//! `ourspace` without a command: real requests to the real program.
+//! HTTP tests of `ourspace` run without a subcommand.
 
 use std::{
     io::{Read as _, Write as _},
@@ -26,7 +26,7 @@ fn the_feed_is_served_and_only_to_this_machine() {
     );
     assert!(page.text().contains(&server.account));
 
-    // Written by another process while this one serves: there at once.
+    // A post written by another process is served immediately.
     let posted = place.json(&["post", "Hello *there*", "--title", "A beginning"]);
     let id = posted["id"].as_str().unwrap();
     assert!(server.get("/").ok().text().contains("A beginning"));
@@ -62,7 +62,7 @@ fn the_feed_is_served_and_only_to_this_machine() {
         );
     }
 
-    // What is known already is not sent again.
+    // A conditional request for unchanged content gets no body.
     let tag = &feed.headers["etag"];
     let again = server.ask(
         "GET",
@@ -77,7 +77,7 @@ fn the_feed_is_served_and_only_to_this_machine() {
     refuses(&server);
     blocks(&server, id);
 
-    // A second node is told where the first one is.
+    // A second node fails and prints the first one's link.
     let second = place.run(&[]);
     assert!(second.refused(1).contains(&server.app), "{}", second.err);
     assert_eq!(server.stop(), 0);
@@ -147,7 +147,7 @@ fn refuses(server: &Server) {
     assert_eq!(server.ask("GET", "/", &[&long]).status, 431);
 }
 
-/// From the record down to a post, by blocks alone, each checked.
+/// Walks from the record to a post using only blocks, verifying each.
 fn blocks(server: &Server, id: &str) {
     let record = server.get("/.well-known/ourspace/record.cbor").ok();
     let signed = ourspace_protocol::record::SignedRecord::from_bytes(&record.body).unwrap();
@@ -233,7 +233,7 @@ fn media_come_in_ranges() {
     assert_eq!((head.status, head.body.len()), (206, 0));
     assert_eq!(head.headers["content-length"], "10");
 
-    // Whoever hangs up in the middle does no harm.
+    // Clients that disconnect mid-response do no harm.
     for _ in 0..20 {
         let mut stream = TcpStream::connect(&server.host).unwrap();
         let request = format!("GET {path} HTTP/1.1\r\nHost: {}\r\n\r\n", server.host);
@@ -244,7 +244,7 @@ fn media_come_in_ranges() {
     assert!(begun.elapsed() < Duration::from_secs(20));
 }
 
-/// What a library notes while it works reaches whoever looks at the terminal.
+/// Log messages from library crates reach the terminal.
 #[test]
 fn what_cannot_be_served_is_logged() {
     let place = Place::new();
@@ -266,7 +266,7 @@ fn what_cannot_be_served_is_logged() {
         server.host
     );
     stream.write_all(request.as_bytes()).unwrap();
-    // How the connection ends is not what is looked at.
+    // How the connection ends is irrelevant here.
     drop(stream.read_to_end(&mut Vec::new()));
     assert_eq!(server.stop(), 0);
     let mut log = String::new();

@@ -1,4 +1,4 @@
-//! Holds answers to the schemas in `spec/schemas`, as far as these use JSON Schema.
+//! A validator for the subset of JSON Schema that `spec/schemas` uses.
 
 #![expect(clippy::panic, reason = "a test fails by panicking")]
 
@@ -6,7 +6,7 @@ use std::{fs, path::Path};
 
 use serde_json::{Map, Value};
 
-/// Panics unless `value` is what `spec/schemas/NAME.json` says.
+/// Panics unless `value` conforms to `spec/schemas/NAME.json`.
 pub(crate) fn holds(name: &str, value: &Value) {
     check(&schema(name), value, name);
 }
@@ -63,7 +63,7 @@ fn check(schema: &Value, value: &Value, at: &str) {
     }
 }
 
-/// A keyword that is not looked at here would hold nothing.
+/// Rejects unsupported keywords, which would otherwise go unenforced.
 fn check_keywords(schema: &Map<String, Value>, at: &str) {
     const KNOWN: [&str; 16] = [
         "$schema",

@@ -1,4 +1,4 @@
-//! Programs that serve, and requests to them as they go over the wire.
+//! Server processes and raw HTTP clients for tests.
 
 use std::{
     collections::BTreeMap,
@@ -10,7 +10,7 @@ use std::{
 
 use crate::support::Place;
 
-/// Sends a request as it is, and reads the answer to its end.
+/// Sends a raw request and reads the whole response.
 pub(crate) fn send(host: &str, request: &[u8]) -> Reply {
     let mut stream = TcpStream::connect(host).unwrap();
     let timeout = Some(Duration::from_secs(60));
@@ -21,12 +21,12 @@ pub(crate) fn send(host: &str, request: &[u8]) -> Reply {
     Reply::read(&bytes)
 }
 
-/// A program that serves; killed when it is dropped.
+/// A server process, killed on drop.
 pub(crate) struct Server {
     pub(crate) child: Child,
-    /// Where the feed is.
+    /// The host that serves the feed.
     pub(crate) host: String,
-    /// The link to the app.
+    /// The app's sign-in link.
     pub(crate) app: String,
     pub(crate) account: String,
 }
@@ -74,7 +74,7 @@ impl Server {
         self.ask("GET", path, &[])
     }
 
-    /// Asks it to stop as Ctrl-C does, and gives its exit code.
+    /// Sends SIGINT and returns the exit code.
     pub(crate) fn stop(mut self) -> i32 {
         let pid = self.child.id().to_string();
         let sent = Command::new("kill").args(["-INT", &pid]).status().unwrap();
@@ -159,14 +159,14 @@ pub(crate) fn sound() -> Vec<u8> {
     file
 }
 
-/// A browser that was let into an app.
+/// A browser that is signed in to the app.
 pub(crate) struct Guest {
     pub(crate) host: String,
     pub(crate) cookie: String,
 }
 
 impl Guest {
-    /// Follows the link to an app.
+    /// Opens a sign-in link.
     pub(crate) fn enter(link: &str) -> Self {
         let (host, path) = link
             .strip_prefix("http://")
@@ -188,7 +188,7 @@ impl Guest {
         format!("{line} HTTP/1.1\r\nHost: {host}\r\nCookie: {cookie}\r\n\r\n")
     }
 
-    /// A request with headers of its own, and the cookie.
+    /// Sends a request with the cookie and extra headers.
     pub(crate) fn ask(&self, line: &str, headers: &[&str], body: &[u8]) -> Reply {
         let mut request = self.head(line);
         request.truncate(request.len() - 2);
@@ -208,7 +208,7 @@ impl Guest {
         self.ask(&format!("GET {path}"), &[], b"")
     }
 
-    /// The text of a page that is there.
+    /// The text of a page, which must exist.
     pub(crate) fn page(&self, path: &str) -> String {
         self.get(path).ok().text()
     }
@@ -220,7 +220,7 @@ impl Guest {
             .text()
     }
 
-    /// Sends a form as a page of the app does.
+    /// Submits a same-origin form.
     pub(crate) fn send(&self, path: &str, fields: &[(&str, &str)]) -> Reply {
         let body = url::form_urlencoded::Serializer::new(String::new())
             .extend_pairs(fields)
@@ -232,7 +232,7 @@ impl Guest {
         self.ask(&format!("POST {path}"), &headers, body.as_bytes())
     }
 
-    /// Marks what the digest holds as read.
+    /// Marks the posts on the catch-up page as read.
     pub(crate) fn catch_up(&self) {
         let page = self.page("/catch-up");
         let fields = page.split("<input type=\"hidden\"").skip(1);
@@ -243,14 +243,14 @@ impl Guest {
         );
     }
 
-    /// Follows an author by the link that they give away.
+    /// Follows an author by their invite link.
     pub(crate) fn follow(&self, author: &Place) {
         let who = author.json(&["whoami"]);
         let followed = self.send("/people", &[("whom", who["link"].as_str().unwrap())]);
         assert_eq!(followed.status, 303, "{}", followed.text());
     }
 
-    /// Sends a form with files: each has a name of its field, and bytes.
+    /// Submits a multipart form of field names and contents.
     pub(crate) fn upload(&self, path: &str, fields: &[(&str, &[u8])]) -> Reply {
         let mut body = Vec::new();
         for (name, bytes) in fields {
@@ -272,14 +272,14 @@ impl Guest {
     }
 }
 
-/// The first thing that a page names after a text.
+/// The text from the first occurrence of `text` to the next double quote.
 pub(crate) fn after<'p>(page: &'p str, text: &str) -> &'p str {
     let rest = page.split(text).nth(1).unwrap_or_default();
     assert!(!rest.is_empty(), "no {text} in {page}");
     rest.split('"').next().unwrap()
 }
 
-/// A program that shows a token.
+/// An API client with a bearer token.
 pub(crate) struct Program<'g> {
     pub(crate) host: &'g str,
     pub(crate) token: String,
@@ -294,7 +294,7 @@ impl<'g> Program<'g> {
         }
     }
 
-    /// A call as it goes over the wire.
+    /// Builds a raw HTTP request.
     pub(crate) fn request(&self, line: &str, headers: &str, body: &str) -> String {
         let Self { host, token } = self;
         let length = body.len();

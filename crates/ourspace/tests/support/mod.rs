@@ -1,4 +1,4 @@
-//! A person at a shell: runs the real program in a home of its own.
+//! Runs the binary as a shell user would, with its own data directory.
 
 #![expect(clippy::panic, reason = "test helpers fail by panicking")]
 
@@ -15,10 +15,10 @@ use ourspace_testkit::{lab::Host, prepared};
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// The password of every home of the tests.
+/// The password of every test data directory.
 pub(crate) const PASSWORD: &str = "correct horse";
 
-/// What a command did.
+/// A command's exit code and output.
 #[derive(Debug)]
 pub(crate) struct Done {
     pub(crate) code: i32,
@@ -35,25 +35,25 @@ impl Done {
         }
     }
 
-    /// What it answered, when it did what it was asked.
+    /// Asserts success and returns stdout.
     pub(crate) fn ok(&self) -> &str {
         assert_eq!(self.code, 0, "{}{}", self.out, self.err);
         &self.out
     }
 
-    /// The JSON that it answered.
+    /// Asserts success and parses stdout as JSON.
     pub(crate) fn json(&self) -> Value {
         serde_json::from_str(self.ok()).unwrap_or_else(|error| panic!("{error}: {}", self.out))
     }
 
-    /// What it said when it did not do what it was asked, with this exit code.
+    /// Asserts the exit code and returns stderr.
     pub(crate) fn refused(&self, code: i32) -> &str {
         assert_eq!(self.code, code, "{}{}", self.out, self.err);
         &self.err
     }
 }
 
-/// A machine with a home that may not be there yet.
+/// A test environment whose data directory may not exist yet.
 pub(crate) struct Place {
     folder: TempDir,
     program: PathBuf,
@@ -66,7 +66,7 @@ pub(crate) struct Place {
 }
 
 impl Place {
-    /// No home yet.
+    /// An environment with no data directory yet.
     pub(crate) fn empty() -> Self {
         Self::with_program(env!("CARGO_BIN_EXE_ourspace").into())
     }
@@ -95,12 +95,12 @@ impl Place {
         place
     }
 
-    /// The folder that the person works in.
+    /// The working directory.
     pub(crate) fn folder(&self) -> &Path {
         self.folder.path()
     }
 
-    /// Names of what is in that folder.
+    /// Sorted file names in the working directory.
     pub(crate) fn names(&self) -> Vec<String> {
         let entries = fs::read_dir(self.folder()).unwrap();
         let mut names: Vec<String> = entries
@@ -110,12 +110,12 @@ impl Place {
         names
     }
 
-    /// The home.
+    /// The data directory.
     pub(crate) fn home(&self) -> PathBuf {
         self.folder.path().join("home")
     }
 
-    /// The program, ready to be run: no terminal, the password in the environment.
+    /// Builds a command with no terminal and the password in the environment.
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(&self.program);
         command
@@ -134,17 +134,17 @@ impl Place {
         command
     }
 
-    /// Runs it to its end.
+    /// Runs a command to completion.
     pub(crate) fn run(&self, arguments: &[&str]) -> Done {
         Done::of(&self.command(arguments).output().unwrap())
     }
 
-    /// Runs it to its end with `--json`.
+    /// Runs a command to completion with `--json`.
     pub(crate) fn json(&self, arguments: &[&str]) -> Value {
         self.run(&[arguments, &["--json"]].concat()).json()
     }
 
-    /// Runs it to its end with something on its standard input.
+    /// Runs a command to completion with `input` on stdin.
     pub(crate) fn run_with(&self, arguments: &[&str], input: &str) -> Done {
         let mut child = self
             .command(arguments)
@@ -155,7 +155,7 @@ impl Place {
             .unwrap();
         let mut pipe = child.stdin.take().unwrap();
         let input = input.to_owned();
-        // A program that reads nothing closes the pipe: no fault of the test.
+        // Ignore write errors: a command that reads nothing closes the pipe.
         let writer = thread::spawn(move || pipe.write_all(input.as_bytes()));
         let output = child.wait_with_output().unwrap();
         drop(writer.join().unwrap());
@@ -168,7 +168,7 @@ pub(crate) fn peers() -> PathBuf {
     std::env::var_os("OURSPACE_PEERS").unwrap().into()
 }
 
-/// Runs a script in Node.js with a job, and gives what it says.
+/// Runs a Node.js script with `job` as its argument and returns its output.
 pub(crate) fn browse(script: &str, job: &Value) -> Value {
     browse_on(None, script, job)
 }
