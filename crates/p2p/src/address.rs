@@ -10,7 +10,7 @@ use ourspace_protocol::{
 
 use crate::error::NodeError;
 
-/// Reads an address.
+/// Parses a multiaddr.
 pub(crate) fn parse(address: &str) -> Result<Multiaddr, NodeError> {
     let wrong = |why: String| NodeError::Address(address.to_owned(), why);
     let parsed: Multiaddr = address
@@ -35,14 +35,13 @@ pub(crate) fn parse(address: &str) -> Result<Multiaddr, NodeError> {
     }
 }
 
-/// Bytes of an address that a person may type.
+/// Maximum length of a user-supplied address, in bytes.
 const LONGEST: usize = 512;
 
-/// Whether a text is the address of a node: a multiaddr that begins with a host and names one port, or
-/// a `/dnsaddr`.
+/// Validates a node address: a multiaddr that starts with a host and has one port, or a `/dnsaddr`.
 ///
 /// # Errors
-/// [`NodeError::Address`], which says what one looks like.
+/// [`NodeError::Address`], which describes the expected format.
 pub fn check_address(address: &str) -> Result<(), NodeError> {
     let wrong = |why: &str| {
         let shown: String = address.chars().take(64).collect();
@@ -55,7 +54,7 @@ pub fn check_address(address: &str) -> Result<(), NodeError> {
     if host_name(&parsed).is_some_and(|name| is_onion_host(&name)) {
         return Err(wrong("an onion address is written /onion3/ADDRESS:PORT"));
     }
-    // Behind a relay's address stands that of who is reached through it.
+    // Anything after `/p2p-circuit` addresses the peer behind the relay.
     let own = |part: &Protocol<'_>| !matches!(part, Protocol::P2pCircuit);
     let ports = parsed.iter().take_while(own).filter(is_port).count();
     match ports {
@@ -150,7 +149,7 @@ pub(crate) fn is_supported(address: &Multiaddr) -> bool {
     )
 }
 
-/// The first IP address: of a relayed address, the relay's.
+/// The first IP address, which is the relay's in a relayed address.
 pub(crate) fn ip(address: &Multiaddr) -> Option<IpAddr> {
     address.iter().find_map(|part| match part {
         Protocol::Ip4(ip) => Some(IpAddr::V4(ip)),
@@ -159,7 +158,7 @@ pub(crate) fn ip(address: &Multiaddr) -> Option<IpAddr> {
     })
 }
 
-/// The first peer id: of a relayed address, the relay's.
+/// The first peer ID, which is the relay's in a relayed address.
 pub(crate) fn peer(address: &Multiaddr) -> Option<PeerId> {
     address.iter().find_map(|part| match part {
         Protocol::P2p(peer) => Some(peer),

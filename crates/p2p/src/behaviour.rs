@@ -1,4 +1,4 @@
-//! The protocols of a node, put together.
+//! The node's combined `NetworkBehaviour`.
 
 use std::time::Duration;
 
@@ -28,29 +28,28 @@ use crate::{
     relay_server::RelayServer,
 };
 
-/// How this program calls itself.
+/// The agent version sent to peers.
 pub(crate) const AGENT: &str = concat!("ourspace/", env!("CARGO_PKG_VERSION"));
 
-/// Pings say how far away a peer is, and find programs that no longer answer. Connections that are dead are
-/// found by QUIC and the kernel, earlier and for less.
+/// Ping interval. Pings measure latency and detect hung peers; QUIC and the kernel detect dead
+/// connections sooner and more cheaply.
 const PING: Duration = Duration::from_secs(4 * 60);
-/// What a node is and where is asked so often on a connection that stays; what changes is told.
+/// Identify interval on a long-lived connection. Changes are pushed.
 const IDENTIFY: Duration = Duration::from_secs(60 * 60);
-/// Relayed connections carry text while two nodes find a direct way, or when there is none:
-/// so many bytes, for so long. libp2p's own limits (128 KiB, two minutes) are for the first
-/// of these only.
+/// Byte and time limits of a relayed connection, which carries text during hole punching or when
+/// there is no direct path. libp2p's defaults (128 KiB, two minutes) suit only the former.
 const RELAYED_BYTES: u64 = 16 * 1024 * 1024;
 const RELAYED_TIME: Duration = Duration::from_secs(60 * 60);
-/// Nodes that may be reached through this one: not more than it can keep a connection to.
+/// Maximum relay reservations: no more than the connections this node can keep open.
 const RESERVATIONS: usize = 128;
-/// Connections that are passed on at once, in all and of one peer (libp2p: 16 and 4). So a
-/// node passes on 1 GiB in an hour at the very most.
+/// Maximum concurrent circuits, in total and per peer (libp2p: 16 and 4). This caps relayed traffic
+/// at 1 GiB per hour.
 const CIRCUITS: usize = 64;
 const CIRCUITS_OF_ONE: usize = 8;
 
-/// Connections that this node makes itself, for which there is room whatever others do.
+/// Connection slots reserved for outbound dials.
 const OWN_DIALS: u32 = 64;
-/// Connections to one peer.
+/// Maximum connections per peer.
 pub(crate) const OF_A_PEER: u32 = 8;
 
 /// How a node's connections leave its process.
@@ -64,7 +63,7 @@ pub(crate) enum Sockets {
     TorOnly,
 }
 
-/// All of them.
+/// All protocols that a node runs.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
     limits: Limits,
@@ -79,7 +78,7 @@ pub(crate) struct Behaviour {
     pub(crate) bitswap: bitswap::Behaviour,
 }
 
-/// What says no to a connection.
+/// The components that can deny a connection.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Limits {
     connections: connection_limits::Behaviour,
@@ -102,10 +101,10 @@ pub(crate) struct Reach {
 }
 
 impl Behaviour {
-    /// Builds them.
+    /// Builds the protocols from `config`.
     ///
     /// # Errors
-    /// [`NodeError::Mdns`] when the socket for multicast cannot be opened.
+    /// [`NodeError::Mdns`] if the multicast socket cannot be opened.
     pub(crate) fn new(
         key: &Keypair,
         relay_client: relay::client::Behaviour,
@@ -144,7 +143,7 @@ impl Behaviour {
         })
     }
 
-    /// So many connections are kept from now on.
+    /// Sets the connection limit.
     pub(crate) fn make_room(&mut self, kept: u32) {
         *self.limits.connections.limits_mut() = limits(kept);
     }
@@ -189,11 +188,11 @@ impl Reach {
     }
 }
 
-/// Connections: so many, and few to the same peer: while a hole is punched there are several, and
-/// one more must be possible to try its addresses.
+/// Connection limits. The per-peer limit allows several during hole punching, plus one to probe the
+/// peer's addresses.
 fn limits(kept: u32) -> ConnectionLimits {
-    // However many others have dialled, this node can dial for its own
-    // questions: else whoever fills it keeps it from finding anything.
+    // Reserve outbound slots, or an attacker could block all lookups by filling the node with
+    // inbound connections.
     let incoming = kept.saturating_add(spare(kept));
     ConnectionLimits::default()
         .with_max_pending_incoming(Some(64))
@@ -203,7 +202,7 @@ fn limits(kept: u32) -> ConnectionLimits {
         .with_max_established_per_peer(Some(OF_A_PEER))
 }
 
-/// Room for newcomers above the connections that are kept; the least worthy of all are ended soon.
+/// Headroom for new peers above the connection limit; the lowest-ranked are soon pruned.
 pub(crate) fn spare(kept: u32) -> u32 {
     kept / 4 + 8
 }

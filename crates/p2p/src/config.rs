@@ -1,4 +1,4 @@
-//! What a node of the network is told when it starts.
+//! Startup configuration of a network node.
 
 use std::{collections::BTreeMap, num::NonZeroUsize, sync::Arc, time::Duration};
 
@@ -6,37 +6,36 @@ use ourspace_protocol::{dag::Cid, machine::rows::Room, seams::DhtStore, time::Mi
 
 use crate::bitswap::Blocks;
 
-/// Gives the time.
+/// A source of the current time.
 pub type Clock = Arc<dyn Fn() -> Millis + Send + Sync>;
 
-/// Everything that a node is told.
+/// A node's configuration.
 #[derive(Clone)]
 pub struct Config {
-    /// Which node it is: 32 secret bytes, the seed of an Ed25519 key.
+    /// The secret 32-byte seed of the node's Ed25519 identity key.
     pub seed: [u8; 32],
-    /// Where it listens, as multiaddrs (`/ip4/0.0.0.0/tcp/4011`,
-    /// `/ip4/0.0.0.0/udp/4011/quic-v1`, `/memory/0`).
+    /// Listen multiaddrs (`/ip4/0.0.0.0/tcp/4011`, `/ip4/0.0.0.0/udp/4011/quic-v1`, `/memory/0`).
     pub listen: Vec<String>,
-    /// Nodes to begin with, as multiaddrs with a peer id at the end.
+    /// Bootstrap peers, as multiaddrs that end in a peer ID.
     pub peers: Vec<String>,
-    /// The time.
+    /// The time source.
     pub clock: Clock,
-    /// What is given to whoever asks for blocks.
+    /// The blocks served to peers.
     pub blocks: Blocks,
-    /// Where rows of the DHT stay when the node is stopped; nowhere, if none.
+    /// Storage that persists DHT entries across restarts, if any.
     pub shelf: Option<Arc<dyn DhtStore>>,
-    /// What else is on.
+    /// Optional features.
     pub switches: Switches,
-    /// How much it may use.
+    /// Resource limits.
     pub budget: Budget,
-    /// How much later bytes arrive over memory, one way: nodes in one process are measured
-    /// as if they were far from each other. Zero for everything but that.
+    /// One-way latency of the memory transport, to simulate distance in in-process benchmarks. Zero
+    /// otherwise.
     pub memory_delay: Duration,
 }
 
 impl Config {
-    /// A node that listens nowhere yet, knows nobody, gives nothing and keeps nothing, with all
-    /// switches off and the usual budget.
+    /// A configuration with no listeners, peers, blocks or storage, all optional features off, and
+    /// the default limits.
     #[must_use]
     pub fn alone(seed: [u8; 32], clock: Clock) -> Self {
         Self {
@@ -65,21 +64,21 @@ impl std::fmt::Debug for Config {
     }
 }
 
-/// What can be switched on and off.
+/// Optional network features.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Switches {
-    /// Nodes in the same local network are found by multicast DNS.
+    /// Discover LAN peers by multicast DNS.
     pub mdns: bool,
-    /// A router is asked to let others in (UPnP).
+    /// Request port mappings from the router by UPnP.
     pub upnp: bool,
-    /// Other nodes behind routers may be reached through this one.
+    /// Act as a relay for nodes behind NAT.
     pub relay: bool,
-    /// The DHT of IPFS that is joined.
+    /// The IPFS DHT to join.
     pub ipfs: Ipfs,
 }
 
 impl Switches {
-    /// All of them off.
+    /// All features off.
     pub const OFF: Self = Self {
         mdns: false,
         upnp: false,
@@ -99,29 +98,29 @@ impl Default for Switches {
     }
 }
 
-/// Which DHT of IPFS a node joins, by the name of the protocol.
+/// The IPFS DHT that a node joins, by protocol ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ipfs {
     /// None.
     Off,
-    /// That of the public network: `/ipfs/kad/1.0.0`.
+    /// The public DHT: `/ipfs/kad/1.0.0`.
     Public,
-    /// That of private networks: `/ipfs/lan/kad/1.0.0`.
+    /// The DHT for private networks: `/ipfs/lan/kad/1.0.0`.
     Lan,
 }
 
-/// How much a node may use.
+/// A node's resource limits.
 #[derive(Clone, Copy, Debug)]
 pub struct Budget {
-    /// Connections; above it, those that are worth least are ended. Up to three times as many
-    /// stay beside these where news of followed accounts comes over them.
+    /// Connection limit, above which the lowest-ranked are closed. Up to three times as many extra
+    /// connections stay open if they deliver followed accounts' announcements.
     pub connections: u32,
-    /// Nodes that a row of the DHT is kept at (Kademlia's k).
+    /// Number of nodes that store each DHT entry (Kademlia's k).
     pub replicas: NonZeroUsize,
-    /// Rows of the DHT.
+    /// Storage quota for DHT entries.
     pub rows: Room,
-    /// Bytes of memory of the whole process, above which no new connection is made. It does not hold
-    /// for nodes that speak over memory alone: these share their process.
+    /// Process memory in bytes above which new connections are denied. Ignored by nodes that use
+    /// only the memory transport, since they share a process.
     pub memory: usize,
 }
 

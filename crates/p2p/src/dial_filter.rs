@@ -28,7 +28,7 @@ use ourspace_protocol::seams::is_public;
 use crate::address::{host_name, is_supported};
 pub(crate) use crate::address::{ip, is_relayed, peer};
 
-/// Peers in private networks that are remembered; of more, none.
+/// Maximum private-network peers remembered; further ones are ignored.
 const MOST: usize = 1_024;
 /// How long a router may let a host in after this node has dialled it.
 const NAT_MAPPING: Duration = Duration::from_secs(5 * 60);
@@ -38,7 +38,7 @@ const DIALLED: usize = 8_192;
 /// message of more than 4 KiB.
 const RELAY_ADDRESSES: usize = 4;
 
-/// What is known of it, shared with whoever learns more.
+/// The filter's state, shared with the components that update it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Neighbours {
     shared: Arc<Shared>,
@@ -47,7 +47,7 @@ pub(crate) struct Neighbours {
 #[derive(Debug, Default)]
 struct Shared {
     outside: AtomicBool,
-    /// The node listens on this machine, and not on it alone.
+    /// Whether the node listens on loopback (`here`) and on other interfaces (`open`).
     here: AtomicBool,
     open: AtomicBool,
     near: Mutex<BTreeSet<(PeerId, IpAddr)>>,
@@ -104,7 +104,7 @@ impl Neighbours {
         dialled.len() >= DIALLED || dialled.get(&ip).is_some_and(recent)
     }
 
-    /// A peer is at this address: a person, multicast or a connection says so.
+    /// Records a peer's private address, learned from the user, mDNS or a connection.
     pub(crate) fn met(&self, peer: PeerId, address: &Multiaddr) {
         let Some(ip) = ip(address) else {
             return;
@@ -118,7 +118,7 @@ impl Neighbours {
         }
     }
 
-    /// There is a connection to this address.
+    /// Records an established connection.
     pub(crate) fn connected(&self, peer: PeerId, address: &Multiaddr) {
         match ip(address).is_some_and(is_public) {
             true => self.shared.outside.store(true, Ordering::Relaxed),
@@ -126,7 +126,7 @@ impl Neighbours {
         }
     }
 
-    /// Whether an address is worth dialling. Those without a peer id are from a person.
+    /// Whether an address may be dialed. Addresses without a peer ID come from the user.
     fn admit(&self, address: &Multiaddr) -> bool {
         let Some(ip) = ip(address) else {
             return true;
@@ -257,7 +257,7 @@ mod tests {
                 .unwrap()
         };
         let neighbours = Neighbours::default();
-        // In a private network nothing else is known.
+        // With no public peers yet, private addresses are allowed.
         assert!(neighbours.admit(&at("192.168.1.2", one)));
         assert!(neighbours.admit(&at("127.0.0.1", one)));
         neighbours.shared.here.store(true, Ordering::Relaxed);
@@ -273,13 +273,13 @@ mod tests {
             assert!(!neighbours.admit(&at(ip, one)), "{ip}");
         }
         assert!(neighbours.admit(&at("11.2.0.1", one)));
-        // One that was met there, and nobody else at its address.
+        // Only the peer seen at a private address may be dialed there.
         neighbours.met(one, &at("192.168.1.2", one));
         assert!(neighbours.admit(&at("192.168.1.2", one)));
         assert!(!neighbours.admit(&at("192.168.1.2", other)));
-        // What a person typed has no peer id, perhaps.
+        // A user-supplied address may have no peer ID.
         assert!(neighbours.admit(&"/ip4/192.168.1.9/tcp/4011".parse().unwrap()));
-        // Through a relay that is in the open.
+        // Through a public relay.
         let through = format!("{}/p2p-circuit/p2p/{one}", at("11.1.0.1", other));
         assert!(neighbours.admit(&through.parse().unwrap()));
         let through = format!("{}/p2p-circuit/p2p/{one}", at("10.1.0.1", other));

@@ -1,4 +1,4 @@
-//! What the rest of the program holds of a node: a cheap handle.
+//! The cheaply cloneable handle to a node.
 
 use std::{net::SocketAddr, sync::Arc};
 
@@ -35,10 +35,10 @@ use crate::{
     tor_transport::Inbound,
 };
 
-/// Found records that wait for whoever asked.
+/// Capacity of a lookup's result channel.
 pub(crate) const FOUND: usize = 64;
 
-/// Which way a lookup takes.
+/// The source that a lookup queries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
     /// The DHT.
@@ -47,7 +47,7 @@ pub(crate) enum Way {
     Swarm,
 }
 
-/// What is said of an account that is followed from now on.
+/// Parameters for joining an account's swarm.
 #[derive(Debug)]
 pub(crate) struct Join {
     pub(crate) heads: Heads,
@@ -56,7 +56,7 @@ pub(crate) struct Join {
     pub(crate) provide: bool,
 }
 
-/// What a node is asked to do.
+/// A request to the event loop.
 #[derive(Debug)]
 pub(crate) enum Command {
     Join(Account, Join),
@@ -68,7 +68,7 @@ pub(crate) enum Command {
     Put(Account, oneshot::Sender<Stored>),
     Resolve(Account, Way, mpsc::Sender<Candidate>),
     Providers(u64, Option<Account>),
-    /// Connects to a node that a stranger's record names.
+    /// Dials an address from an untrusted record.
     Meet(String),
     Dial(String, oneshot::Sender<Result<(), NodeError>>),
     HangUp(String),
@@ -109,7 +109,7 @@ pub(crate) enum TorCommand {
     Connect(Onion, Option<oneshot::Sender<bool>>),
 }
 
-/// What a node is asked to do for notices.
+/// Commands for notice delivery.
 #[derive(Debug)]
 pub(crate) enum Post {
     Members(Account, oneshot::Sender<Vec<Member>>),
@@ -120,46 +120,46 @@ pub(crate) enum Post {
     Fault(String, &'static str),
 }
 
-/// Where a row was put.
+/// The result of storing a DHT entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stored {
-    /// Nodes that have it now.
+    /// Nodes that now store it.
     pub holders: usize,
-    /// Nodes that were asked to take it.
+    /// Nodes that were asked to store it.
     pub asked: usize,
 }
 
-/// What a node tells by itself.
+/// An event emitted by a node.
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// News of an account that was joined: verified, not applied. Without its delta when it
-    /// came by a way that carries none.
+    /// An announcement of a joined account, verified but not applied. It has no delta if its source
+    /// carries none.
     News {
-        /// What.
+        /// The announcement.
         news: Arc<Announcement>,
-        /// Who sent it: a peer id.
+        /// The sender's peer ID.
         from: String,
     },
-    /// A message about mailboxes: nothing of it is verified.
+    /// An unverified mailbox message.
     Mail {
-        /// Who sent it: a peer id.
+        /// The sender's peer ID.
         from: String,
-        /// Stands for the part of the network that they are in.
+        /// An opaque ID of the sender's IP prefix.
         origin: u64,
-        /// What.
+        /// The message.
         mail: Mail,
     },
-    /// A peer keeps the mailboxes of accounts that this node follows in public, or whose
-    /// members it looks for.
+    /// A peer holds the mailboxes of accounts that this node follows publicly, or whose swarm
+    /// members it is looking up.
     Met {
-        /// Who: a peer id.
+        /// The peer ID.
         peer: String,
-        /// Whose.
+        /// The owners of the mailboxes.
         accounts: Vec<Account>,
     },
 }
 
-/// A node that runs.
+/// A handle to a running node.
 #[derive(Clone, Debug)]
 pub struct Node {
     commands: mpsc::Sender<Command>,
@@ -195,7 +195,7 @@ impl Node {
         told.await.map_err(|_| NodeError::Stopped)
     }
 
-    /// To a node that has stopped, nothing is said.
+    /// Sends a command, dropping it if the node has stopped.
     fn quietly(&self, command: Command) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             if self.ask(command).await.is_err() {
@@ -204,8 +204,7 @@ impl Node {
         })
     }
 
-    /// Puts the newest records of an account that was joined into the DHT. Takes as long as
-    /// the slowest node that is asked.
+    /// Stores a joined account's newest records in the DHT. Waits for the slowest node contacted.
     ///
     /// # Errors
     /// [`NodeError::Stopped`].
@@ -265,7 +264,7 @@ impl Node {
         self.call(Command::Time).await.ok().flatten()
     }
 
-    /// Ends the connections to a peer. Nothing is held against it: it may come back.
+    /// Disconnects a peer without penalty; it may reconnect.
     ///
     /// # Errors
     /// [`NodeError::Stopped`].
@@ -273,7 +272,7 @@ impl Node {
         self.ask(Command::HangUp(peer)).await
     }
 
-    /// How it is doing.
+    /// Returns the node's status.
     ///
     /// # Errors
     /// [`NodeError::Stopped`].
@@ -281,7 +280,7 @@ impl Node {
         self.call(Command::Status).await
     }
 
-    /// How it can be reached, and whether it has joined IPFS.
+    /// Reports the node's reachability and whether it has joined IPFS.
     ///
     /// # Errors
     /// [`NodeError::Stopped`].
@@ -297,8 +296,8 @@ impl Node {
         self.call(Command::Presence).await
     }
 
-    /// Searches the IPFS DHT for nodes that keep an account's feed, or for any OurSpace nodes, and
-    /// connects to them. Takes up to a minute. None while the node has not joined that DHT.
+    /// Searches the IPFS DHT for providers of an account's feed, or for any OurSpace nodes, and
+    /// connects to them. Takes up to a minute. Returns `None` until the node has joined that DHT.
     ///
     /// # Errors
     /// [`NodeError::Stopped`].
@@ -330,7 +329,7 @@ impl Node {
     fn session(&self, account: Option<Account>, at: &[String], bulk: bool) -> Box<dyn Session> {
         let session = self.bitswap.open_session(&nodes(at), bulk);
         let command = Command::Providers(session.id(), account);
-        // A node that has much to do is told a little later.
+        // If the command queue is full, send from a background task.
         if let Err(TrySendError::Full(command)) = self.commands.try_send(command)
             && let Ok(runtime) = Handle::try_current()
         {
@@ -438,7 +437,7 @@ impl Transport for Node {
     }
 }
 
-/// Nodes that a record names, as multiaddrs with a peer id at the end: the first few.
+/// The first few locations that are multiaddrs ending in a peer ID.
 pub(crate) fn nodes(locations: &[String]) -> Vec<String> {
     let nodes = locations
         .iter()

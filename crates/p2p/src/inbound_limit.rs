@@ -23,19 +23,19 @@ use crate::{
     token_bucket::{Left, Part},
 };
 
-/// Of one part of the network: a whole net may live at one address, in a test or behind a router,
-/// and comes at once when this node starts.
+/// Connection rate limit per IP prefix. Many nodes may share one address, in a test or behind NAT,
+/// and all connect when this node starts.
 const PART: Rate = Rate {
     burst: 256,
     second: 4,
 };
-/// Connections that wait; more are sent away.
+/// Maximum queued connections; further ones are rejected.
 const WAITING: usize = 256;
 /// Maximum time that a connection stays queued. Handshakes time out after eight seconds.
 const QUEUE_TIMEOUT: Millis = 3_000;
-/// How often it is looked who may come in now.
+/// Interval between queue checks.
 const LOOK: Duration = Duration::from_millis(250);
-/// Connections that are taken in a turn and not let in at once: others have work too.
+/// Connections queued or rejected per poll before yielding to other work.
 const TURN: usize = 32;
 
 /// A transport wrapper that rate-limits inbound connections per IP prefix.
@@ -48,10 +48,9 @@ pub(crate) struct InboundLimit<T: Transport> {
     look: Option<Pin<Box<Sleep>>>,
 }
 
-/// What a transport says.
 type Event<T> = TransportEvent<<T as Transport>::ListenerUpgrade, <T as Transport>::Error>;
 
-/// A connection before the door.
+/// A queued connection.
 struct Waiting<T: Transport> {
     part: Part,
     since: Millis,
@@ -70,7 +69,7 @@ impl<T: Transport> InboundLimit<T> {
         }
     }
 
-    /// Lets a connection in (gives it back), or has it wait, or drops it.
+    /// Admits a connection by returning its event, or else queues or drops it.
     fn comes(&mut self, event: Event<T>) -> Option<Event<T>> {
         let (part, listener) = match &event {
             TransportEvent::Incoming {
@@ -103,7 +102,7 @@ impl<T: Transport> InboundLimit<T> {
         None
     }
 
-    /// One that may come in now. Those that have waited long enough are sent away.
+    /// Drops expired connections and dequeues one that the rate limit now allows.
     fn next(&mut self) -> Option<Event<T>> {
         let now = (self.clock)();
         let old = now.saturating_sub(QUEUE_TIMEOUT);
@@ -116,7 +115,7 @@ impl<T: Transport> InboundLimit<T> {
         self.waiting.remove(at).map(|one| one.event)
     }
 
-    /// Looks who may come in, where it is time to.
+    /// Checks the queue when the timer fires.
     fn look(&mut self, cx: &mut Context<'_>) -> Option<Event<T>> {
         loop {
             if self.waiting.is_empty() {
@@ -198,7 +197,7 @@ mod tests {
 
     use super::*;
 
-    /// A transport at which those arrive who are put there.
+    /// A mock transport that yields an inbound connection for each queued address.
     #[derive(Default)]
     struct Street(VecDeque<Multiaddr>);
 
@@ -241,7 +240,7 @@ mod tests {
         }
     }
 
-    /// How many come in now.
+    /// Returns the number of connections admitted now.
     async fn enter(entrance: &mut InboundLimit<Street>) -> usize {
         let mut entered = 0;
         let all = std::future::poll_fn(|cx| {
@@ -278,7 +277,7 @@ mod tests {
             assert_eq!(enter(&mut entrance).await, expected, "{from}");
         }
         assert_eq!(entrance.waiting.len(), WAITING);
-        // Those that wait come in, four a second; the rest are sent away after three.
+        // Queued connections are admitted at four per second, and expire after three seconds.
         time.fetch_add(2_000, Ordering::Relaxed);
         sleep(LOOK * 2).await;
         assert_eq!(enter(&mut entrance).await, 8);

@@ -20,11 +20,11 @@ use ourspace_protocol::{
 
 use crate::token_bucket::{Part, SENDERS};
 
-/// Whoever has to wait does so this much longer, and then sends as much at once: to wake up for
-/// each single thing costs more than the thing.
+/// Extra delay when throttled, so that items are handled in batches: a wakeup costs more than one
+/// item.
 const BREATH: Duration = Duration::from_millis(250);
 
-/// What the connections of one part have used.
+/// The token bucket shared by an IP prefix's connections.
 #[derive(Debug)]
 struct Meter {
     bucket: Bucket,
@@ -37,7 +37,7 @@ impl Meter {
         Arc::new(Mutex::new(Self { bucket, since }))
     }
 
-    /// The clock is asked under the lock: else it would seem to go back between threads.
+    /// Reads the clock under the lock, so that time is monotonic across threads.
     fn with<T>(meter: &Mutex<Self>, act: impl FnOnce(&mut Bucket, Millis) -> T) -> T {
         let mut meter = meter.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Millis::try_from(meter.since.elapsed().as_millis()).unwrap_or(Millis::MAX);
@@ -45,7 +45,7 @@ impl Meter {
     }
 }
 
-/// The meters of all parts of the network.
+/// The meters of all IP prefixes.
 #[derive(Debug)]
 pub(crate) struct Meters {
     rate: Rate,
@@ -60,7 +60,7 @@ impl Meters {
         }
     }
 
-    /// The pace of one more connection, with somebody at this address.
+    /// Creates the rate limiter for a new connection with this remote address.
     pub(crate) fn pace(&mut self, address: &Multiaddr) -> Pace {
         let meter = match Part::of(address) {
             Some(part) => self.meter(part),
@@ -83,7 +83,7 @@ impl Meters {
     }
 }
 
-/// The pace of one connection.
+/// A connection's rate limiter.
 #[derive(Debug)]
 pub(crate) struct Pace {
     meter: Arc<Mutex<Meter>>,
@@ -91,17 +91,17 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
-    /// So much came. Beyond what may come at once, the next has to wait.
+    /// Charges for received traffic. Exceeding the burst delays the next read.
     pub(crate) fn pay(&self, much: usize) {
         Meter::with(&self.meter, |bucket, now| bucket.charge(much as u64, now));
     }
 
-    /// How long the next has to wait.
+    /// The delay before the next read.
     fn wait(&self) -> Option<Duration> {
         Meter::with(&self.meter, Bucket::overdrawn).map(Duration::from_millis)
     }
 
-    /// Ready when the next may come.
+    /// Ready when the next read is allowed.
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
             if let Some(pause) = &mut self.pause {
@@ -109,7 +109,7 @@ impl Pace {
                 self.pause = None;
             }
             match self.wait() {
-                // Others of this part may have sent more meanwhile.
+                // Recheck afterward: other connections in the prefix may have sent more.
                 Some(wait) => self.pause = Some(Delay::new(wait + BREATH)),
                 None => return Poll::Ready(()),
             }
@@ -141,7 +141,7 @@ mod tests {
         one.pay(60_000);
         assert!(same.wait().is_some());
         assert_eq!(other.wait(), None);
-        // Coming again changes nothing.
+        // Reconnecting does not reset the limit.
         drop((one, same));
         assert!(pace(&mut meters, "/ip4/8.8.1.1/tcp/1").wait().is_some());
     }

@@ -18,11 +18,10 @@ use libp2p::{
     core::transport::{DialOpts, ListenerId, TransportError, TransportEvent},
 };
 
-/// Bytes that are on their way.
+/// Maximum bytes in flight.
 const ON_THE_WAY: usize = 1024 * 1024;
 
-/// A transport whose bytes arrive so much later, one way. Connecting takes a round trip, as
-/// it does with TCP.
+/// A transport with a fixed one-way delay. Connecting takes a round trip, as with TCP.
 #[derive(Debug)]
 pub struct Slow<T> {
     inner: T,
@@ -30,7 +29,7 @@ pub struct Slow<T> {
 }
 
 impl<T> Slow<T> {
-    /// One over another transport, with a delay one way.
+    /// Wraps `inner` with a one-way `delay`.
     #[must_use]
     pub fn new(inner: T, delay: Duration) -> Self {
         Self { inner, delay }
@@ -99,10 +98,10 @@ where
 pub struct SlowStream<S> {
     inner: S,
     delay: Duration,
-    /// What has been sent, and when it is here.
+    /// Data in flight, with arrival times.
     coming: VecDeque<(Instant, Vec<u8>)>,
     bytes: usize,
-    /// What the far side did after all of that.
+    /// The EOF or error to report after that data.
     end: Option<io::Result<()>>,
     timer: Option<Delay>,
 }
@@ -121,7 +120,7 @@ impl<S> SlowStream<S> {
 }
 
 impl<S: AsyncRead + Unpin> SlowStream<S> {
-    /// Takes all that has been sent, and notes when it was.
+    /// Buffers available data and assigns its arrival time.
     fn take_in(&mut self, cx: &mut Context<'_>) {
         let mut buffer = [0; 4096];
         while self.end.is_none() && self.bytes < ON_THE_WAY {

@@ -1,10 +1,8 @@
-//! Streams that are dropped once all is written stay a moment longer, until the other side
-//! has answered that it speaks the protocol.
+//! Keeps fully written streams open after drop, until the remote confirms the protocol.
 //!
-//! A stream's protocol is agreed on lazily: its name and the first message go out together.
-//! Who only tells something (a keeper of a feed, an address) drops the stream after that, and
-//! over QUIC a dropped stream stops the other side from writing: it could not say that it
-//! speaks the protocol, and would throw away what it was told.
+//! Negotiation is lazy: the protocol ID and the first message are sent together. The sender of a
+//! one-way message (a provider record, an address) then drops the stream. Over QUIC that stops the
+//! remote from writing, so it would fail to confirm the protocol and discard the message.
 
 use std::{
     collections::VecDeque,
@@ -17,25 +15,25 @@ use std::{
 use futures::{AsyncRead, AsyncWrite};
 use libp2p::core::muxing::{StreamMuxer, StreamMuxerEvent};
 
-/// Streams of a connection that wait; of more, the oldest are dropped.
+/// Maximum lingering streams per connection; the oldest are dropped first.
 const WAITING: usize = 128;
-/// Bytes that the other side may say on such a stream: names of protocols.
+/// Maximum bytes read from a lingering stream, which should carry only protocol IDs.
 const SAID: usize = 512;
 
-/// A connection whose streams stay so long.
+/// A muxer whose streams linger after drop.
 pub(crate) struct Lingering<M: StreamMuxer> {
     muxer: M,
     dropped: Dropped<M::Substream>,
     waiting: VecDeque<Waiting<M::Substream>>,
 }
 
-/// A stream that waits, and what was read of it.
+/// A lingering stream and the number of bytes read from it.
 struct Waiting<S> {
     stream: S,
     said: usize,
 }
 
-/// Where streams go when they are dropped.
+/// The queue of dropped streams.
 struct Dropped<S>(Arc<Mutex<Bin<S>>>);
 
 struct Bin<S> {
@@ -85,7 +83,7 @@ where
         }
     }
 
-    /// Reads what the other sides say, until they have said it.
+    /// Drains lingering streams until the remote finishes writing.
     fn wait(&mut self, cx: &mut Context<'_>) {
         let new = self.dropped.take(cx).into_iter();
         self.waiting
@@ -159,13 +157,13 @@ where
     }
 }
 
-/// A stream of such a connection.
+/// A stream that lingers after drop.
 pub(crate) struct Stream<S> {
-    /// There until it is dropped.
+    /// `Some` until dropped.
     stream: Option<S>,
-    /// All is written.
+    /// Whether the write side is closed.
     closed: bool,
-    /// All is read.
+    /// Whether the read side reached EOF.
     ended: bool,
     dropped: Dropped<S>,
 }
@@ -239,7 +237,7 @@ mod tests {
 
     type Node = Swarm<kad::Behaviour<MemoryStore>>;
 
-    /// A node of a DHT that opens its streams lazily.
+    /// A DHT node with lazy protocol negotiation.
     async fn node(listen: &str) -> (Node, libp2p::Multiaddr) {
         let key = Keypair::generate_ed25519();
         let own = key.public().to_peer_id();
@@ -263,7 +261,7 @@ mod tests {
         }
     }
 
-    /// A node that provides something tells those near it, and waits for no answer.
+    /// A provider notifies the closest peers without waiting for a response.
     async fn what_is_only_told_arrives(listen: &str) {
         let (mut one, _) = node(listen).await;
         let (mut other, address) = node(listen).await;

@@ -12,14 +12,14 @@ use std::{
 
 use futures::{AsyncRead, AsyncWrite};
 
-/// Bytes in and out, of all connections that share it.
+/// Inbound and outbound byte counters, shared among connections.
 #[derive(Clone, Debug, Default)]
 pub struct Meter {
     counts: Arc<[AtomicU64; 2]>,
 }
 
 impl Meter {
-    /// Bytes that came, and bytes that went.
+    /// Bytes received and sent.
     #[must_use]
     pub fn read(&self) -> (u64, u64) {
         let [came, went] = &*self.counts;
@@ -34,7 +34,7 @@ impl Meter {
         self.counts[1].fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// A connection whose bytes are counted.
+    /// Wraps a connection to count its bytes.
     pub fn count<C>(&self, connection: C) -> Counted<C> {
         Counted {
             connection,

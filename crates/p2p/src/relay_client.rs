@@ -23,7 +23,7 @@ use libp2p::{
 pub(crate) struct RelayClient(relay::client::Behaviour);
 
 impl RelayClient {
-    /// With its transport's other half.
+    /// Wraps the client that is paired with the relay transport.
     pub(crate) fn new(client: relay::client::Behaviour) -> Self {
         Self(client)
     }

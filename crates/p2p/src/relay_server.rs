@@ -20,14 +20,14 @@ use libp2p::{
 pub(crate) struct RelayServer(relay::Behaviour);
 
 impl RelayServer {
-    /// Off until it is told.
+    /// Creates a relay that is initially disabled.
     pub(crate) fn new(own: PeerId, limits: relay::Config) -> Self {
         let mut relay = relay::Behaviour::new(own, limits);
         relay.set_status(Some(relay::Status::Disable));
         Self(relay)
     }
 
-    /// Whether others are told that it passes on connections.
+    /// Sets whether the relay is advertised to peers.
     pub(crate) fn switch(&mut self, on: bool) {
         self.0.set_status(Some(match on {
             true => relay::Status::Enable,

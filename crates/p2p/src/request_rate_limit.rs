@@ -12,11 +12,11 @@ use libp2p::swarm::{
 
 use crate::ip_rate_limit::Pace;
 
-/// A handler with a pace.
+/// A rate-limited connection handler.
 pub(crate) struct Paced<H> {
     inner: H,
     pace: Pace,
-    /// Answers that are still to come.
+    /// Outstanding responses.
     asked: usize,
 }
 

@@ -47,7 +47,7 @@ impl Resolver for ByNode {
         let (found, come) = mpsc::channel(FOUND);
         let command = Command::Resolve(account, self.way, found);
         let mut begin = vec![command];
-        // Once is enough, for both ways.
+        // Only one of the two resolvers needs to dial the locations.
         if self.way == Way::Swarm {
             begin.extend(nodes(locations).into_iter().map(Command::Meet));
             let onions = Onion::among(locations).into_iter().take(link::PEERS);

@@ -1,37 +1,37 @@
-//! What a node tells of itself.
+//! Node status reports.
 
 use std::collections::BTreeMap;
 
-/// How a node is doing.
+/// A snapshot of a node's state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     /// Its peer id.
     pub peer: String,
-    /// Where it can be reached, with the peer id at the end.
+    /// Its addresses, each ending in the peer ID.
     pub listen: Vec<String>,
-    /// Addresses without a relay at which others were seen to reach it.
+    /// Direct addresses confirmed to be reachable.
     pub confirmed: Vec<String>,
     /// Connected peers.
     pub peers: Vec<Peer>,
     /// Nodes in the routing table of the DHT.
     pub routing: usize,
-    /// Rows that it keeps for the DHT.
+    /// DHT entries stored.
     pub rows: usize,
-    /// How far most peers' clocks are from the one here, in milliseconds: above zero when
-    /// they are ahead. None before three peers have told.
+    /// Median offset of peers' clocks in milliseconds, positive if they are ahead. `None` until
+    /// three peers have reported.
     pub clock: Option<i64>,
-    /// What this node's own connections through relays have carried since the start.
+    /// Traffic on this node's own relayed connections since startup.
     pub relayed: Relayed,
-    /// What was counted since the start, by name.
+    /// Counters since startup, by name.
     pub counts: BTreeMap<&'static str, u64>,
 }
 
-/// Bytes of connections through relays, as they are encrypted.
+/// Traffic on relayed connections, in encrypted bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Relayed {
-    /// That came.
+    /// Bytes received.
     pub bytes_in: u64,
-    /// That went.
+    /// Bytes sent.
     pub bytes_out: u64,
 }
 
@@ -40,21 +40,20 @@ pub struct Relayed {
 pub struct Peer {
     /// Its peer id.
     pub peer: String,
-    /// Where it is.
+    /// Its address.
     pub address: String,
-    /// Whether the address is one to come back to: this node has dialled it, or the peer listens
-    /// there, as it says.
+    /// Whether the address can be redialed: this node dialed it, or the peer advertises it.
     pub lasting: bool,
-    /// Its program, as it says.
+    /// Its self-reported agent version.
     pub agent: String,
     /// Whether the connection goes through a relay.
     pub relayed: bool,
-    /// Whether it went through one until a direct way was found.
+    /// Whether a direct connection replaced a relayed one.
     pub punched: bool,
     /// Whether it speaks our protocol.
     pub speaks: bool,
-    /// How many accounts both follow in public.
+    /// Number of public follows in common.
     pub overlap: usize,
-    /// Round trip in microseconds, where it was measured.
+    /// Round-trip time in microseconds, if measured.
     pub round_trip: Option<u64>,
 }

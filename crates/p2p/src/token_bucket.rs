@@ -11,12 +11,12 @@ use ourspace_protocol::{
 
 use crate::address::is_onion;
 
-/// Senders that are remembered.
+/// Maximum senders tracked.
 pub(crate) const SENDERS: usize = 4_096;
 
-/// The first bits of an address in the open internet: /16 of IPv4, /32 of IPv6, which few people
-/// have many of. In private networks, a host. All onion peers count as one, because onion
-/// addresses cost nothing and inbound ones are anonymous.
+/// An IP prefix: a public IPv4 /16 or IPv6 /32, which are hard to obtain in bulk, or a single
+/// private host. All onion peers count as one, because onion addresses cost nothing and inbound
+/// ones are anonymous.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Part {
     V4([u8; 2]),
@@ -26,8 +26,8 @@ pub(crate) enum Part {
 }
 
 impl Part {
-    /// Of an address. Others than those of the internet have none, nor has this machine: whoever
-    /// is on it can do worse than flood.
+    /// The prefix of an address. `None` for non-internet addresses and for loopback, since a local
+    /// attacker can do worse than flood.
     pub(crate) fn of(address: &Multiaddr) -> Option<Self> {
         if is_onion(address) {
             return Some(Self::Onion);
@@ -53,7 +53,7 @@ impl Part {
     }
 }
 
-/// What senders have left.
+/// Token buckets by sender.
 #[derive(Clone, Debug)]
 pub(crate) struct Left<K> {
     rate: Rate,
@@ -61,7 +61,7 @@ pub(crate) struct Left<K> {
 }
 
 impl<K: Hash + Eq + Copy> Left<K> {
-    /// All of them have all of it.
+    /// Every sender starts with its full burst.
     pub(crate) fn new(rate: Rate) -> Self {
         Self {
             rate,
@@ -69,12 +69,12 @@ impl<K: Hash + Eq + Copy> Left<K> {
         }
     }
 
-    /// Takes one, if there is one left.
+    /// Takes one token, if available.
     pub(crate) fn take(&mut self, who: K, now: Millis) -> bool {
         self.take_some(who, 1, now)
     }
 
-    /// Takes so many, if so many are left; else none.
+    /// Takes `some` tokens, all or nothing.
     pub(crate) fn take_some(&mut self, who: K, some: u64, now: Millis) -> bool {
         if self.left.len() >= SENDERS && !self.left.contains_key(&who) {
             self.left.retain(|_, one| !one.has_drained(now));
@@ -106,7 +106,7 @@ mod tests {
         }
         assert!(!left.take(SENDERS, 0));
         assert_eq!(left.left.len(), SENDERS);
-        // After a second all of them have theirs again.
+        // After a second, every bucket has refilled.
         assert!(left.take(SENDERS, 1_000));
         assert_eq!(left.left.len(), 1);
     }

@@ -31,20 +31,19 @@ use crate::{
     tor_transport::{TorControl, TorTransport},
 };
 
-/// A silent connection says so often that it is there: routers forget it else.
+/// Keep-alive interval, which stops NAT mappings from expiring.
 const KEEP_ALIVE: Duration = Duration::from_secs(20);
-/// And so often after that, by TCP, until it is answered or given up.
+/// Interval between unanswered TCP keep-alive probes.
 const KEEP_ASKING: Duration = Duration::from_secs(3);
-/// After so much silence a connection is given up.
+/// Timeout for an unresponsive connection.
 const SILENCE: Duration = Duration::from_secs(30);
-/// How long a handshake may take, from the first packet. Whoever tries another node's address
-/// for it has ten seconds to tell: a router that drops packets must be found out within them.
+/// Handshake timeout, from the first packet. An AutoNAT server must respond within ten seconds, so
+/// it must detect a NAT that drops packets before then.
 const HANDSHAKE: Duration = Duration::from_secs(8);
 /// The same through Tor, which may have to bootstrap first and then build several circuits.
 const TOR_HANDSHAKE: Duration = Duration::from_secs(90);
 
-/// All transports, the part of the relay that goes with them, and what relays and connections
-/// over memory carry.
+/// The transport stack, its relay client, and the meters for relayed and in-memory traffic.
 pub(crate) struct Built {
     pub(crate) transport: Boxed<(PeerId, StreamMuxerBox)>,
     pub(crate) relay: relay::client::Behaviour,
@@ -54,7 +53,7 @@ pub(crate) struct Built {
     pub(crate) tor: TorControl,
 }
 
-/// Which kinds of addresses a node listens on: it opens no other sockets.
+/// The transports that a node listens on. It opens no other sockets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Kinds {
     tcp: bool,
@@ -160,15 +159,15 @@ fn either(first: Stack, second: Stack) -> Stack {
     both.map(|output, _| output.into_inner()).boxed()
 }
 
-/// Has the kernel find out when the other side is gone without a word: else that takes a quarter of an
-/// hour, in which news is sent to nobody. QUIC does it by itself.
+/// Enables TCP keep-alive. Otherwise a dead peer takes 15 minutes to detect, during which
+/// announcements are lost. QUIC has this built in.
 fn watched(stream: tcp::tokio::TcpStream) -> tcp::tokio::TcpStream {
     let socket = SockRef::from(&stream.0);
     let asking = TcpKeepalive::new()
         .with_time(KEEP_ALIVE)
         .with_interval(KEEP_ASKING);
     let set = socket.set_tcp_keepalive(&asking);
-    // What was sent and is not acknowledged is no silence to the other setting.
+    // Keep-alive does not apply while sent data is unacknowledged.
     #[cfg(any(target_os = "linux", target_os = "android"))]
     let set = set.and_then(|()| socket.set_tcp_user_timeout(Some(SILENCE)));
     if let Err(error) = set {
@@ -179,7 +178,7 @@ fn watched(stream: tcp::tokio::TcpStream) -> tcp::tokio::TcpStream {
     stream
 }
 
-/// Whatever kind of connection it is. Streams that are dropped stay a moment longer.
+/// Type-erases a muxer and makes its dropped streams linger.
 fn boxed<M>(connection: M) -> StreamMuxerBox
 where
     M: StreamMuxer + Unpin + Send + 'static,

@@ -1,5 +1,5 @@
-//! Our bitswap with itself: real swarms in this process, over TCP and over memory, with
-//! providers that are good, lying, silent, slow or gone.
+//! Bitswap between in-process OurSpace swarms, over TCP and memory, with honest, malicious,
+//! unresponsive, slow and offline providers.
 
 use std::{
     collections::HashMap,
@@ -18,7 +18,7 @@ use ourspace_protocol::{
     seams::{Arrival, Session as _},
 };
 
-/// A file of so many MiB: its blocks and the names of its pieces, in order.
+/// The blocks of a file of `mib` MiB, and its chunk CIDs in order.
 fn file(mib: usize) -> (tree::Blocks, Vec<Cid>) {
     let (blocks, root) = tree::build(&tree::files(mib << 20, 0));
     let links = |cid: &Cid| tree::links(&Block::check(*cid, blocks[cid].clone()).unwrap());
@@ -86,7 +86,7 @@ async fn of_several_providers_the_lying_silent_and_slow_ones_hurt_nobody() {
     let took = start.elapsed();
     silent.let_go();
     let figures = session.figures();
-    // Patience with the silent one, and the time that the others need on busy machines.
+    // Allows for the unresponsive provider's timeout and for a busy machine.
     assert!(took < Duration::from_secs(60), "{took:?}");
     assert!(figures.duplicates * 20 <= figures.blocks, "{figures:?}");
     assert_eq!(order.len(), pieces.len());
@@ -151,7 +151,7 @@ async fn cancelled_blocks_do_not_come_and_hurried_ones_come_first() {
     let beyond = tokio::time::timeout(Duration::from_millis(500), session.next()).await;
     assert!(beyond.is_err(), "{beyond:?}");
     assert!(got.iter().all(|cid| pieces[..32].contains(cid)));
-    // Most of what was taken back was never sent.
+    // Most canceled blocks were never sent.
     let sent = from.handle.served().blocks;
     assert!(sent < 48, "{sent}");
 }
@@ -203,7 +203,7 @@ async fn sessions_share_a_provider_and_end_by_being_dropped() {
         got.insert(block.cid(), block.into_bytes());
     }
     assert!(pieces.iter().all(|cid| got[cid] == blocks[cid]));
-    // What both wanted came once.
+    // Blocks that both sessions wanted were sent only once.
     assert_eq!(from.handle.served().blocks, 32);
     assert_eq!(to.events(), []);
 }
@@ -218,7 +218,7 @@ async fn a_session_whose_node_is_gone_says_so() {
     assert_eq!(next(&mut session).await, Arrival::Missing(absent));
 }
 
-/// Blocks that are small leave at once, so nothing is under way when somebody looks.
+/// Small blocks are sent immediately, so the connection looks idle between requests.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_asks_now_and_then_is_not_hung_up_on() {
     let (blocks, _) = tree::build(&tree::files(0, 9));
@@ -232,7 +232,7 @@ async fn who_asks_now_and_then_is_not_hung_up_on() {
         next_block(&mut session).await;
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
-    // What is said of a peer begins anew with each connection.
+    // Per-peer counters would have been reset by a reconnect.
     let said = from.handle.traffic();
     assert_eq!(said, [(to.id.to_string(), from.handle.all_traffic())]);
 }

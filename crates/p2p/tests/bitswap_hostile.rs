@@ -1,5 +1,5 @@
-//! What strangers do to a node that serves: floods, endless lists, garbage, streams without
-//! end, and not reading. Those beside them keep their speed.
+//! Hostile peers against a Bitswap server: floods, huge wantlists, garbage, too many streams and
+//! stalled reads. Other peers must keep their throughput.
 
 use std::{
     sync::Arc,
@@ -33,7 +33,7 @@ fn want(cids: impl IntoIterator<Item = Cid>, v0: bool) -> Message {
     }
 }
 
-/// Waits until the node tells of this.
+/// Waits until the node reports a matching violation.
 async fn told(node: &Node, what: impl Fn(&Wrong) -> bool) {
     let start = Instant::now();
     let is_it = |event: &Event| matches!(event, Event::Misbehaved { what: Misbehaviour::Connection(wrong), .. } if what(wrong));
@@ -56,8 +56,8 @@ async fn floods_and_slow_readers_leave_others_their_speed() {
         start.elapsed()
     };
     let alone = time(&node).await;
-    // Four strangers ask for everything, again and again, and read nothing; a fifth asks
-    // for what nobody has, tens of thousands at a time.
+    // Four attackers repeatedly request everything and read nothing; a fifth requests tens of
+    // thousands of nonexistent blocks at a time.
     let mut strangers = Vec::new();
     for n in 0..5usize {
         let mut stranger = Stranger::dial(&node.address).await;
@@ -84,11 +84,11 @@ async fn floods_and_slow_readers_leave_others_their_speed() {
     let beside = time(&node).await;
     strangers.iter().for_each(|task| task.abort());
     let alone = alone.max(time(&node).await);
-    // The strangers' own work is on the same cores; this is to see that nobody waits for
-    // them. What is fair to a byte, the server's own tests hold.
+    // The attackers share our cores, so this only checks that they block no one. The server's unit
+    // tests check exact fairness.
     let most = alone * 8 + Duration::from_secs(2);
     assert!(beside < most, "{beside:?}, alone {alone:?}");
-    // Who does not read gets what is under way to one peer, and no more.
+    // A peer that does not read gets no more than the per-peer in-flight limit.
     let own: usize = blocks.values().map(Vec::len).sum();
     let strangers = node.handle.served().bytes - 3 * own as u64;
     assert!(
@@ -110,14 +110,14 @@ async fn who_does_not_read_is_told_of_and_loses_what_waits() {
     put(&mut stream, &want(blocks.keys().copied(), false))
         .await
         .unwrap();
-    // The stream for the answers is taken, and nothing is read from it.
+    // Accept the response stream but never read from it.
     let _answers = stranger.accept(V1_2).await;
     told(&node, |wrong| *wrong == Wrong::Slow).await;
     let served = node.handle.served().bytes;
     assert!(served < 8 << 20, "{served} bytes were read for it");
 }
 
-/// A slow machine only makes it take longer: what is held is the least time that the pace allows.
+/// Asserts the minimum time that the rate limit allows, so a slow machine cannot fail it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn blocks_that_nobody_asked_for_wait_at_their_sender() {
     let node = Node::empty(Way::Tcp).await;

@@ -1,4 +1,4 @@
-//! A node that has more peers than it keeps. Its clock goes only when the test says so.
+//! Tests of a node over its connection limit, with a manually advanced clock.
 
 use std::{
     collections::HashMap,
@@ -44,7 +44,7 @@ impl Hub {
         peers.iter().any(|one| one.peer == other.peer && one.speaks)
     }
 
-    /// A node that dials this one, later than all before it. Its clock stands, so it does not dial again.
+    /// Connects a new, youngest peer. Its clock is frozen, so it never redials.
     async fn visitor(&self, mut config: Config) -> Running {
         self.wait(1);
         config.peers = vec![self.running.address.clone()];
@@ -53,7 +53,7 @@ impl Hub {
         visitor
     }
 
-    /// With a budget of two, and three idle visitors after a busy one, only one has to go.
+    /// With a limit of two, one busy peer and three newer idle ones, only one idle peer is pruned.
     async fn spares(&self, busy: &Running, config: fn(u8) -> Config) {
         let mut idle = Vec::new();
         for number in 50..53 {

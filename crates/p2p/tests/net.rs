@@ -1,4 +1,4 @@
-//! Two dozen real nodes: rows in the DHT, and news. (Fifty and two hundred are benches.)
+//! DHT entries and announcements among two dozen real nodes. Benchmarks cover 50 and 200.
 
 use std::time::{Duration, Instant};
 
@@ -40,7 +40,7 @@ async fn what_one_puts_any_other_finds() {
         "first valid record: median {:?}, slowest {:?}",
         times[7], times[13]
     );
-    // Of an account that nobody has put, nothing is found, and that is said.
+    // A lookup for an unpublished account ends with no result.
     let stranger = TestKey::named("stranger");
     let mut lookup = nodes[9].node.dht().resolve(stranger.address(), &[]);
     let nothing = tokio::time::timeout(Duration::from_secs(20), lookup.next()).await;
@@ -50,7 +50,7 @@ async fn what_one_puts_any_other_finds() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_row_does_not_wait_for_a_node_that_has_stopped_to_answer() {
     let nodes = net(3, 8).await;
-    // Nobody runs this one's task after it was met: its connections stay, and nothing is answered.
+    // This node's task is not polled after it joins, so it stays connected but never responds.
     let mut config = config(9, 8);
     config.peers = vec![nodes[0].address.clone()];
     let (_frozen, _events, task) = Task::new(&config).unwrap();
@@ -82,7 +82,7 @@ async fn news_reaches_followers_and_nobody_else() {
     for follower in &mut nodes[1..10] {
         follower.node.join(account, Heads::new(), false).await;
     }
-    // They find one another as keepers of the feed, and learn what is there already.
+    // The followers discover each other as providers and sync the existing record.
     for follower in &mut nodes[1..10] {
         assert_eq!(next_news(follower).await, at);
     }
@@ -107,7 +107,7 @@ async fn who_was_started_anew_hears_news_although_the_old_connection_seems_to_be
     follower.node.join(account, Heads::new(), false).await;
     follower.node.dial(first.address.clone()).await.unwrap();
     assert_eq!(next_news(&mut follower).await, at);
-    // The same node once more, while the follower holds the connection to the first.
+    // Start a second instance while the follower is still connected to the first.
     let second = start(config(1, 8)).await;
     second.node.join(account, heads(&author, at), true).await;
     second.node.dial(follower.address.clone()).await.unwrap();
@@ -127,7 +127,7 @@ async fn who_was_started_anew_hears_news_although_the_old_connection_seems_to_be
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn news_of_more_friends_than_there_are_connections_comes_all_the_same() {
     let mut few = config(200, 8);
-    // With its leases that is room for four.
+    // With leases, this allows four connections.
     few.budget.connections = 1;
     let mut hub = start(few).await;
     let mut friends = Vec::new();
@@ -145,7 +145,7 @@ async fn news_of_more_friends_than_there_are_connections_comes_all_the_same() {
     let node = hub.node.clone();
     let status = async || node.status().await.unwrap();
     let searches = async || status().await.counts.get("upkeep_searches").copied();
-    // There is no room for all of them at once: those who have to go come back after a while.
+    // They do not all fit, so some are disconnected and reconnect later.
     let parted = tokio::time::timeout(Duration::from_secs(90), async {
         while status().await.peers.len() == friends.len() {
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -183,7 +183,7 @@ async fn those_who_bring_news_stay_beyond_the_budget_and_who_has_enough_does_not
             .await;
         hub.join(author.address(), Heads::new(), false).await;
     }
-    // Lookups dial whom they need; those who were hung up on would be back within three seconds.
+    // Lookups dial peers as needed; pruned peers that redialed would be back within three seconds.
     let at_rest = async {
         let mut looks = 0;
         while looks < 50 {

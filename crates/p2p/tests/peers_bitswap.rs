@@ -1,8 +1,7 @@
-//! Bitswap with stock Kubo and Helia, both ways: trees of large and small files, compared
+//! Bitswap in both directions with stock Kubo and Helia: trees of large and small files, compared
 //! byte by byte.
 //!
-//! Needs Kubo and Helia: `cargo xtask test` installs them and says where in
-//! `OURSPACE_PEERS`.
+//! `cargo xtask test` installs Kubo and Helia and sets `OURSPACE_PEERS`.
 
 use std::{fs, path::Path, time::Duration};
 
@@ -13,11 +12,11 @@ use crate::bitswap_support::{
 use ourspace_protocol::dag::Cid;
 use ourspace_testkit::peers::IpfsNode;
 
-/// Whoever takes no block for so long will never go on. Kubo asks again after half of it.
+/// A peer that fetches no block for this long has stalled. Kubo resends wants after half of it.
 const STALL: Duration = Duration::from_secs(60);
 
-/// One file that is large enough for many messages, and as many small ones as the peer moves in some
-/// seconds. `cargo xtask soak` has the time for 512 MiB and 10,000 with each.
+/// One file that spans many messages, and as many small ones as the peer transfers in a few
+/// seconds. `cargo xtask soak` uses 512 MiB and 10,000 files for each peer.
 fn files(small: usize) -> Files {
     match std::env::var_os("OURSPACE_SOAK_TREES") {
         Some(_) => tree::files(512 << 20, 10_000),
@@ -56,7 +55,7 @@ fn cid(text: &str) -> Cid {
         .unwrap()
 }
 
-/// The peer fetches a tree of ours.
+/// The peer fetches a tree from us.
 async fn from_us(mut peer: IpfsNode, small: usize) {
     let files = files(small);
     let (blocks, root) = tree::build(&files);
@@ -80,7 +79,7 @@ async fn from_us(mut peer: IpfsNode, small: usize) {
     assert_eq!(node.events(), []);
 }
 
-/// Ends when a peer has taken some of the blocks, and then none for a long time.
+/// Returns when the peer stalls partway through the download.
 async fn stall(node: &Node, all: u64) {
     let mut before = 0;
     loop {
@@ -93,7 +92,7 @@ async fn stall(node: &Node, all: u64) {
     }
 }
 
-/// We fetch a tree of the peer.
+/// We fetch a tree from the peer.
 async fn from_them(mut peer: IpfsNode, small: usize) {
     let files = files(small);
     let folder = tempfile::tempdir().unwrap();
@@ -121,7 +120,7 @@ async fn kubo_fetches_a_tree_from_us() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn we_fetch_a_tree_from_kubo() {
-    // So many that Kubo, which keeps 1,024 wants of a peer, would lose some.
+    // Enough files to overflow Kubo's limit of 1,024 wants per peer.
     from_them(IpfsNode::kubo(false).unwrap(), 10_000).await;
 }
 

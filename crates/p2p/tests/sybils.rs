@@ -1,5 +1,5 @@
-//! Liars with ground peer ids stand nearest to a row: the newest record is put to and found
-//! in the region around them.
+//! Sybils with brute-forced peer IDs surround a DHT key. Region search must still store and find
+//! the newest record.
 
 use std::time::Duration;
 
@@ -24,18 +24,18 @@ use ourspace_testkit::signing::TestKey;
 use tokio::task::JoinHandle;
 
 const HONEST: u8 = 32;
-/// Twice as many as a row is put to.
+/// Twice the replication factor.
 const LIARS: usize = 16;
 const REPLICAS: usize = 8;
 
-/// Speaks only Kademlia, and keeps nothing that it is given.
+/// A Sybil that only runs Kademlia and discards every put.
 #[derive(NetworkBehaviour)]
 struct Liar {
     identify: identify::Behaviour,
     rows: kad::Behaviour<kad::store::MemoryStore>,
 }
 
-/// Keys whose peer ids stand nearer to a place than all of these nodes.
+/// Brute-forces keys whose peer IDs are closer to `place` than all of `nodes`.
 fn ground(place: &[u8; 32], nodes: &[Running]) -> Vec<Keypair> {
     let far = |peer: PeerId| distance(&sha256(&peer.to_bytes()), place);
     let nearest = nodes.iter().map(|node| far(node.peer.parse().unwrap()));
@@ -52,7 +52,7 @@ fn ground(place: &[u8; 32], nodes: &[Running]) -> Vec<Keypair> {
     keys
 }
 
-/// A liar that tells `old`, or that there is nothing.
+/// A Sybil that responds with `old`, or with no record.
 fn liar(key: &Keypair, old: Option<&kad::Record>, known: &[(PeerId, Multiaddr)]) -> Swarm<Liar> {
     let own = key.public().to_peer_id();
     let transport = MemoryTransport::default()
@@ -85,7 +85,7 @@ fn liar(key: &Keypair, old: Option<&kad::Record>, known: &[(PeerId, Multiaddr)])
     swarm
 }
 
-/// Lets so many liars loose on a network, all of which know each other and connect to all.
+/// Starts Sybils that know each other and connect to every node.
 async fn crowd(
     place: [u8; 32],
     nodes: &[Running],
@@ -116,12 +116,12 @@ async fn crowd(
     tasks
 }
 
-/// What of an author's records a node hears that has nothing to do with them, until it is
-/// the newest, or there is no more.
+/// Timestamps of the records that an unrelated node resolves, until it finds `newest` or the lookup
+/// ends.
 async fn hears(reader: &Running, author: &TestKey, newest: u64) -> Vec<u64> {
     let mut lookup = reader.node.dht().resolve(author.address(), &[]);
     let mut heard = Vec::new();
-    // For a lookup that does not end; on a busy machine an answer takes seconds.
+    // Guards against a hung lookup; on a busy machine a response takes seconds.
     let wait = Duration::from_secs(40);
     while let Ok(Some(found)) = tokio::time::timeout(wait, lookup.next()).await {
         let record = ourspace_protocol::record::SignedRecord::from_bytes(&found.bytes).unwrap();
@@ -150,7 +150,7 @@ async fn newest_is_found_around(old_is_told: bool) {
         liars >= LIARS / 2
     })
     .await;
-    // One who does not live among them: it would take the crowd for the density there.
+    // Pick a writer far from the cluster; a nearby one would mistake it for normal density.
     let far = |node: &&Running| {
         let peer: PeerId = node.peer.parse().unwrap();
         distance(&sha256(&peer.to_bytes()), &sha256(&key))

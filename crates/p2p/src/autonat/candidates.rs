@@ -1,6 +1,6 @@
-//! At which addresses others say they see this node, and when each of them is tried.
+//! This node's observed addresses and their probe schedule.
 //!
-//! No clock and no socket: the time comes with each call.
+//! Sans-I/O: the caller passes in the time.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
@@ -14,10 +14,9 @@ use ourspace_protocol::{machine::rng::Rng, seams::is_public};
 use super::{Tried, dial_request::DialRequest};
 use crate::{dial_filter, dial_filter::is_relayed};
 
-/// Addresses at once. Symmetric routers show another one to everybody.
+/// Maximum number of candidates. A symmetric NAT shows each peer a different address.
 const MOST: usize = 32;
-/// How long after the first try in vain comes the second, and so on; the last one stays. A
-/// server may ask for 100 kB before it tries an address.
+/// Backoff after each failed probe; the last value repeats. A server may demand 100 kB per probe.
 const PAUSES: [Duration; 5] = [
     Duration::from_secs(10),
     Duration::from_secs(60),
@@ -25,59 +24,58 @@ const PAUSES: [Duration; 5] = [
     Duration::from_secs(36 * 60),
     Duration::from_secs(3 * 60 * 60),
 ];
-/// Servers that are busy refuse, and connections end: another is asked so soon, then after twice
-/// as long each time, so often.
+/// Delay before trying another server after a refusal or a closed connection. Doubles up to
+/// `DOUBLED` times.
 const REFUSED: Duration = Duration::from_secs(10);
 const DOUBLED: u32 = 6;
-/// What works is tried again after this: providers give new addresses, and routers forget.
+/// Recheck interval for working addresses: ISPs reassign addresses, and NAT mappings expire.
 const WORKS: Duration = Duration::from_secs(12 * 60 * 60);
-/// An answer that has not come by now never will.
+/// Timeout for a probe's response.
 const LOST: Duration = Duration::from_secs(30);
-/// Questions that are open at once, and in a while: peers can make up any number of addresses.
+/// Limits on concurrent probes and probes per window, since peers can invent addresses.
 const OPEN: usize = 4;
 const WHILE: Duration = Duration::from_secs(10 * 60);
 const IN_A_WHILE: usize = 12;
 
-/// A peer that dials others back, and the connection on which it is asked.
+/// An AutoNAT server and the connection used for requests to it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Server {
     pub(super) peer: PeerId,
     pub(super) connection: ConnectionId,
-    /// Where it is, if that is known.
     pub(super) ip: Option<IpAddr>,
 }
 
-/// All of them, and who may be asked.
+/// Candidate addresses and the servers that can probe them.
 #[derive(Debug)]
 pub(super) struct Candidates {
     all: BTreeMap<Multiaddr, Candidate>,
     servers: HashMap<ConnectionId, Server>,
-    /// When servers were asked lately.
+    /// Times of recent probes.
     lately: VecDeque<Instant>,
     rng: Rng,
 }
 
 #[derive(Debug)]
 struct Candidate {
-    /// How often somebody has said it.
+    /// Number of times peers have reported this address.
     seen: u32,
     works: bool,
-    /// How often it was tried in vain, and not tried at all, since it last worked.
+    /// Failed and refused probes since the last success.
     failed: u32,
     refused: u32,
     due: Instant,
-    /// Who was asked last.
+    /// The most recently used server.
     last: Option<PeerId>,
     asked: Option<Asked>,
 }
 
-/// A server was asked to try it.
+/// A probe in flight.
 #[derive(Clone, Copy, Debug)]
 struct Asked {
     nonce: u64,
     server: Server,
     until: Instant,
-    /// Somebody has dialled this node and knew the nonce.
+    /// Whether a dial-back with this nonce has arrived.
     dialled_back: bool,
 }
 
@@ -92,16 +90,16 @@ impl Default for Candidates {
     }
 }
 
-/// A number that nobody guesses.
+/// An unpredictable number.
 fn random() -> u64 {
     let mut bytes = [0; 8];
-    // Without randomness the machine is broken, and no connection would have come about.
+    // If the OS had no randomness, no connection could have been established.
     getrandom::fill(&mut bytes).unwrap_or_default();
     u64::from_le_bytes(bytes)
 }
 
 impl Candidates {
-    /// Somebody says that this node is at an address.
+    /// Records an address at which a peer observed this node.
     pub(super) fn seen(&mut self, address: &Multiaddr, now: Instant) {
         if let Some(ip @ IpAddr::V4(_)) = dial_filter::ip(address).filter(|ip| is_public(*ip))
             && !self.all.contains_key(address)
@@ -117,7 +115,7 @@ impl Candidates {
         }
     }
 
-    /// An address is known to work.
+    /// Marks an address as working.
     pub(super) fn confirmed(&mut self, address: &Multiaddr, now: Instant) {
         if let Some(one) = self.entry(address, now) {
             one.works(now);
@@ -132,7 +130,7 @@ impl Candidates {
         choose(self.servers.values(), address, None, &mut self.rng).is_some()
     }
 
-    /// An address may work no longer.
+    /// Marks an address as unconfirmed and due for a probe.
     pub(super) fn expired(&mut self, address: &Multiaddr, now: Instant) {
         if let Some(one) = self.all.get_mut(address).filter(|one| one.works) {
             one.works = false;
@@ -140,8 +138,8 @@ impl Candidates {
         }
     }
 
-    /// This machine is no longer at an address. Those that worked, and may work no longer: that
-    /// one, and what a router may have made of it. Addresses of IPv6 come and go every day.
+    /// Handles the loss of a local IP address, a daily event with IPv6. Returns the confirmed
+    /// addresses now in doubt: those with that IP and their possible NAT translations.
     pub(super) fn moved(&mut self, from: IpAddr, now: Instant) -> Vec<Multiaddr> {
         let translated = from.is_ipv4() && !is_public(from);
         let depends = |ip: IpAddr| ip == from || translated && ip.is_ipv4();
@@ -158,8 +156,7 @@ impl Candidates {
         doubtful
     }
 
-    /// What is known of an address: nothing yet, maybe. It takes the place of one that fewer
-    /// peers have seen.
+    /// Gets or inserts a candidate, evicting the least observed one when full.
     fn entry(&mut self, address: &Multiaddr, now: Instant) -> Option<&mut Candidate> {
         if dial_filter::ip(address).is_none() || is_relayed(address) {
             return None;
@@ -183,12 +180,12 @@ impl Candidates {
         Some(self.all.entry(address.clone()).or_insert_with(new))
     }
 
-    /// A peer dials others back.
+    /// Registers an AutoNAT server.
     pub(super) fn serves(&mut self, server: Server) {
         self.servers.insert(server.connection, server);
     }
 
-    /// A connection has ended, and with it what was asked there.
+    /// Removes a closed connection's server and treats its pending probes as refused.
     pub(super) fn closed(&mut self, connection: ConnectionId, now: Instant) {
         self.servers.remove(&connection);
         let asked = |one: &Asked| one.server.connection == connection;
@@ -199,7 +196,7 @@ impl Candidates {
         }
     }
 
-    /// Whom to ask for what now: first what works, then what most peers have seen.
+    /// The probes to send now: working addresses first, then the most observed.
     pub(super) fn due(&mut self, now: Instant) -> Vec<(Server, DialRequest)> {
         for one in self.all.values_mut() {
             if one.asked.is_some_and(|asked| asked.until <= now) {
@@ -240,15 +237,15 @@ impl Candidates {
         requests
     }
 
-    /// Somebody has dialled this node and says a nonce. Whether it is one that is waited for.
+    /// Records a dial-back. Returns whether its nonce matches a pending probe.
     pub(super) fn dialled_back(&mut self, nonce: u64) -> bool {
         let mut asked = self.all.values_mut().filter_map(|one| one.asked.as_mut());
         let asked = asked.find(|asked| asked.nonce == nonce);
         asked.map(|asked| asked.dialled_back = true).is_some()
     }
 
-    /// A server says whether it reached this node, or has not tried. Nothing is learnt where it
-    /// says that it did and nobody came, or the other way round.
+    /// Handles a server's response; `works` is `None` if it did not dial. A response that
+    /// contradicts the arrival or absence of a dial-back is inconclusive.
     pub(super) fn answered(
         &mut self,
         nonce: u64,
@@ -284,7 +281,7 @@ impl Candidate {
         self.later(now, WORKS);
     }
 
-    /// Once, a packet may have been lost.
+    /// Backs off. One failure may be packet loss, so it takes two to unconfirm an address.
     fn failed(&mut self, now: Instant) {
         let pause = PAUSES.get(self.failed as usize).or(PAUSES.last());
         self.later(now, pause.copied().unwrap_or(WORKS));
@@ -303,8 +300,8 @@ impl Candidate {
     }
 }
 
-/// Any server, but not the one that was asked last if there is another. Whether the internet
-/// reaches this node, a neighbour at home cannot say; and nobody out there reaches it at home.
+/// Picks a random server, avoiding `last` if possible. Only public servers can test a public
+/// address, and only LAN servers a private one.
 fn choose<'a>(
     servers: impl Iterator<Item = &'a Server>,
     address: &Multiaddr,
@@ -340,7 +337,7 @@ mod tests {
         "/ip4/11.1.0.1/udp/4011/quic-v1".parse().unwrap()
     }
 
-    /// The only question that is due.
+    /// Returns the only probe that is due.
     fn one(candidates: &mut Candidates, now: Instant) -> (Server, u64) {
         let mut due = candidates.due(now);
         assert_eq!(due.len(), 1);
@@ -413,7 +410,7 @@ mod tests {
         all.serves(server(2));
         let now = now + REFUSED;
         let (_, first) = one(&mut all, now);
-        // It says that it was here, and was not.
+        // The server reports success without a dial-back.
         assert!(all.answered(first, Some(true), now).is_none());
         let now = now + 2 * REFUSED;
         let (_, second) = one(&mut all, now);
@@ -422,7 +419,7 @@ mod tests {
         let (_, third) = one(&mut all, now + LOST + 4 * REFUSED);
         let tried = all.answered(third, Some(false), now).unwrap();
         assert_eq!(tried.failed, 1);
-        // It says that it was not here, and was.
+        // The server reports failure despite a dial-back.
         let (_, fourth) = one(&mut all, now + PAUSES[1]);
         assert!(all.dialled_back(fourth));
         assert!(all.answered(fourth, Some(false), now).is_none());

@@ -1,8 +1,7 @@
-//! The streams on which a server says that it has dialled this node back
-//! (libp2p specs, autonat-v2: `/libp2p/autonat/2/dial-back`).
+//! Inbound dial-back streams (libp2p specs, autonat-v2: `/libp2p/autonat/2/dial-back`).
 //!
-//! In libp2p-autonat 0.16 a stream that ends or fails is read again at once and for ever, so that
-//! whoever opens one and closes it takes a whole core for five seconds. Here each is read once.
+//! libp2p-autonat 0.16 rereads a closed or failed stream in a busy loop, so a peer can pin a core
+//! for five seconds by opening and closing one. This handler reads each stream once.
 
 use std::{
     convert::Infallible,
@@ -30,21 +29,21 @@ use super::{
 };
 
 const NAME: StreamProtocol = StreamProtocol::new("/libp2p/autonat/2/dial-back");
-/// Streams of one connection at once.
+/// Maximum concurrent streams per connection.
 const STREAMS: usize = 2;
-/// A stream takes no longer.
+/// Timeout for a stream.
 const LONGEST: Duration = Duration::from_secs(5);
 
-/// A nonce that somebody says, and whom to tell whether it is right.
+/// A received nonce, and a channel for reporting whether it is valid.
 #[derive(Debug)]
 pub(crate) struct Told {
     pub(super) nonce: u64,
     pub(super) right: oneshot::Sender<bool>,
 }
 
-/// The handler of a connection that somebody made to this node.
+/// The handler for inbound connections.
 pub(crate) struct DialBacks {
-    /// Whoever comes through a relay shows nothing.
+    /// A relayed dial-back proves nothing.
     direct: bool,
     reading: FuturesUnordered<BoxFuture<'static, Option<(Stream, u64)>>>,
     answering: FuturesUnordered<BoxFuture<'static, Option<()>>>,
@@ -115,7 +114,7 @@ async fn read(mut stream: Stream) -> io::Result<(Stream, u64)> {
     Ok((stream, nonce))
 }
 
-/// Says that it is well, if it is: an empty message.
+/// Acknowledges a valid nonce with an empty message.
 async fn answer(mut stream: Stream, right: oneshot::Receiver<bool>) -> io::Result<()> {
     if right.await.is_ok_and(|right| right) {
         stream.write_all(&[0]).await?;

@@ -27,31 +27,31 @@ use libp2p::{
 use super::message::{self, Content, Data, DataWanted, Envelope, OK, Request, Response};
 
 const NAME: StreamProtocol = StreamProtocol::new("/libp2p/autonat/2/dial-request");
-/// A server takes ten seconds at most, and its answer is on its way for a while.
+/// Request timeout: up to ten seconds on the server, plus network latency.
 const LONGEST: Duration = Duration::from_secs(15);
-/// Bytes that a server may ask for, and of one message.
+/// Bytes of dial data that a server may demand, and bytes per message.
 const DATA: std::ops::RangeInclusive<u64> = 30_000..=100_000;
 const PIECE: u64 = 4_096;
 
-/// Dial this node there, and say the nonce.
+/// Asks a server to dial `address` and present `nonce`.
 #[derive(Debug)]
 pub(crate) struct DialRequest {
     pub(super) address: Multiaddr,
     pub(super) nonce: u64,
 }
 
-/// What is heard of the peer at the other end.
+/// Handler events about the remote peer.
 #[derive(Debug)]
 pub(crate) enum Said {
-    /// It dials others back. It is at this address, if that is known.
+    /// The peer is an AutoNAT server, at this IP address if known.
     Serves(Option<IpAddr>),
-    /// What came of a request; nothing when it was not tried.
+    /// The result of a request; `works` is `None` if the server did not dial.
     Answer { nonce: u64, works: Option<bool> },
 }
 
-/// The handler of a connection that this node has made.
+/// The handler for outbound connections.
 pub(crate) struct DialRequests {
-    /// Where the peer is, if it may be asked at all.
+    /// `Some` if the peer may be used as a server, with its IP address if known.
     server: Option<Option<IpAddr>>,
     wanted: VecDeque<DialRequest>,
     events: VecDeque<Said>,
@@ -59,7 +59,6 @@ pub(crate) struct DialRequests {
 }
 
 impl DialRequests {
-    /// Of a peer that may be asked, or not. With it comes where it is, if that is known.
     pub(super) fn new(server: Option<Option<IpAddr>>) -> Self {
         Self {
             server,
@@ -136,7 +135,7 @@ impl ConnectionHandler for DialRequests {
     }
 }
 
-/// What comes of it in time, and without a failure.
+/// Runs `work`, returning `None` on error or timeout.
 pub(super) async fn within<T>(
     longest: Duration,
     work: impl Future<Output = io::Result<T>> + Send,
@@ -147,7 +146,7 @@ pub(super) async fn within<T>(
     }
 }
 
-/// Whether the server got through; nothing when it did not try.
+/// Returns whether the server's dial succeeded, or `None` if it did not dial.
 async fn ask(
     stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
     request: DialRequest,

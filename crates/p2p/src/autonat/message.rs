@@ -1,14 +1,14 @@
-//! The messages of AutoNAT v2, each with its length before it.
+//! Length-prefixed AutoNAT v2 messages.
 
 use std::io;
 
 use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use prost::Message;
 
-/// Bytes of a message, without its length.
+/// Maximum message size in bytes, excluding the length prefix.
 const MOST: usize = 4_104;
 
-/// What goes over a stream of dial requests: one of these.
+/// A message on a dial-request stream.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Envelope {
     #[prost(oneof = "Content", tags = "1, 2, 3, 4")]
@@ -27,7 +27,7 @@ pub(super) enum Content {
     Data(Data),
 }
 
-/// Dial me at the first of these that you can.
+/// Asks the server to dial the first of these addresses that it can.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Request {
     #[prost(bytes = "vec", repeated, tag = "1")]
@@ -38,18 +38,18 @@ pub(super) struct Request {
 
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub(super) struct Response {
-    /// [`OK`] when the server has tried.
+    /// [`OK`] if the server attempted the dial.
     #[prost(int32, tag = "1")]
     pub(super) status: i32,
-    /// [`OK`] when it got through.
+    /// [`OK`] if the dial succeeded.
     #[prost(int32, tag = "3")]
     pub(super) dialled: i32,
 }
 
-/// What is well, in both.
+/// The success code of both status fields.
 pub(super) const OK: i32 = 200;
 
-/// Send me so much first, so that nobody has me dial others for nothing.
+/// The server's demand for data before it dials, which prevents amplification attacks.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub(super) struct DataWanted {
     #[prost(uint64, tag = "2")]
@@ -62,14 +62,13 @@ pub(super) struct Data {
     pub(super) data: Vec<u8>,
 }
 
-/// What is said on a stream to a node that was dialled back.
+/// The server's message on a dial-back stream.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub(super) struct DialBack {
     #[prost(fixed64, tag = "1")]
     pub(super) nonce: u64,
 }
 
-/// Reads one.
 pub(super) async fn read<M: Message + Default>(
     stream: &mut (impl AsyncRead + Unpin),
 ) -> io::Result<M> {
@@ -93,7 +92,6 @@ pub(super) async fn read<M: Message + Default>(
     M::decode(&*bytes).map_err(io::Error::other)
 }
 
-/// Writes one.
 pub(super) async fn write(
     stream: &mut (impl AsyncWrite + Unpin),
     message: &impl Message,

@@ -36,21 +36,20 @@ use self::{
 };
 use crate::{address::is_onion, dial_filter, dial_filter::is_relayed};
 
-/// It is looked so often which addresses are to be tried.
+/// Interval between checks for due probes.
 const LOOK: Duration = Duration::from_secs(5);
 
-/// A server has tried one of this node's addresses.
+/// The result of probing one of this node's addresses.
 #[derive(Debug)]
 pub(crate) struct Tried {
     pub(crate) address: Multiaddr,
     pub(crate) works: bool,
-    /// Whether that is new.
+    /// Whether `works` changed.
     pub(super) changed: bool,
-    /// How often it was tried in vain since it last worked.
+    /// Failed probes since the last success.
     pub(crate) failed: u32,
 }
 
-/// The client.
 pub(crate) struct Client {
     listening: ListenAddresses,
     candidates: Candidates,
@@ -73,7 +72,7 @@ impl Client {
         self.candidates.probe(address, Instant::now())
     }
 
-    /// Asks servers to try what is due.
+    /// Sends the probes that are due.
     fn ask(&mut self) {
         for (server, request) in self.candidates.due(Instant::now()) {
             self.events.push_back(ToSwarm::NotifyHandler {
@@ -84,7 +83,7 @@ impl Client {
         }
     }
 
-    /// Whether this node listens to such addresses at all: by IPv4, by IPv6.
+    /// Whether this node listens on the address's IP version.
     fn is_able(&self, address: &Multiaddr) -> bool {
         let kind = |address| dial_filter::ip(address).map(|ip| ip.is_ipv4());
         self.listening.iter().any(|own| kind(own) == kind(address))
@@ -119,8 +118,7 @@ impl NetworkBehaviour for Client {
         Ok(Either::Right(DialBacks::new(!is_relayed(local))))
     }
 
-    /// Servers are peers that this node has dialled, and directly: a relayed connection is
-    /// given up soon.
+    /// Only directly dialed peers are used as servers, since relayed connections are short-lived.
     fn handle_established_outbound_connection(
         &mut self,
         _: ConnectionId,

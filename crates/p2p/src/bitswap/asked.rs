@@ -1,27 +1,26 @@
-//! What was asked of one peer: by it an answer is told from what nobody asked for.
+//! Tracks the wants sent to one peer, to distinguish responses from unsolicited blocks.
 //!
-//! A block may come long after its want was taken back, and after its session is gone. It
-//! is no lie then. So wants are remembered after they are over, the last ones of them.
+//! A block may legitimately arrive long after its want was canceled or its session ended, so the
+//! most recently closed wants are retained.
 
 use std::collections::{HashMap, VecDeque};
 
 use ourspace_protocol::dag::Cid;
 
-/// Wants that are over and still remembered.
+/// Maximum number of closed wants retained.
 const REMEMBERED: usize = 8192;
 
-/// One want.
 #[derive(Debug)]
 struct Want {
-    /// How often it was asked and not answered with the block: each may be.
+    /// Unanswered requests for this block, each of which may still produce a copy.
     times: u32,
-    /// Whether an answer is waited for.
+    /// Whether a response is pending.
     open: bool,
-    /// Of which session it was.
+    /// The session that requested the block.
     session: u64,
 }
 
-/// The wants of one peer.
+/// The wants sent to one peer.
 #[derive(Debug, Default)]
 pub(super) struct Asked {
     wants: HashMap<Cid, Want>,
@@ -29,13 +28,13 @@ pub(super) struct Asked {
 }
 
 impl Asked {
-    /// Whether an answer is waited for.
+    /// Whether a response is pending.
     pub(super) fn is_open(&self, cid: &Cid) -> bool {
         self.wants.get(cid).is_some_and(|want| want.open)
     }
 
-    /// A want is sent. It may be answered each time, also when it is sent again while it is open: the peer
-    /// may have sent the block by then.
+    /// Records a sent want. Resending an open want allows another response, since the peer may
+    /// already have sent the block.
     pub(super) fn ask(&mut self, cid: Cid, session: u64) {
         let want = self.wants.entry(cid).or_insert(Want {
             times: 0,
@@ -47,7 +46,7 @@ impl Asked {
         want.session = session;
     }
 
-    /// A want is taken back or was answered with no: its block may come all the same.
+    /// Closes a canceled or declined want. Its block may still arrive.
     pub(super) fn close(&mut self, cid: &Cid) {
         let Some(want) = self.wants.get_mut(cid) else {
             return;
@@ -57,7 +56,7 @@ impl Asked {
         }
     }
 
-    /// Keeps in mind that a block may still come, for a while.
+    /// Retains a closed want for a while, in case its block arrives late.
     fn remember(&mut self, cid: Cid) {
         self.over.push_back(cid);
         while self.over.len() > REMEMBERED
@@ -69,14 +68,13 @@ impl Asked {
         }
     }
 
-    /// The same for all wants.
     pub(super) fn close_all(&mut self) {
         let open = self.wants.iter().filter(|(_, want)| want.open);
         let open: Vec<Cid> = open.map(|(cid, _)| *cid).collect();
         open.iter().for_each(|cid| self.close(cid));
     }
 
-    /// A block came: the session that asked for it, if any has.
+    /// Records a received block and returns the session that requested it, if any.
     pub(super) fn got(&mut self, cid: &Cid) -> Option<u64> {
         let want = self.wants.get_mut(cid)?;
         let session = want.session;
@@ -107,12 +105,12 @@ mod tests {
         assert_eq!(asked.got(&cid(1)), None);
         asked.ask(cid(1), 7);
         assert_eq!((asked.got(&cid(1)), asked.got(&cid(1))), (Some(7), None));
-        // Asked again with more urgency: the first answer may have been on its way.
+        // Resent at a higher priority: the first response may have been in flight.
         asked.ask(cid(1), 7);
         asked.ask(cid(1), 7);
         assert_eq!(asked.got(&cid(1)), Some(7));
         assert_eq!((asked.got(&cid(1)), asked.got(&cid(1))), (Some(7), None));
-        // Taken back and asked again: both may come.
+        // Canceled and resent: both responses may arrive.
         asked.ask(cid(2), 7);
         asked.close(&cid(2));
         assert!(!asked.is_open(&cid(2)));
@@ -131,7 +129,7 @@ mod tests {
         assert_eq!(asked.wants.len(), REMEMBERED);
         assert_eq!(asked.got(&cid(0)), None);
         assert_eq!(asked.got(&cid(REMEMBERED * 3 - 1)), Some(1));
-        // So is what was asked twice and came once.
+        // Wants that were sent twice and answered once are evicted too.
         let mut asked = Asked::default();
         for n in 0..REMEMBERED * 3 {
             asked.ask(cid(n), 1);

@@ -35,53 +35,52 @@ use super::{
 };
 use crate::{circuits::CircuitLimits, ip_rate_limit::Meters};
 
-/// Wants that one part of the network may send: a node of ours that fetches the smallest files as
-/// fast as it can stays below, and what may come at once is the largest list that anybody needs,
-/// four times.
+/// Want rate limit per IP prefix. An OurSpace node fetching the smallest files at full speed stays
+/// below it, and the burst is four times the largest wantlist that a peer needs.
 const WANTS: Rate = Rate {
     burst: 16_400,
     second: 20_000,
 };
 
-/// Addresses of one provider, the last that were given.
+/// Maximum addresses per provider; the newest are kept.
 const ADDRESSES: usize = 8;
 
-/// Who was given no block for so long has all that they want.
+/// Time since the last block after which a peer no longer counts as being served.
 const SERVED: Time = Time::from_secs(30);
 
-/// Where blocks are read that others ask for.
+/// The source of the blocks served to peers.
 pub type Blocks = Arc<dyn BlockSource + Send + Sync>;
 
-/// What a node that runs bitswap should hear of.
+/// Events that Bitswap reports to the node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// Nobody whom a session knows has some of its blocks: look for others, give them to it
-    /// with [`Handle::add_providers`], and say [`Handle::search_is_over`] at the end.
+    /// No known provider has some of a session's blocks. Look up more, add them with
+    /// [`Handle::add_providers`], then call [`Handle::search_is_over`].
     ProvidersWanted {
-        /// The session's number.
+        /// The session ID.
         session: u64,
-        /// Nobody was given to it so far.
+        /// Whether the session has had no providers so far.
         alone: bool,
     },
-    /// A peer did what it must not do, or not what it should.
+    /// A peer violated the protocol or failed to respond.
     Misbehaved {
-        /// Its id.
+        /// The peer ID.
         peer: String,
-        /// What it did.
+        /// The kind of misbehavior.
         what: Misbehaviour,
     },
 }
 
-/// What peers do wrong.
+/// Kinds of peer misbehavior.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Misbehaviour {
-    /// It was asked for blocks and sent other bytes. It is no longer asked.
+    /// Sent data other than the requested blocks. The peer is no longer used.
     WrongBlock,
-    /// It sent blocks that nobody had asked it for.
+    /// Sent unsolicited blocks.
     Unasked,
-    /// It did not answer, again and again. It is no longer asked.
+    /// Timed out repeatedly. The peer is no longer used.
     Silent,
-    /// On its connection.
+    /// A connection-level violation.
     Connection(Wrong),
 }
 
@@ -94,24 +93,24 @@ struct Link {
     tor: bool,
     /// Whether it is a circuit with a small data limit.
     limited: bool,
-    /// The bytes that come on it.
+    /// Bytes received.
     came: Arc<AtomicU64>,
-    /// Bytes of blocks that were handed over to it and have not left.
+    /// Block bytes queued but not yet sent.
     waiting: usize,
-    /// When something was last sent or heard on it.
+    /// Time of the last send or receive.
     used: Option<Time>,
 }
 
 /// A peer's connections.
 #[derive(Debug, Default)]
 struct Links {
-    /// The first is used: the newest, until the peer speaks on another one.
+    /// The first is active: the newest, until the peer sends on another.
     connections: Vec<Link>,
-    /// How many bytes had come when it was last looked at.
+    /// Bytes received as of the last tick.
     seen: u64,
     /// Whether a session needs it.
     needed: bool,
-    /// When it was last given blocks.
+    /// When the peer was last sent blocks.
     served: Option<Time>,
 }
 
@@ -122,14 +121,14 @@ impl Links {
     }
 }
 
-/// The clock, and what it rings for.
+/// The time origin and the tick timer.
 #[derive(Debug)]
 struct Clock {
     start: Instant,
     tick: Option<Delay>,
 }
 
-/// What a connection may cost.
+/// Resource limits for connections.
 #[derive(Debug)]
 struct Bounds {
     limits: Limits,
@@ -143,14 +142,14 @@ impl Bounds {
     }
 }
 
-/// Bitswap in a swarm.
+/// The Bitswap `NetworkBehaviour`.
 pub struct Behaviour {
     bounds: Bounds,
     blocks: Blocks,
     server: Server<PeerId>,
     client: Client<PeerId>,
     links: HashMap<PeerId, Links>,
-    /// Addresses that came with providers.
+    /// Known addresses of providers.
     addresses: HashMap<PeerId, Vec<Multiaddr>>,
     outside: Outside,
     reads: FuturesUnordered<JoinHandle<server::Done<PeerId>>>,
@@ -158,7 +157,7 @@ pub struct Behaviour {
     out: VecDeque<ToSwarm<Event, ToHandler>>,
 }
 
-/// Those who hold handles and sessions.
+/// Channels and state shared with handles and sessions.
 #[derive(Debug)]
 struct Outside {
     handle: Handle,
@@ -207,7 +206,7 @@ impl Behaviour {
         }
     }
 
-    /// What others open sessions with.
+    /// A handle for opening sessions.
     #[must_use]
     pub fn handle(&self) -> Handle {
         self.outside.handle.clone()
@@ -229,7 +228,8 @@ impl Behaviour {
         self.links.get(peer).is_some_and(|links| links.needed)
     }
 
-    /// Whether a peer is being given blocks. To ask is not enough: IPFS nodes ask everybody.
+    /// Whether a peer was recently sent blocks. Wants alone do not count: IPFS nodes broadcast
+    /// them.
     pub(crate) fn serves(&self, peer: &PeerId) -> bool {
         let served = self.links.get(peer).and_then(|links| links.served);
         served.is_some_and(|at| self.clock.start.elapsed() < at + SERVED)
@@ -259,7 +259,7 @@ impl Behaviour {
         };
         let tor = link.is_some_and(|link| link.tor);
         let effects = self.client.handle(input, now);
-        // Before what they are about is handed over.
+        // Update the statistics before delivering the blocks that they count.
         self.write_figures();
         for effect in effects {
             match effect {
@@ -327,7 +327,7 @@ impl Behaviour {
             return;
         };
         links.needed = needed;
-        // One is kept, and all are let go.
+        // Keep one connection alive, or release them all.
         let which = if needed { 1 } else { links.connections.len() };
         for link in links.connections.iter().take(which) {
             let event = ToHandler::Need(needed);
@@ -425,7 +425,7 @@ impl Behaviour {
         }
     }
 
-    /// Tells the client which peers have sent something, and the time.
+    /// Reports peer activity to the client, then ticks it.
     fn tick(&mut self) {
         let mut heard = Vec::new();
         for (peer, links) in &mut self.links {

@@ -18,10 +18,10 @@ use super::{
     session::{self, Figures, Session, Time},
 };
 
-/// The number of a session.
+/// A session ID.
 pub(super) type Id = u64;
 
-/// What happened.
+/// Input events for the client.
 #[derive(Debug)]
 pub(super) enum Input<P> {
     /// A new session.
@@ -30,47 +30,47 @@ pub(super) enum Input<P> {
     Bulk(Id),
     /// Whether all connections to a peer are limited circuits; said before [`Input::Up`].
     Limited(P, bool),
-    /// A session is over.
+    /// A session ended.
     Close(Id),
-    /// These are wanted, before all others if so.
+    /// Adds wants, at the front of the queue if the flag is set.
     Want(Id, Vec<Cid>, bool),
-    /// These are not wanted any more.
+    /// Cancels wants.
     Cancel(Id, Vec<Cid>),
     /// More providers.
     Providers(Id, Vec<P>),
-    /// The search for more has ended.
+    /// The provider lookup finished.
     SearchOver(Id),
     /// A peer is connected.
     Up(P),
-    /// It is not any more.
+    /// A peer disconnected.
     Down(P),
-    /// A connection to it is lost on which something was under way, and there is another one.
+    /// A connection with data in flight closed, but the peer has another.
     Moved(P),
-    /// It cannot be dialled, or does not speak bitswap.
+    /// A peer cannot be dialed or does not support Bitswap.
     Unusable(P),
-    /// What a peer sent.
+    /// A message from a peer.
     Received(P, Received),
     /// A peer is in the middle of sending something.
     Heard(P),
-    /// Time went by.
+    /// A timer tick.
     Tick,
 }
 
-/// What a peer sent, blocks hashed.
+/// The responses in a message, with blocks hashed.
 #[derive(Debug, Default)]
 pub(super) struct Received {
-    /// Blocks, named by what they are.
+    /// Blocks with their computed CIDs.
     pub(super) blocks: Vec<Block>,
-    /// Blocks of which it is known only that nobody here asked for them.
+    /// Number of unsupported blocks, which cannot have been requested.
     pub(super) foreign: usize,
-    /// Which blocks it has.
+    /// Whether the peer has each block.
     pub(super) presences: Vec<(Cid, bool)>,
 }
 
-/// What is to be done.
+/// Actions for the caller to perform.
 #[derive(Debug)]
 pub(super) enum Effect<P> {
-    /// Send these wants; whether they are all that there are.
+    /// Send these wants; the flag marks a full wantlist.
     Send(P, Vec<Entry>, bool),
     /// Give this to the session's owner.
     Deliver(Id, Arrival),
@@ -78,7 +78,7 @@ pub(super) enum Effect<P> {
     Search(Id),
     /// Connect to the peer.
     Dial(P),
-    /// The peer sent so many bytes that nobody asked it for; whether it was asked for others.
+    /// The peer sent this many unsolicited bytes; the flag is set if other blocks were requested.
     Unasked(P, usize, bool),
     /// The peer never answered a session.
     Silent(P),
@@ -90,21 +90,20 @@ pub(super) enum Effect<P> {
 struct Remote {
     up: bool,
     limited: bool,
-    /// Whether it knows what is wanted of it. At first it may still have what an earlier run of this
-    /// program wanted.
+    /// Whether the peer has our full wantlist. Until then it may hold wants from a previous run.
     told: bool,
     needed: bool,
     asked: Asked,
 }
 
-/// All sessions.
+/// The state of all sessions.
 #[derive(Debug)]
 pub(super) struct Client<P> {
     limits: Limits,
     sessions: BTreeMap<Id, Session<P>>,
     bulk: HashSet<Id>,
     peers: HashMap<P, Remote>,
-    /// What one `handle` sends to whom.
+    /// Per-peer entries batched during one `handle` call.
     out: BTreeMap<P, Vec<Entry>>,
 }
 
@@ -123,17 +122,17 @@ impl<P: Copy + Ord + Hash> Client<P> {
         self.sessions.get(&id).map(Session::figures)
     }
 
-    /// Whether a session asks this peer, or would.
+    /// Whether the peer is a provider in any session.
     pub(super) fn uses(&self, peer: &P) -> bool {
         self.sessions.values().any(|session| session.uses(peer))
     }
 
-    /// Whether nobody was given to a session to ask.
+    /// Whether a session has no providers.
     pub(super) fn is_alone(&self, session: Id) -> bool {
         self.sessions.get(&session).is_some_and(Session::is_alone)
     }
 
-    /// Whether time has to be told to it.
+    /// Whether the client needs ticks.
     pub(super) fn is_waiting(&self) -> bool {
         self.sessions.values().any(Session::is_waiting)
     }
@@ -252,8 +251,8 @@ impl<P: Copy + Ord + Hash> Client<P> {
         }
     }
 
-    /// Gives a session an input and carries out what it says. `blocks` are those that came,
-    /// with how many sessions still get each.
+    /// Feeds an input to a session and applies its effects. `blocks` holds the received blocks,
+    /// each with the number of sessions still waiting for it.
     fn tell_with(
         &mut self,
         id: Id,
@@ -264,7 +263,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
         };
-        // What is taken back from a peer and asked of it again was lost on the way: it is sent once more.
+        // A cancel followed by a want for the same peer means that the want was lost: resend it.
         let mut lost = HashSet::new();
         for effect in session.handle(input, now) {
             match effect {
@@ -295,7 +294,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
         let Some(remote) = self.peers.get_mut(&peer) else {
             return;
         };
-        // Another session has asked it already.
+        // Another session has already requested it.
         if remote.asked.is_open(&cid) && !urgent && !again {
             return;
         }
@@ -378,7 +377,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
     }
 }
 
-/// The block for one more session; the last one gets it without a copy.
+/// Takes a block for one session, cloning it for all but the last.
 fn take(blocks: &mut HashMap<Cid, (Block, usize)>, cid: &Cid) -> Option<Block> {
     let (block, left) = blocks.get_mut(cid)?;
     *left -= 1;

@@ -1,4 +1,4 @@
-//! What others hold of bitswap: a cheap handle, and sessions.
+//! The public Bitswap interface: a cloneable handle and sessions.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -21,7 +21,7 @@ use ourspace_protocol::{
 
 use super::{client::Id, server::Served, session::Figures};
 
-/// What a handle asks of the behaviour.
+/// A request from a handle to the `Behaviour`.
 #[derive(Debug)]
 pub(super) enum Command {
     Open(Id, Owner),
@@ -33,7 +33,7 @@ pub(super) enum Command {
     SearchOver(Id),
 }
 
-/// Where a session's blocks and figures go.
+/// The destination of a session's blocks and statistics.
 #[derive(Debug)]
 pub(super) struct Owner {
     /// Each with whether it came through Tor.
@@ -41,25 +41,25 @@ pub(super) struct Owner {
     pub(super) figures: Arc<Mutex<Figures>>,
 }
 
-/// Bytes to and from one peer, or all.
+/// Byte counters for one peer or for all.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
-    /// Bytes of messages that were sent.
+    /// Message bytes sent.
     pub sent: u64,
-    /// Bytes of messages that came.
+    /// Message bytes received.
     pub received: u64,
 }
 
-/// Figures that the behaviour writes and handles read.
+/// Statistics written by the `Behaviour` and read by handles.
 #[derive(Debug, Default)]
 pub(super) struct Board {
     pub(super) served: Served,
     pub(super) peers: HashMap<PeerId, Traffic>,
-    /// With those who are gone.
+    /// Includes disconnected peers.
     pub(super) all: Traffic,
 }
 
-/// Opens sessions and tells figures; cheap to clone.
+/// Opens sessions and reports statistics. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Handle {
     commands: UnboundedSender<Command>,
@@ -79,8 +79,8 @@ impl Handle {
         (handle, received, board)
     }
 
-    /// Opens a session that asks these peers; more can come later. A provider is a peer id,
-    /// or an address that ends with one. What is neither is left out.
+    /// Opens a session with initial providers, each a peer ID or a multiaddr that ends in one.
+    /// Invalid entries are ignored.
     #[must_use]
     pub fn open(&self, providers: &[String]) -> BitswapSession {
         self.open_session(providers, false)
@@ -110,7 +110,7 @@ impl Handle {
         }
     }
 
-    /// Gives a session more peers to ask; says how many of the texts are peers.
+    /// Adds providers to a session and returns how many were valid.
     pub fn add_providers(&self, session: u64, providers: &[String]) -> usize {
         let providers: Vec<_> = providers.iter().filter_map(|text| provider(text)).collect();
         let count = providers.len();
@@ -120,19 +120,19 @@ impl Handle {
         count
     }
 
-    /// Says that the search for more providers of a session has ended: what nobody has is
-    /// then missing at once.
+    /// Ends a session's provider lookup. Blocks without a provider are immediately reported
+    /// missing.
     pub fn search_is_over(&self, session: u64) {
         self.tell(Command::SearchOver(session));
     }
 
-    /// What was sent to others.
+    /// Server statistics.
     #[must_use]
     pub fn served(&self) -> Served {
         self.board().served
     }
 
-    /// Bytes to and from every peer that is connected, by its id.
+    /// Traffic of each connected peer, by peer ID.
     #[must_use]
     pub fn traffic(&self) -> Vec<(String, Traffic)> {
         let board = self.board();
@@ -142,7 +142,7 @@ impl Handle {
             .collect()
     }
 
-    /// Bytes to and from everybody since the start.
+    /// Total traffic since startup.
     #[must_use]
     pub fn all_traffic(&self) -> Traffic {
         self.board().all
@@ -152,13 +152,13 @@ impl Handle {
         self.board.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// When the behaviour is gone, there is nobody to tell: sessions then find that out.
+    /// Ignores send errors: sessions detect shutdown themselves.
     fn tell(&self, command: Command) {
         drop(self.commands.unbounded_send(command));
     }
 }
 
-/// A peer id, or an address that ends with one.
+/// Parses a peer ID, or a multiaddr that ends in one.
 fn provider(text: &str) -> Option<(PeerId, Option<Multiaddr>)> {
     if let Ok(peer) = text.parse() {
         return Some((peer, None));
@@ -170,7 +170,7 @@ fn provider(text: &str) -> Option<(PeerId, Option<Multiaddr>)> {
     }
 }
 
-/// Fetching blocks of one tree from some peers. Dropping it takes back what is asked.
+/// The download of one tree from a set of peers. Dropping it cancels its wants.
 #[derive(Debug)]
 pub struct BitswapSession {
     id: Id,
@@ -182,18 +182,18 @@ pub struct BitswapSession {
 }
 
 impl BitswapSession {
-    /// Its number, by which events name it.
+    /// The ID that identifies this session in events.
     #[must_use]
     pub fn id(&self) -> u64 {
         self.id
     }
 
-    /// Gives it more peers to ask; says how many of the texts are peers.
+    /// Adds providers and returns how many were valid.
     pub fn add_providers(&self, providers: &[String]) -> usize {
         self.handle.add_providers(self.id, providers)
     }
 
-    /// What came so far.
+    /// Download statistics so far.
     #[must_use]
     pub fn figures(&self) -> Figures {
         *self.figures.lock().unwrap_or_else(PoisonError::into_inner)
@@ -234,12 +234,12 @@ impl Session for BitswapSession {
                     Arrival::Block(block) => block.cid(),
                     Arrival::Missing(cid) => *cid,
                 };
-                // What was cancelled while it came is not given.
+                // Skip blocks that were canceled while in flight.
                 if self.wanted.remove(&cid) {
                     return arrival;
                 }
             }
-            // The network has been shut down: nothing comes any more.
+            // The network has shut down, so no more blocks will arrive.
             match self.wanted.iter().next().copied() {
                 Some(cid) => {
                     self.wanted.remove(&cid);

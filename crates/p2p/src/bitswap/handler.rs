@@ -1,5 +1,5 @@
-//! Bitswap on one connection: reads what comes on any of the peer's streams, writes to one
-//! of ours. Runs in the connection's task; blocks are hashed in other threads.
+//! The Bitswap connection handler: reads from all inbound streams and writes to one outbound
+//! stream. Runs in the connection's task; blocks are hashed on other threads.
 
 use std::{
     collections::VecDeque,
@@ -36,77 +36,76 @@ use super::{
 };
 use crate::ip_rate_limit::Pace;
 
-/// Messages whose blocks are being hashed; while there are more, no more are read.
+/// Maximum messages being hashed; reading pauses at this limit.
 const CHECKS: usize = 8;
-/// Bytes that are hashed on the spot: handing them to another thread would take longer.
+/// Up to this many bytes are hashed inline, which is faster than a thread handoff.
 const HASHED_HERE: usize = 16 * 1024;
-/// A peer that asks for something or takes it will soon go on, though in between nothing is under way: so
-/// long its connection is in use. Beside a small block that is nearly always.
+/// Keep-alive after a peer requests or reads data. It will likely continue soon, yet with small
+/// blocks the connection looks idle nearly all the time.
 const AWAKE: Duration = Duration::from_secs(10);
-/// How often in a row a stream may break before the peer counts as unusable.
+/// Consecutive stream failures after which the peer is unusable.
 const TRIES: u32 = 3;
-/// A message costs as much as so many wants, whatever is in it.
+/// Base rate limit cost of a message, in wants.
 const MESSAGE: usize = 4;
-/// And a want for a block that is not here so many more: nobody honest has many of these, and
-/// each costs a look at the disk.
+/// Extra cost of a want for an absent block. Each takes a disk lookup, and honest peers send few.
 const ABSENT: usize = 19;
-/// So many bytes that are of no use cost as much as a want. To hang up on their sender is not
-/// enough: it comes again under another key.
+/// Useless bytes that cost as much as one want. Disconnecting is not enough, since the sender can
+/// return with a new key.
 const WASTE: usize = 64;
 
-/// What the behaviour tells a connection.
+/// Commands from the `Behaviour` to a connection handler.
 #[derive(Debug)]
 pub enum ToHandler {
-    /// Send this; it carries so many bytes of blocks.
+    /// Send a message that carries this many block bytes.
     Send(Box<Message>, usize),
-    /// Whether the connection is needed although nothing happens.
+    /// Whether to keep the connection alive while idle.
     Need(bool),
-    /// So many of the peer's wants were looked up for nothing.
+    /// This many of the peer's wants were for absent blocks.
     Absent(usize),
-    /// So many bytes came that nobody had asked for.
+    /// The peer sent this many unsolicited bytes.
     Unasked(usize),
-    /// The peer has forgotten what was to be sent.
+    /// Discard the send queue, which the peer no longer expects.
     Drop,
 }
 
-/// What a connection tells the behaviour.
+/// Events from a connection handler to the `Behaviour`.
 #[derive(Debug)]
 pub enum FromHandler {
-    /// The connection is new; here the bytes are counted that come on it.
+    /// A new connection, with its counter of received bytes.
     New(Arc<AtomicU64>),
-    /// A message came.
+    /// A message arrived.
     Received(Box<Incoming>),
-    /// So many bytes of blocks, and of messages, have left or never will.
+    /// Block bytes and message bytes that were sent or discarded.
     Left(usize, usize),
-    /// The peer speaks no bitswap, or its streams break.
+    /// The peer does not support Bitswap, or its streams keep failing.
     Unusable,
-    /// The peer does what it must not.
+    /// The peer violated the protocol.
     Wrong(Wrong),
 }
 
 /// A message with its blocks hashed.
 #[derive(Debug)]
 pub struct Incoming {
-    /// What the peer wants.
+    /// The peer's wants.
     pub(super) entries: Vec<Entry>,
-    /// Whether that is all.
+    /// Whether `entries` is the full wantlist.
     pub(super) full: bool,
-    /// How many wants were left out, because no peer may have as many.
+    /// Wants dropped for exceeding the per-peer limit.
     pub(super) left_out: usize,
-    /// What it gives.
+    /// Blocks and presences.
     pub(super) received: Received,
     /// Bytes on the wire.
     pub(super) wire: usize,
 }
 
-/// What a peer did on its connection that it must not do.
+/// A connection-level protocol violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wrong {
-    /// It sent what is no message.
+    /// The peer sent an invalid message.
     Message(MessageError),
-    /// It has too many streams open.
+    /// The peer opened too many streams.
     Streams,
-    /// It does not read what it asked for.
+    /// The peer is not reading the blocks that it requested.
     Slow,
 }
 
@@ -116,7 +115,7 @@ enum Out {
     Open(Box<Writer<Stream>>),
 }
 
-/// One connection.
+/// The Bitswap handler for one connection.
 pub struct Handler {
     limits: Limits,
     gate: Gate,
@@ -124,19 +123,19 @@ pub struct Handler {
     checks: FuturesUnordered<JoinHandle<Incoming>>,
     sending: Sending,
     needed: bool,
-    /// Until when it is in use, whatever comes.
+    /// Keep-alive timer.
     awake: Option<Delay>,
     pace: Pace,
     events: VecDeque<FromHandler>,
 }
 
-/// What is on its way to the peer.
+/// The outbound stream and its queue.
 struct Sending {
     out: Out,
     queue: VecDeque<Outgoing>,
-    /// How often in a row our stream broke.
+    /// Consecutive outbound stream failures.
     tries: u32,
-    /// When the peer must have taken something, while there is something to take.
+    /// Deadline for write progress while data is queued.
     deadline: Option<Delay>,
 }
 
@@ -170,7 +169,7 @@ impl Handler {
         }
     }
 
-    /// Reads messages; those with many bytes of blocks go to be hashed.
+    /// Reads messages, offloading the hashing of large ones.
     fn poll_inbound(&mut self, cx: &mut Context<'_>) -> Poll<FromHandler> {
         loop {
             if let Poll::Ready(Some(done)) = self.checks.poll_next_unpin(cx) {
@@ -256,7 +255,8 @@ impl Handler {
         Poll::Ready(FromHandler::Wrong(Wrong::Slow))
     }
 
-    /// The stream is gone: what was not sent goes on another one, a few times.
+    /// Handles a stream failure. Unsent messages are retried on a new stream, up to `TRIES`
+    /// attempts.
     fn broke(&mut self) {
         self.sending.out = Out::Closed;
         self.sending.tries += 1;
@@ -344,7 +344,7 @@ impl ConnectionHandler for Handler {
             }
             ToHandler::Need(needed) => {
                 self.needed = needed;
-                // What was asked on another connection may come on this one.
+                // Blocks requested on another connection may arrive on this one.
                 self.gate.expects.fetch_or(needed, Ordering::Relaxed);
             }
         }
@@ -377,7 +377,7 @@ impl ConnectionHandler for Handler {
     }
 }
 
-/// Names the blocks of a message by what they are, and takes at most so many wants.
+/// Hashes a message's blocks and truncates its wants to `most_wants`.
 fn check(mut message: Message, wire: usize, most_wants: usize) -> Incoming {
     let left_out = message.entries.len().saturating_sub(most_wants);
     message.entries.truncate(most_wants);

@@ -1,5 +1,5 @@
-//! Messages out of the streams that a peer opens: any number of streams, any number of
-//! messages on each, as Kubo opens one for every message.
+//! Reads messages from inbound streams. A peer may use many streams (Kubo opens one per message)
+//! and send many messages on each.
 
 use std::{
     io,
@@ -20,21 +20,21 @@ use tokio::sync::Semaphore;
 
 use super::message::{MESSAGE_BYTES, Message, MessageError};
 
-/// Bytes of a message that is read at once; longer ones wait for one of few places.
+/// Messages up to this many bytes are read immediately; larger ones wait for a permit.
 const SMALL: usize = 64 * 1024;
-/// Longer messages of one connection that are read at the same time.
+/// Maximum large messages read concurrently per connection.
 const LARGE_AT_A_TIME: usize = 4;
-/// Bytes of a message of a peer of whom no block was ever asked: it can only want something.
+/// Message size limit in bytes for a peer that was never asked for blocks, and so only sends wants.
 const UNEXPECTED: usize = 1024 * 1024;
 
 /// Why a stream ends.
 #[derive(Debug)]
 pub(super) enum Broken {
-    /// The connection, or the peer closed it: no harm.
+    /// The connection failed or the peer closed the stream; harmless.
     Io,
-    /// The same after so many bytes of a message.
+    /// Like `Io`, but this many bytes into a message.
     Cut(usize),
-    /// What came is no message; so many bytes were read of it.
+    /// An invalid message, and the number of bytes read.
     Message(MessageError, usize),
 }
 
@@ -44,12 +44,12 @@ impl From<io::Error> for Broken {
     }
 }
 
-/// What all streams of one connection share.
+/// State shared by a connection's streams.
 #[derive(Clone, Debug)]
 pub(super) struct Gate {
-    /// Bytes that came, to be seen while a long message is still on its way.
+    /// Bytes received, which shows progress during a long message.
     pub(super) arrived: Arc<AtomicU64>,
-    /// Whether blocks were ever asked of this peer.
+    /// Whether blocks were ever requested from this peer.
     pub(super) expects: Arc<AtomicBool>,
     large: Arc<Semaphore>,
 }
@@ -64,10 +64,10 @@ impl Gate {
     }
 }
 
-/// A message, and how many bytes it had on the wire.
+/// A message and its wire size in bytes.
 pub(super) type Framed = (Message, usize);
 
-/// All messages of a stream; it ends with the stream or with the first that is wrong.
+/// Yields messages until the end of the stream or the first error.
 pub(super) fn messages<R>(stream: R, gate: Gate) -> BoxStream<'static, Result<Framed, Broken>>
 where
     R: AsyncRead + Send + Unpin + 'static,
@@ -84,7 +84,7 @@ where
     stream::unfold(Some((reader, gate)), read).boxed()
 }
 
-/// The messages of what a peer has sent on one stream, until it ends or is wrong.
+/// Decodes the messages in one stream's bytes, stopping at the first error.
 #[must_use]
 pub fn messages_of(bytes: &[u8]) -> Vec<Message> {
     let gate = Gate::new(Arc::default());
@@ -105,7 +105,7 @@ where
     if length > if expects { MESSAGE_BYTES } else { UNEXPECTED } {
         return Err(Broken::Message(MessageError::TooLong(length), 0));
     }
-    // Nobody closes the semaphore, so a place always comes.
+    // The semaphore is never closed, so this cannot fail.
     let _place = match length > SMALL {
         true => gate.large.acquire().await.ok(),
         false => None,
@@ -113,8 +113,8 @@ where
     let mut bytes = vec![0; length.min(SMALL)];
     fill(reader, &mut bytes, 0, gate).await?;
     if length > SMALL {
-        // Who has sent this much is believed about the rest. Asked for as many zeros, the allocator
-        // would get new pages of the kernel for each message.
+        // After this much data, trust the declared length. A zeroed allocation of the full size
+        // would fetch new pages from the kernel for each message.
         bytes.resize(length, 0);
         fill(reader, &mut bytes, SMALL, gate).await?;
     }
@@ -123,7 +123,7 @@ where
     Ok(Some((message, length)))
 }
 
-/// Reads the rest of `bytes`, of which so many are `there`.
+/// Fills `bytes` from offset `there`.
 async fn fill<R>(
     reader: &mut R,
     bytes: &mut [u8],
@@ -143,7 +143,7 @@ where
     Ok(())
 }
 
-/// The number before a message; none at the stream's end.
+/// Reads a length prefix, or returns `None` at the end of the stream.
 async fn read_length<R>(reader: &mut R) -> Result<Option<usize>, Broken>
 where
     R: AsyncRead + Unpin,

@@ -1,4 +1,4 @@
-//! What one peer wants of us, in the order in which it is to be answered.
+//! One peer's wantlist, in serving order.
 
 use std::{
     cmp::Reverse,
@@ -7,17 +7,17 @@ use std::{
 
 use super::message::{Ask, Entry, Name};
 
-/// Where a want stands: the higher priority first, then the earlier one.
+/// A want's sort key: highest priority first, then oldest.
 type Place = (Reverse<i32>, u64);
 
-/// One want that is not answered yet.
+/// An unanswered want.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Wanted {
-    /// The block, as the peer spells it.
+    /// The CID as the peer encoded it.
     pub(super) name: Name,
-    /// Whether its bytes are wanted, or only whether it is there.
+    /// True for want-block, false for want-have.
     pub(super) bytes: bool,
-    /// Whether the peer wants to hear that it is not.
+    /// Whether to send `DONT_HAVE` if the block is absent.
     pub(super) say_no: bool,
     place: Place,
 }
@@ -25,15 +25,15 @@ pub(super) struct Wanted {
 /// A peer's wants, bounded.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
-    /// Of all wants, also those that were taken out and are being looked up.
+    /// Sort keys of all wants, including those being looked up.
     places: HashMap<Name, Place>,
     queue: BTreeMap<Place, Wanted>,
     next: u64,
 }
 
 impl Ledger {
-    /// Takes what the peer said. Wants beyond `most` are left out and counted: a peer that
-    /// wants more asks again when it has got something.
+    /// Applies a wantlist update. Drops wants beyond `most` and returns their count; the peer
+    /// resends them once it has received some blocks.
     pub(super) fn take_in(&mut self, entries: Vec<Entry>, full: bool, most: usize) -> u64 {
         let mut left_out = 0;
         if full {
@@ -79,15 +79,15 @@ impl Ledger {
         }
     }
 
-    /// The next wants, to be looked up.
+    /// Dequeues up to `most` wants for lookup.
     pub(super) fn take_out(&mut self, most: usize) -> Vec<Wanted> {
         let most = most.min(self.queue.len());
         let next = || self.queue.pop_first().map(|(_, wanted)| wanted);
         std::iter::from_fn(next).take(most).collect()
     }
 
-    /// Of wants that were taken out the first `looked_up` are done with. The others go back
-    /// to their places, unless they were cancelled or asked again in the meantime.
+    /// Completes the first `looked_up` dequeued wants and requeues the rest, unless they were
+    /// canceled or resent in the meantime.
     pub(super) fn give_back(&mut self, wants: Vec<Wanted>, looked_up: usize) {
         for (at, wanted) in wants.into_iter().enumerate() {
             if self.places.get(&wanted.name) != Some(&wanted.place) {

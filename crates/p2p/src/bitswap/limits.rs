@@ -1,27 +1,27 @@
-//! How much one peer, and all together, may cost.
+//! Per-peer and global resource limits.
 
 use std::time::Duration;
 
-/// The limits of a node. The defaults are meant for a machine at home.
+/// Bitswap limits. The defaults suit a home computer.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Wants of one peer that wait to be answered.
+    /// Maximum queued wants per peer.
     pub wants_of_a_peer: usize,
-    /// Bytes of blocks that are read for one peer and have not left yet.
+    /// Maximum block bytes read but not yet sent, per peer.
     pub bytes_to_a_peer: usize,
     /// The same for all peers together; above it a peer gets one block at a time.
     pub bytes_to_all: usize,
-    /// Reads of the block source at the same time.
+    /// Maximum concurrent reads from the block source.
     pub reads: usize,
-    /// Streams that one connection may have open towards us.
+    /// Maximum inbound streams per connection.
     pub streams: usize,
-    /// Bytes that are asked of one provider at the same time.
+    /// Maximum outstanding bytes requested from one provider.
     pub bytes_from_a_provider: usize,
-    /// How long a provider may be silent while something is asked of it.
+    /// Inactivity timeout for a provider with outstanding wants.
     pub patience: Duration,
-    /// How long more providers are waited for when nobody known has a block.
+    /// How long to wait for more providers when no known one has a block.
     pub search: Duration,
-    /// How long a peer may take no byte of what it asked for.
+    /// Timeout for a peer that reads none of the data it requested.
     pub slow_reader: Duration,
 }
 

@@ -1,9 +1,8 @@
-//! Bitswap's messages: what a stranger's bytes say, and how ours are written.
+//! Decodes untrusted Bitswap messages and encodes outgoing ones.
 //!
-//! Everything is bounded before it is allocated: a message has at most
-//! [`MESSAGE_BYTES`], and its parts are counted before they are read. Versions 1.0.0, 1.1.0
-//! and 1.2.0 of the specification are read alike; they differ in how a message is written.
-//! Blocks are not checked here: who hashes them decides in which thread.
+//! Limits apply before allocation: a message is at most [`MESSAGE_BYTES`], and its parts are
+//! counted before decoding. Versions 1.0.0, 1.1.0 and 1.2.0 are decoded alike but encoded
+//! differently. Blocks are not verified here, so the caller can choose the thread that hashes them.
 
 use ourspace_protocol::{
     dag::{Block, Cid, Codec},
@@ -13,25 +12,25 @@ use prost::{Message as _, bytes::Bytes};
 
 use super::wire::{self, Parts, put_varint};
 
-/// Bytes of a message, as in the other implementations.
+/// Maximum message size in bytes, as in other implementations.
 pub const MESSAGE_BYTES: usize = 4 * 1024 * 1024;
-/// Wants in one message; Kubo sends up to 1,024, older ones as many as fit into 2 MiB.
+/// Maximum wants per message. Kubo sends up to 1,024; older versions, as many as fit in 2 MiB.
 pub const MESSAGE_ENTRIES: usize = 65_536;
-/// Blocks in one message.
+/// Maximum blocks per message.
 pub const MESSAGE_BLOCKS: usize = 16_384;
-/// Bytes of a CID of any kind.
+/// Maximum size of any CID, in bytes.
 pub const CID_BYTES: usize = 128;
 
-/// Why bytes are no message of bitswap.
+/// A message decoding error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
-    /// Longer than any message may be.
+    /// The message exceeds the size limit.
     #[error("bitswap message too large: {0} bytes, the limit is {MESSAGE_BYTES}")]
     TooLong(usize),
     /// More wants, presences or blocks than allowed.
     #[error("bitswap message has too many entries of one kind ({0})")]
     TooMany(usize),
-    /// Not the protobuf of a message.
+    /// Invalid protobuf.
     #[error("not a bitswap message")]
     Malformed,
     /// A CID that is empty or too long.
@@ -39,42 +38,42 @@ pub enum MessageError {
     Cid(usize),
 }
 
-/// The version that was agreed on for a stream.
+/// The protocol version negotiated for a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Version {
     /// Blocks without CIDs, which are all CIDv0.
     V1_0,
     /// Blocks of any CID.
     V1_1,
-    /// Asking whether, and saying no.
+    /// Adds want-have and `DONT_HAVE`.
     V1_2,
 }
 
-/// A block's name as whoever asks for it spells it.
+/// A block's CID as the requester encoded it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Name {
     /// A CID of SHA-256 over raw, dag-pb or DAG-CBOR.
     Known {
-        /// The block.
+        /// The block's CID.
         cid: Cid,
-        /// Whether it is spelt as CIDv0: the answer must be too.
+        /// Whether it was encoded as CIDv0, in which case the response must be too.
         v0: bool,
     },
-    /// A CID of another hash or codec, which nobody here has.
+    /// A CID with an unsupported hash or codec, which this node never stores.
     Other(Box<[u8]>),
 }
 
 impl Name {
-    /// Our own spelling.
+    /// A name encoded as CIDv1.
     #[must_use]
     pub const fn new(cid: Cid) -> Self {
         Self::Known { cid, v0: false }
     }
 
-    /// Reads the bytes of a CID.
+    /// Parses a binary CID.
     ///
     /// # Errors
-    /// [`MessageError::Cid`] when they are too many, or none.
+    /// [`MessageError::Cid`] if it is empty or too long.
     pub fn read(bytes: &[u8]) -> Result<Self, MessageError> {
         if bytes.is_empty() || bytes.len() > CID_BYTES {
             return Err(MessageError::Cid(bytes.len()));
@@ -88,7 +87,7 @@ impl Name {
         Ok(Cid::from_bytes(bytes).map_or_else(|_| Self::Other(bytes.into()), Self::new))
     }
 
-    /// The bytes that [`read`](Self::read) reads.
+    /// The inverse of [`read`](Self::read).
     #[must_use]
     pub fn to_bytes(&self) -> Bytes {
         match self {
@@ -99,43 +98,43 @@ impl Name {
     }
 }
 
-/// What is asked about a block.
+/// The type of a wantlist entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ask {
-    /// Its bytes.
+    /// Requests the block.
     Block,
-    /// Whether it is there.
+    /// Asks whether the peer has the block.
     Have,
-    /// Nothing any more.
+    /// Cancels an earlier want.
     Cancel,
 }
 
-/// One want.
+/// A wantlist entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Of which block.
+    /// The block's CID.
     pub name: Name,
-    /// The higher, the sooner.
+    /// Higher priorities are served first.
     pub priority: i32,
-    /// What is asked.
+    /// The entry type.
     pub ask: Ask,
-    /// Whether "I do not have it" is wanted as an answer.
+    /// Whether to respond with `DONT_HAVE` if the block is absent.
     pub send_dont_have: bool,
 }
 
-/// A block as it came, not checked.
+/// An unverified block.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payload {
-    /// How it is to be read.
+    /// The block's codec.
     pub codec: Codec,
-    /// Whether its name is spelt as CIDv0.
+    /// Whether its CID is encoded as CIDv0.
     pub v0: bool,
     /// Its bytes, at most [`BLOCK_BYTES`].
     pub data: Bytes,
 }
 
 impl Payload {
-    /// Hashes the bytes: the block that they are, whatever the sender meant.
+    /// Hashes the data to compute its CID, regardless of which block the sender intended.
     #[must_use]
     pub fn into_block(self) -> Block {
         Block::new(self.codec, self.data.to_vec())
@@ -145,23 +144,23 @@ impl Payload {
 /// A message.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Message {
-    /// Whether `entries` are all that the sender wants.
+    /// Whether `entries` is the sender's full wantlist.
     pub full: bool,
-    /// What it wants.
+    /// Wantlist entries.
     pub entries: Vec<Entry>,
     /// Blocks.
     pub blocks: Vec<Payload>,
-    /// Which blocks are there (true) and which are not.
+    /// Whether the sender has each block.
     pub presences: Vec<(Name, bool)>,
-    /// Blocks that were left out in reading: of other hashes or codecs, or too large.
+    /// Number of blocks skipped for an unsupported hash or codec, or for their size.
     pub foreign: usize,
 }
 
 impl Message {
-    /// Reads one message, without the length before it.
+    /// Decodes one message, without its length prefix.
     ///
     /// # Errors
-    /// [`MessageError`]; a message that is wrong in one part is refused whole.
+    /// [`MessageError`]; any invalid part rejects the whole message.
     pub fn decode(bytes: Bytes) -> Result<Self, MessageError> {
         if bytes.len() > MESSAGE_BYTES {
             return Err(MessageError::TooLong(bytes.len()));
@@ -193,8 +192,8 @@ impl Message {
         Ok(message)
     }
 
-    /// The message with its length before it, in pieces: those of the blocks are not
-    /// copied. What the version does not know is left out.
+    /// Encodes the length-prefixed message as chunks, without copying block data. Omits fields that
+    /// `version` does not support.
     #[must_use]
     pub fn encode(&self, version: Version) -> Vec<Bytes> {
         let head = self.head(version).encode_to_vec();
@@ -217,7 +216,7 @@ impl Message {
         pieces
     }
 
-    /// All but the blocks.
+    /// The message without its blocks.
     fn head(&self, version: Version) -> wire::Message {
         let entries: Vec<wire::Entry> = self
             .entries
@@ -270,7 +269,7 @@ fn entries(list: &[wire::Entry]) -> Result<Vec<Entry>, MessageError> {
     list.iter().map(read).collect()
 }
 
-/// A block that we could want, if it is one.
+/// Returns `None` for an unsupported or oversized block.
 fn payload(prefix: Option<Bytes>, data: Bytes) -> Option<Payload> {
     let (codec, v0) = match prefix {
         None => (Codec::DagPb, true),
@@ -279,7 +278,7 @@ fn payload(prefix: Option<Bytes>, data: Bytes) -> Option<Payload> {
     (data.len() <= BLOCK_BYTES).then_some(Payload { codec, v0, data })
 }
 
-/// Version, codec, hash and length of the digest; all below 128 for what we know.
+/// Parses version, codec, hash and digest length. All supported values are below 128.
 fn read_prefix(prefix: &[u8]) -> Option<(Codec, bool)> {
     match prefix {
         [0, 0x70, 0x12, 0x20] => Some((Codec::DagPb, true)),
@@ -288,7 +287,7 @@ fn read_prefix(prefix: &[u8]) -> Option<(Codec, bool)> {
     }
 }
 
-/// What stands before a block's bytes.
+/// The protobuf header that precedes a block's data.
 fn block_head(block: &Payload, version: Version) -> Vec<u8> {
     let length = block.data.len();
     let mut inner = vec![0x0a, 4, u8::from(!block.v0), block.codec as u8, 0x12, 0x20];
@@ -361,7 +360,7 @@ mod tests {
         let message = sample();
         let bytes = join(&message.encode(Version::V1_2));
         assert_eq!(Message::decode(bytes.clone()).unwrap(), message);
-        // The same bytes as the library writes.
+        // The encoding matches prost's.
         let read = wire::Message::decode(bytes.clone()).unwrap();
         assert_eq!(read.payload[0].prefix.as_ref(), [1, 0x55, 0x12, 0x20]);
         assert_eq!(read.payload[1].prefix.as_ref(), [0, 0x70, 0x12, 0x20]);

@@ -1,18 +1,17 @@
-//! How streams share a TCP connection, so that other programs can send blocks on it.
+//! Yamux settings that let other implementations send blocks over TCP.
 
 use libp2p::yamux;
 
-/// Streams that a connection may have open. It is not meant as a limit for streams, of
-/// which every protocol has its own: see [`muxer`].
+/// Maximum streams per connection. Chosen to bound the windows (see [`muxer`]); each protocol
+/// limits its own streams.
 const STREAMS: usize = 4093;
 
-/// The stream multiplexer's settings for connections on which blocks come.
+/// Yamux configuration for connections that receive blocks.
 ///
-/// Two things follow from the number of streams, because yamux sets aside 256 KiB of its
-/// 1 GiB for each of them. What is left, 768 KiB, is all that the windows of one connection
-/// may grow by: so nobody can make us hold a gigabyte for one connection, and no window is
-/// above 1 MiB. The latter matters for Helia, whose js-libp2p sends as much as the window
-/// allows in one frame, while our yamux (0.14) drops a connection with a frame above 1 MiB.
+/// Yamux reserves 256 KiB of its 1 GiB per allowed stream, which leaves a connection's windows only
+/// 768 KiB to grow by. So a peer cannot make us buffer a gigabyte, and no window exceeds 1 MiB. The
+/// latter matters for Helia: js-libp2p sends a whole window in one frame, and our yamux (0.14)
+/// drops the connection on a frame above 1 MiB.
 #[must_use]
 pub fn muxer() -> yamux::Config {
     let mut config = yamux::Config::default();

@@ -1,4 +1,4 @@
-//! Our one stream towards a peer, and what waits to be written to it.
+//! The single outbound stream to a peer, and its send queue.
 
 use std::{
     collections::VecDeque,
@@ -12,10 +12,10 @@ use prost::bytes::Bytes;
 
 use super::message::{Message, Version};
 
-/// A message that is to be sent, and how many bytes of blocks it carries.
+/// A queued message and the number of block bytes in it.
 pub(super) type Outgoing = (Message, usize);
 
-/// What has left.
+/// Byte counts of sent data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Left {
     /// Bytes of blocks.
@@ -24,7 +24,7 @@ pub(super) struct Left {
     pub(super) wire: usize,
 }
 
-/// A stream, and how far the first message in the queue is written to it.
+/// A stream and the write progress of the first queued message.
 #[derive(Debug)]
 pub(super) struct Writer<W> {
     stream: W,
@@ -45,9 +45,8 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
         }
     }
 
-    /// Writes until one message of the queue has left, which then is no longer in it.
-    /// Pending when the queue is empty and all is flushed. A message stays in the queue until
-    /// it has left whole, so that it can be sent again on another stream.
+    /// Writes the first queued message, and dequeues it only when complete so that it can be
+    /// retried on another stream. Pending when the queue is empty and the stream is flushed.
     pub(super) fn poll(
         &mut self,
         queue: &mut VecDeque<Outgoing>,
@@ -87,7 +86,7 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
     }
 }
 
-/// Cutting off what is written.
+/// Drops written bytes from the front of a buffer.
 trait Advance {
     fn advance_by(&mut self, count: usize);
 }

@@ -1,4 +1,4 @@
-//! The names of the protocol's versions, and agreeing on one.
+//! Protocol IDs and version negotiation.
 
 use std::{convert::Infallible, future::Ready, future::ready};
 
@@ -13,7 +13,7 @@ const V1_2: StreamProtocol = StreamProtocol::new("/ipfs/bitswap/1.2.0");
 const V1_1: StreamProtocol = StreamProtocol::new("/ipfs/bitswap/1.1.0");
 const V1_0: StreamProtocol = StreamProtocol::new("/ipfs/bitswap/1.0.0");
 
-/// Bitswap on a stream, the newest version that both sides know.
+/// A stream upgrade to the newest Bitswap version that both sides support.
 #[derive(Clone, Copy, Debug)]
 pub struct Protocol;
 

@@ -18,46 +18,46 @@ use super::{
 };
 use crate::circuits::LARGEST_BLOCK;
 
-/// Blocks up to this size are sent to whoever asks only whether they are there, as Kubo
-/// does: the question costs as much as the answer.
+/// A want-have for a block up to this size gets the block itself, as in Kubo: asking for it would
+/// cost as much as sending it.
 const SENT_AT_ONCE: usize = 1024;
-/// Wants that one read looks at, at most.
+/// Maximum wants per read job.
 const WANTS_OF_A_READ: usize = 512;
 /// Bytes after which a read stops and a message is sent.
 const MESSAGE_FILLS: usize = 1024 * 1024;
-/// Reads for one peer at the same time: one is read while the other is sent.
+/// Concurrent reads per peer, so that one batch is read while another is sent.
 const READS_OF_A_PEER: usize = 2;
 
-/// What happened.
+/// Input events for the server.
 #[derive(Debug)]
 pub(super) enum Input<P> {
-    /// A peer said what it wants.
+    /// A wantlist update from a peer.
     Wants(P, Vec<Entry>, bool),
     /// A read is done.
     Read(Done<P>),
-    /// So many bytes of blocks have left for the peer.
+    /// This many block bytes were sent to the peer.
     Sent(P, usize),
     /// Whether all connections to the peer are limited circuits. It then gets one block in each
     /// message, and no large ones: a message that the relay cuts off is lost whole.
     Limited(P, bool),
-    /// The peer is gone.
+    /// The peer disconnected.
     Gone(P),
 }
 
-/// Wants to be looked up, in a thread that may wait for the disk.
+/// A batch of wants to look up on a blocking thread.
 #[derive(Debug)]
 pub(super) struct Job<P> {
     peer: P,
-    /// Which time the peer is here: it may have gone and come in the meantime.
+    /// The peer's generation, since it may reconnect while the job runs.
     visit: u64,
     wants: Vec<Wanted>,
-    /// Bytes after which it stops.
+    /// The job stops after reading this many bytes.
     fill: usize,
     /// Bytes of the largest block that is sent.
     largest: usize,
 }
 
-/// What a job found.
+/// The result of a job.
 #[derive(Debug)]
 pub(super) struct Done<P> {
     peer: P,
@@ -71,7 +71,7 @@ pub(super) struct Done<P> {
 }
 
 impl<P> Job<P> {
-    /// Looks the wants up until the message is full. A source that fails has not got it.
+    /// Looks up wants until the message is full. A read error counts as an absent block.
     pub(super) fn run(self, source: &dyn BlockSource) -> Done<P> {
         let mut done = Done {
             peer: self.peer,
@@ -142,27 +142,27 @@ fn find(
     }
 }
 
-/// What is to be done.
+/// Actions for the caller to perform.
 #[derive(Debug)]
 pub(super) enum Effect<P> {
-    /// Run this and hand back what it found.
+    /// Run this job and report its result.
     Read(Job<P>),
-    /// Send this, and say when so many bytes of it have left.
+    /// Send this message, and report its block bytes once sent.
     Send(P, Message, usize),
-    /// So many wants of a peer were looked up for nothing.
+    /// This many of a peer's wants were for absent blocks.
     Absent(P, usize),
 }
 
-/// Counts for people who look after a node.
+/// Server statistics for node operators.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Served {
     /// Blocks sent.
     pub blocks: u64,
     /// Bytes of blocks sent.
     pub bytes: u64,
-    /// Wants that were left out because the peer had too many.
+    /// Wants dropped for exceeding the per-peer limit.
     pub left_out: u64,
-    /// Reads that the block source failed at.
+    /// Failed reads from the block source.
     pub failures: u64,
 }
 
@@ -172,14 +172,14 @@ struct Peer {
     /// Bytes read or reserved to be read, and not yet sent.
     under_way: usize,
     reads: usize,
-    /// Whether it stands in line.
+    /// Whether the peer is in the round-robin queue.
     in_line: bool,
     visit: u64,
-    /// About how many wants fill a message.
+    /// Estimated number of wants that fill a message.
     wants_of_a_read: usize,
 }
 
-/// All whom we serve.
+/// The serving state of all peers.
 #[derive(Debug)]
 pub(super) struct Server<P> {
     limits: Limits,
@@ -210,7 +210,7 @@ impl<P: Copy + Eq + Hash> Server<P> {
         self.served
     }
 
-    /// Wants did not even get here.
+    /// Counts wants that were dropped before reaching the server.
     pub(super) fn count_left_out(&mut self, wants: usize) {
         self.served.left_out += wants as u64;
     }
@@ -276,7 +276,7 @@ impl<P: Copy + Eq + Hash> Server<P> {
 
     fn sent(&mut self, peer: P, bytes: usize) {
         if let Some(state) = self.peers.get_mut(&peer) {
-            // What is reserved for reads is not sent yet.
+            // Bytes reserved for reads cannot have been sent yet.
             let left = state.under_way.saturating_sub(state.reads * MESSAGE_FILLS);
             let bytes = bytes.min(left);
             state.under_way -= bytes;
@@ -285,7 +285,7 @@ impl<P: Copy + Eq + Hash> Server<P> {
         }
     }
 
-    /// Puts a peer in line if it wants something and may have it.
+    /// Enqueues a peer that has wants and is within its limits.
     fn line_up(&mut self, peer: P) {
         let Some(state) = self.peers.get_mut(&peer) else {
             return;
@@ -310,7 +310,7 @@ impl<P: Copy + Eq + Hash> Server<P> {
             let Some(state) = self.peers.get_mut(&peer) else {
                 continue;
             };
-            // When much is under way to many, those with nothing under way still get theirs.
+            // At the global limit, peers with nothing in flight are still served.
             let full = self.under_way >= self.limits.bytes_to_all;
             if full && state.under_way > 0 {
                 self.line.push_back(peer);

@@ -18,82 +18,82 @@ use ourspace_protocol::dag::Cid;
 use self::provider::{Link, Provider};
 use super::limits::Limits;
 
-/// Time since some start.
+/// Time since an arbitrary origin.
 pub(super) type Time = Duration;
 
-/// Providers of one session, at a time.
+/// Maximum active providers per session.
 const PROVIDERS: usize = 64;
-/// How often a session looks at the time while something is under way.
+/// Tick interval while wants are pending.
 pub(super) const TICK: Duration = Duration::from_millis(100);
-/// How often a provider whose connection was lost is dialled again, unless it gives something in between.
+/// Redials of a disconnected provider; reset when it delivers a block.
 const SECOND_CHANCES: u8 = 1;
 
-/// What happened.
+/// Input events for a session.
 #[derive(Debug)]
 pub(super) enum Input<P> {
-    /// These are wanted, after all that are.
+    /// Adds wants at the back of the queue.
     Want(Vec<Cid>),
-    /// These are wanted before all others.
+    /// Puts wants at the front of the queue.
     Hurry(Vec<Cid>),
-    /// These are not wanted any more.
+    /// Cancels wants.
     Cancel(Vec<Cid>),
-    /// These peers may have them; whether each is connected.
+    /// New providers, and whether each is connected.
     Providers(Vec<(P, bool)>),
-    /// The search for more has ended.
+    /// The provider lookup finished.
     SearchOver,
-    /// A provider can be asked.
+    /// A provider connected.
     Up(P),
     /// It has a connection without a data limit now: it may send blocks that it refused before.
     Upgraded(P),
-    /// Its connection is lost.
+    /// A provider disconnected.
     Down(P),
-    /// One of its connections is, with what was asked on it.
+    /// One of its connections closed, losing the wants sent on it.
     Moved(P),
-    /// It cannot be reached, or does not speak bitswap.
+    /// It is unreachable or does not support Bitswap.
     Unusable(P),
-    /// It sent what is not what was asked of it.
+    /// It sent data other than the requested blocks.
     Lied(P),
-    /// It sent blocks of so many bytes.
+    /// It sent these blocks, with their sizes in bytes.
     Blocks(P, Vec<(Cid, usize)>),
-    /// It said of some blocks whether it has them.
+    /// It reported whether it has these blocks.
     Presences(P, Vec<(Cid, bool)>),
     /// It is sending something.
     Heard(P),
-    /// Time went by.
+    /// A timer tick.
     Tick,
 }
 
-/// What is to be done.
+/// Actions for the caller to perform.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Effect<P> {
-    /// Ask the peer for the block; sooner than others if so.
+    /// Request the block from the peer, at high priority if the flag is set.
     Ask(P, Cid, bool),
-    /// Take that back.
+    /// Cancel a request.
     TakeBack(P, Cid),
-    /// A block that was wanted is here.
+    /// A wanted block arrived.
     Got(Cid),
-    /// Nobody has it; it is no longer wanted.
+    /// No provider has the block; the want is dropped.
     Missing(Cid),
-    /// Nobody known has some of the blocks: look for more providers.
+    /// Some blocks have no known provider: look up more.
     Search,
     /// Connect to the peer.
     Dial(P),
-    /// The peer is out of this session because it never answered.
+    /// The peer was dropped from this session for not responding.
     Silent(P),
 }
 
-/// Figures of a session.
+/// Session statistics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Figures {
-    /// Blocks that were wanted and came.
+    /// Wanted blocks received.
     pub blocks: u64,
-    /// Their bytes.
+    /// Bytes of wanted blocks.
     pub bytes: u64,
-    /// Blocks that came when they were not wanted any more.
+    /// Blocks received when no longer wanted.
     pub duplicates: u64,
-    /// Their bytes.
+    /// Bytes of duplicate blocks.
     pub duplicate_bytes: u64,
-    /// Blocks that nobody had.
+    /// Blocks that no provider had.
     pub missing: u64,
 }
 
@@ -101,30 +101,29 @@ pub struct Figures {
 struct Want<P> {
     order: i64,
     hurried: bool,
-    /// Whether it was not answered once by one who answered others.
+    /// Whether it has timed out once at an otherwise responsive provider.
     overdue: bool,
     asked: Vec<P>,
     refused: Vec<P>,
-    /// Those that said that they have it after all, which is believed once.
+    /// Providers that sent `HAVE` after declining, which is trusted only once.
     again: Vec<P>,
 }
 
-/// The machine.
 #[derive(Debug)]
 pub(super) struct Session<P> {
     limits: Limits,
     wants: HashMap<Cid, Want<P>>,
-    /// Those that are to be asked of somebody.
+    /// Wants awaiting assignment.
     queue: BTreeMap<i64, Cid>,
-    /// Those that nobody known has.
+    /// Wants that no known provider can serve.
     lost: BTreeMap<i64, Cid>,
     providers: BTreeMap<P, (Provider, u8)>,
-    /// The first and the last place in the order so far.
+    /// The lowest and highest `order` assigned so far.
     ends: (i64, i64),
     searching_since: Option<Time>,
-    /// Bytes of a block, on average.
+    /// Average block size in bytes.
     typical: usize,
-    /// How often a block was asked of two providers.
+    /// Number of duplicate requests made.
     asked_twice: u64,
     figures: Figures,
 }
@@ -149,7 +148,7 @@ impl<P: Copy + Ord> Session<P> {
         self.figures
     }
 
-    /// A block came again that this session had asked for.
+    /// Counts a duplicate of a block that this session requested.
     pub(super) fn count_duplicate(&mut self, bytes: usize) {
         self.figures.duplicates += 1;
         self.figures.duplicate_bytes += bytes as u64;
@@ -159,24 +158,24 @@ impl<P: Copy + Ord> Session<P> {
         self.wants.contains_key(cid)
     }
 
-    /// Whether a block is asked of a peer and not answered.
+    /// Whether a request to `peer` for this block is outstanding.
     pub(super) fn asks(&self, peer: &P, cid: &Cid) -> bool {
         let provider = self.providers.get(peer);
         provider.is_some_and(|(provider, _)| provider.open.contains_key(cid))
     }
 
-    /// Whether a peer is one that this session asks.
+    /// Whether the peer is an active provider.
     pub(super) fn uses(&self, peer: &P) -> bool {
         let provider = self.providers.get(peer);
         provider.is_some_and(|(provider, _)| provider.is_in())
     }
 
-    /// Whether nobody was given to it to ask.
+    /// Whether the session has no providers.
     pub(super) fn is_alone(&self) -> bool {
         self.providers.is_empty()
     }
 
-    /// All that are asked and not answered, for whoever ends the session.
+    /// All outstanding requests, to cancel when the session ends.
     pub(super) fn open(&self) -> impl Iterator<Item = (P, Cid)> {
         self.providers.iter().flat_map(|(peer, (provider, _))| {
             let cids = provider.open.keys();
@@ -184,7 +183,7 @@ impl<P: Copy + Ord> Session<P> {
         })
     }
 
-    /// Whether time has to be told to it.
+    /// Whether the session needs ticks.
     pub(super) fn is_waiting(&self) -> bool {
         !self.wants.is_empty()
     }
@@ -275,7 +274,7 @@ impl<P: Copy + Ord> Session<P> {
         self.put_in_line(cid);
     }
 
-    /// Puts a want that is asked of nobody into the queue, or among the lost.
+    /// Moves an unassigned want to `queue`, or to `lost` if no provider can serve it.
     fn put_in_line(&mut self, cid: Cid) {
         let Some(want) = self.wants.get(&cid) else {
             return;
@@ -296,7 +295,7 @@ impl<P: Copy + Ord> Session<P> {
         list.insert(want.order, cid);
     }
 
-    /// A want is over: by a block of `by`, or without one.
+    /// Removes a want. `by` is the peer that delivered the block, if any.
     fn forget(&mut self, cid: &Cid, by: Option<P>, effects: &mut Vec<Effect<P>>) {
         let Some(want) = self.wants.remove(cid) else {
             return;
@@ -307,7 +306,8 @@ impl<P: Copy + Ord> Session<P> {
             if let Some((provider, _)) = self.providers.get_mut(peer) {
                 provider.open.remove(cid);
             }
-            // Those who said no may keep the want until they have it: they too must hear.
+            // Peers that declined may retain the want until they get the block, so cancel there
+            // too.
             if Some(*peer) != by {
                 effects.push(Effect::TakeBack(*peer, *cid));
             }
@@ -344,7 +344,7 @@ impl<P: Copy + Ord> Session<P> {
             return;
         };
         if here {
-            // Blocks are asked for at once, so this is for one that was refused before.
+            // Only want-block is sent, so this `HAVE` is for a block declined earlier.
             provider.heard(now);
             if let Some(want) = self.wants.get_mut(&cid)
                 && want.refused.contains(&peer)
@@ -359,7 +359,7 @@ impl<P: Copy + Ord> Session<P> {
         }
     }
 
-    /// A peer will not give a block: another one is to be asked.
+    /// Records that a peer declined a block, and requeues the want for another.
     fn refused(&mut self, peer: P, cid: Cid) {
         if let Some(want) = self.wants.get_mut(&cid) {
             want.asked.retain(|asked| *asked != peer);

@@ -1,11 +1,10 @@
-//! The protobuf of bitswap's messages as it lies on the wire, and nothing that it means.
+//! Raw protobuf types of Bitswap messages.
 //!
-//! Source: the bitswap specification (1.0.0, 1.1.0, 1.2.0), `message.proto`. Numbers of
-//! fields and enumerations are the specification's.
+//! Field and enum numbers are from `message.proto` in the Bitswap specification (1.0.0, 1.1.0,
+//! 1.2.0).
 
 use prost::bytes::Bytes;
 
-/// A message.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(super) struct Message {
     #[prost(message, optional, tag = "1")]
@@ -21,17 +20,15 @@ pub(super) struct Message {
     pub(super) presences: Vec<Presence>,
 }
 
-/// What the sender wants.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(super) struct Wantlist {
     #[prost(message, repeated, tag = "1")]
     pub(super) entries: Vec<Entry>,
-    /// Whether this is all that it wants, in place of what it said before.
+    /// Whether this replaces the sender's previous wantlist.
     #[prost(bool, tag = "2")]
     pub(super) full: bool,
 }
 
-/// One want.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(super) struct Entry {
     #[prost(bytes = "bytes", tag = "1")]
@@ -40,7 +37,7 @@ pub(super) struct Entry {
     pub(super) priority: i32,
     #[prost(bool, tag = "3")]
     pub(super) cancel: bool,
-    /// 0: the block; 1: whether it is there.
+    /// 0: want-block; 1: want-have.
     #[prost(int32, tag = "4")]
     pub(super) kind: i32,
     #[prost(bool, tag = "5")]
@@ -57,12 +54,12 @@ pub(super) struct Payload {
     pub(super) data: Bytes,
 }
 
-/// Whether a block is there.
+/// Whether the sender has a block.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(super) struct Presence {
     #[prost(bytes = "bytes", tag = "1")]
     pub(super) cid: Bytes,
-    /// 0: it is; 1: it is not.
+    /// 0: `HAVE`; 1: `DONT_HAVE`.
     #[prost(int32, tag = "2")]
     pub(super) kind: i32,
 }
@@ -76,7 +73,7 @@ pub(super) struct Parts {
 }
 
 impl Parts {
-    /// Counts; `None` when the bytes are no message.
+    /// Returns `None` if the message is malformed.
     pub(super) fn count(message: &[u8]) -> Option<Self> {
         let mut parts = Self::default();
         let mut fields = Fields(message);
@@ -98,12 +95,12 @@ impl Parts {
     }
 }
 
-/// The fields of a message, one after the other, without looking inside.
+/// A cursor over a message's top-level fields.
 struct Fields<'a>(&'a [u8]);
 
 impl<'a> Fields<'a> {
-    /// The number of the next field and, if it has a length, its bytes. Groups are refused:
-    /// no bitswap has ever had any.
+    /// The next field's number and, if it has a length, its bytes. Rejects groups, which no Bitswap
+    /// version uses.
     fn next(&mut self) -> Option<(u64, &'a [u8])> {
         let key = self.varint()?;
         let body = match key & 7 {
@@ -135,7 +132,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// The number at the start of `bytes`, and what comes after it.
+/// Decodes a leading varint and returns it with the remaining bytes.
 pub(super) fn varint(bytes: &[u8]) -> Option<(u64, &[u8])> {
     let mut value = 0u64;
     for (at, byte) in bytes.iter().enumerate().take(10) {
@@ -147,7 +144,6 @@ pub(super) fn varint(bytes: &[u8]) -> Option<(u64, &[u8])> {
     None
 }
 
-/// Appends a number.
 pub(super) fn put_varint(out: &mut Vec<u8>, value: usize) {
     let mut rest = value as u64;
     while rest > 0x7f {
@@ -181,7 +177,7 @@ mod tests {
 
     #[test]
     fn no_message_is_no_count() {
-        // A length beyond the end, a group, a key that does not end.
+        // An out-of-bounds length, a group, an unterminated key.
         for bytes in [&[0x0a, 5, 0][..], &[0x0b, 0x0c], &[0xff; 12], &[0x0a, 1, 9]] {
             assert_eq!(Parts::count(bytes), None, "{bytes:?}");
         }

@@ -23,9 +23,9 @@ use ourspace_protocol::machine::{
 use super::{RowStore, place, rate_limit::Budgeted};
 use crate::{ip_rate_limit::Meters, request_rate_limit::Paced};
 
-/// Questions of one part of the network: each costs up to a millisecond where few nodes are known,
-/// for Kademlia looks through all of its buckets then. Whoever begins with hundreds of follows asks a
-/// thousand at once.
+/// Request rate limit per IP prefix. With a sparse routing table, Kademlia scans every bucket,
+/// which takes up to a millisecond per request. A node that starts with hundreds of follows sends a
+/// burst of a thousand.
 const QUESTIONS: Rate = Rate {
     burst: 2_000,
     second: 40,
@@ -37,7 +37,7 @@ type Order = THandlerInEvent<kad::Behaviour<RowStore>>;
 pub(crate) struct Guarded<S = RowStore> {
     inner: kad::Behaviour<S>,
     meters: Meters,
-    /// Where this node stands.
+    /// This node's position in the keyspace.
     own: Key,
 }
 
@@ -113,8 +113,8 @@ impl<S: Budgeted> NetworkBehaviour for Guarded<S> {
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
         self.inner.store_mut().budgets().connected(peer, address);
-        // Kademlia writes out addresses that it is told of with the peer id, and these as they
-        // are: it would tell others both.
+        // Kademlia appends the peer ID to reported addresses but not to dialed ones, so it would
+        // advertise both forms.
         let whole = address
             .clone()
             .with_p2p(peer)
@@ -157,8 +157,8 @@ impl<S: Budgeted> NetworkBehaviour for Guarded<S> {
     }
 }
 
-/// What a connection is told to send. Kademlia names nodes with their ids, and repeats these in
-/// each of their addresses, which makes answers twice as long: whoever reads them adds it anyway.
+/// Trims an outgoing response. Kademlia repeats each peer's ID in all of its addresses, which
+/// doubles the size although the receiver appends the ID anyway.
 fn brief(mut order: Order, own: &Key) -> Order {
     let thin =
         |named: &mut Vec<KadPeer>, holds| thin_out(named, |node| place(&node.node_id), own, holds);

@@ -1,8 +1,8 @@
-//! The DHT of IPFS: libp2p's Kademlia with a store that keeps providers only.
+//! The IPFS DHT: libp2p Kademlia with a store for provider records only.
 //!
-//! In the public one this node only asks: it has no room for what would be its share of
-//! billions of keys, and who takes a record and forgets it harms those who believe it kept.
-//! In private networks it keeps what it is told.
+//! In the public DHT this node is only a client: it cannot hold its share of billions of keys, and
+//! accepting records only to drop them would harm their publishers. In private networks it is a
+//! server.
 
 use std::{borrow::Cow, iter, num::NonZeroUsize, time::Duration};
 
@@ -36,7 +36,7 @@ const PACKET_BYTES: usize = 1 << 20;
 /// Kademlia over a [`Providing`].
 pub(crate) type Behaviour = kad::Behaviour<Providing>;
 
-/// Joins it, or not.
+/// Creates the DHT, or returns `None` if IPFS is off.
 pub(crate) fn join(own: PeerId, which: Ipfs) -> Option<Behaviour> {
     let (name, mode) = match which {
         Ipfs::Off => return None,
@@ -44,7 +44,7 @@ pub(crate) fn join(own: PeerId, which: Ipfs) -> Option<Behaviour> {
         Ipfs::Lan => ("/ipfs/lan/kad/1.0.0", kad::Mode::Server),
     };
     let mut settings = kad::Config::new(StreamProtocol::new(name));
-    // What is said again, and when, is decided elsewhere.
+    // Republishing is scheduled elsewhere.
     settings
         .set_provider_publication_interval(None)
         .set_query_timeout(QUERY_TIMEOUT)
@@ -63,7 +63,7 @@ pub(crate) fn join(own: PeerId, which: Ipfs) -> Option<Behaviour> {
     Some(kademlia)
 }
 
-/// Under which key providers of a block are found: its multihash.
+/// The provider key of a block: its multihash.
 pub(crate) fn key(cid: &Cid) -> RecordKey {
     let [_version, _codec, multihash @ ..] = cid.to_bytes();
     RecordKey::new(&multihash)
@@ -80,8 +80,8 @@ pub(crate) fn network_key() -> RecordKey {
     key(&Cid::of(Codec::Raw, b"ourspace/network/1"))
 }
 
-/// Who is said to have what, bounded. It takes no records: names of IPNS would have to be
-/// verified first.
+/// A bounded store of provider records. Rejects value records, since IPNS names would need
+/// verification.
 pub(crate) struct Providing {
     own: PeerId,
     providers: Providers,
@@ -114,7 +114,7 @@ impl RecordStore for Providing {
         self.providers.of(key)
     }
 
-    /// Kademlia would say them again with this.
+    /// Empty, so that Kademlia does not republish.
     fn provided(&self) -> Self::ProvidedIter<'_> {
         iter::empty()
     }

@@ -18,23 +18,22 @@ use std::{num::NonZeroUsize, time::Duration};
 use libp2p::{Multiaddr, PeerId, StreamProtocol, kad, multiaddr::Protocol};
 use ourspace_protocol::limits;
 
-/// The name of our DHT's protocol.
+/// The protocol ID of the OurSpace DHT.
 pub(crate) const NAME: StreamProtocol = StreamProtocol::new("/ourspace/kad/1.0.0");
 
-/// A query that is not through by then ends.
+/// Timeout for a whole query.
 const QUERY: Duration = Duration::from_secs(30);
-/// A peer that does not answer a question by then is passed over.
+/// Timeout for one request, after which the peer is skipped.
 const ANSWER: Duration = Duration::from_secs(5);
-/// The routing table is looked after so often: each time costs a lookup for every bucket, and
-/// in a simulation where half of all nodes have gone after two hours that is often enough
-/// (docs/SCALE.md).
+/// Routing table refresh interval. A refresh costs one lookup per bucket. This is enough in a
+/// simulation where half the nodes leave within two hours (docs/SCALE.md).
 const REFRESH: Duration = Duration::from_secs(60 * 60);
-/// Providers are told again so often, and forgotten after two days.
+/// Republish interval for provider records, which expire after two days.
 const PROVIDE_AGAIN: Duration = Duration::from_secs(36 * 60 * 60);
 const PROVIDERS_LIVE: Duration = Duration::from_secs(48 * 60 * 60);
 
-/// How a DHT is run. Rows are put again by whoever follows the account, by our own rules,
-/// so what Kademlia would do by itself is off.
+/// Kademlia configuration. Built-in republishing is off, since an account's followers republish its
+/// entry by OurSpace's own rules.
 pub(crate) fn config(name: StreamProtocol, replicas: NonZeroUsize) -> kad::Config {
     let mut config = kad::Config::new(name);
     let parallel = replicas.min(NonZeroUsize::MIN.saturating_add(7));
@@ -64,7 +63,7 @@ pub(crate) fn allow_for_tor(config: &mut kad::Config) {
     config.set_substreams_timeout(ANSWER * 3);
 }
 
-/// Whether an address leads to nobody but this machine.
+/// Whether an address is loopback.
 pub(crate) fn is_here(address: &Multiaddr) -> bool {
     address.iter().any(|part| match part {
         Protocol::Ip4(ip) => ip.is_loopback(),
@@ -73,12 +72,12 @@ pub(crate) fn is_here(address: &Multiaddr) -> bool {
     })
 }
 
-/// Where a node stands: Kademlia hashes the peer id.
+/// A node's keyspace position: the hash of its peer ID.
 pub(crate) fn place(peer: &PeerId) -> [u8; 32] {
     ourspace_protocol::hash::sha256(&peer.to_bytes())
 }
 
-/// Where a row stands: Kademlia hashes its key again.
+/// An entry's keyspace position: Kademlia hashes its key again.
 pub(crate) fn place_of_key(key: &[u8]) -> [u8; 32] {
     ourspace_protocol::hash::sha256(key)
 }

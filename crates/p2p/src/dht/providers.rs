@@ -1,4 +1,4 @@
-//! Who is said to keep what: bounded, and fair to newcomers.
+//! A bounded store of provider records that is fair to new providers.
 
 use std::{
     borrow::Cow,
@@ -11,26 +11,26 @@ use libp2p::{
     kad::{ProviderRecord, RecordKey},
 };
 
-/// Providers of one key.
+/// Maximum providers per key.
 const PER_KEY: usize = 20;
-/// Keys.
+/// Maximum number of keys.
 const KEYS: usize = 8_192;
-/// Bytes of a key: a CID's hash, or that of an account. Others are not kept.
+/// Maximum size in bytes of a key (a CID's or an account's hash). Longer keys are ignored.
 const KEY: usize = 128;
-/// Bytes of all that is kept, with some for what surrounds them.
+/// Total size limit in bytes, and the estimated overhead per item.
 const BYTES: usize = 24 << 20;
 const AROUND: usize = 96;
-/// Addresses of one provider, and bytes of one address.
+/// Maximum addresses per provider, and bytes per address.
 const ADDRESSES: usize = 8;
 const ADDRESS: usize = 256;
 
-/// Providers by key. Of a full list the oldest one goes: else the first twenty, honest or
-/// not, would keep everybody else out. When there is no room for more keys, whoever has named most
-/// loses their oldest: a flood displaces itself.
+/// Providers by key. A full list evicts its oldest record; otherwise the first twenty providers,
+/// honest or not, would lock out the rest. A full store evicts the oldest record of the peer with
+/// the most, so a flood displaces only itself.
 #[derive(Debug, Default)]
 pub(super) struct Providers {
     of_others: HashMap<RecordKey, VecDeque<ProviderRecord>>,
-    /// What each of the others says they keep, and until when that holds, the oldest first.
+    /// Each remote provider's keys and their expiry times, oldest first.
     said: HashMap<PeerId, VecDeque<(RecordKey, Option<Instant>)>>,
     bytes: usize,
     own: HashMap<RecordKey, ProviderRecord>,
@@ -66,7 +66,7 @@ impl Providers {
         }
     }
 
-    /// What goes when there is no room: what has expired, then the oldest of whoever said most.
+    /// The record to evict: an expired one, or else the oldest of the peer with the most.
     fn surplus(&self) -> Option<(RecordKey, PeerId)> {
         let now = Instant::now();
         let oldest = self.said.iter().filter_map(|(peer, said)| {
@@ -117,7 +117,7 @@ impl Providers {
     }
 }
 
-/// With the key's places in both maps.
+/// Estimated size, including the key's entries in both maps.
 fn size(record: &ProviderRecord) -> usize {
     let addresses = record.addresses.iter().map(|one| one.len() + AROUND);
     4 * AROUND + record.key.as_ref().len() + addresses.sum::<usize>()
@@ -168,7 +168,7 @@ mod tests {
             records.map(size).sum::<usize>()
         };
         assert_eq!(providers.bytes, counted(&providers));
-        // The newest are there, and going is counted.
+        // The newest records remain, and removal updates the byte count.
         let newest = RecordKey::new(&2_999_u32.to_be_bytes());
         let all = providers.of(&newest);
         assert!(!all.is_empty());
@@ -192,7 +192,7 @@ mod tests {
         assert_eq!(providers.of_others.len(), KEYS);
         let kept = |key: &&[u8; 5]| !providers.of(&RecordKey::new(*key)).is_empty();
         assert_eq!(honest.iter().filter(kept).count(), honest.len());
-        // What was said last by the flood is there, too: a large honest node is no flood.
+        // The flooder's newest record remains too, since it could be a large honest node.
         let newest = RecordKey::new(&(2 * KEYS as u32 - 1).to_be_bytes());
         assert_eq!(providers.of(&newest).len(), 1);
     }

@@ -8,13 +8,12 @@ use ourspace_protocol::{machine::rate::Rate, time::Millis};
 
 use crate::token_bucket::{Left, Part};
 
-/// Rows of one peer: so many at once (somebody who follows a thousand accounts looks after
-/// their rows), and so many a second.
+/// Entry rate limit per peer. The burst lets a follower of a thousand accounts republish them all.
 const PEER: Rate = Rate {
     burst: 1_000,
     second: 10,
 };
-/// Rows of all peers of one part of the network.
+/// Entry rate limit per IP prefix.
 const PART: Rate = Rate {
     burst: 4_000,
     second: 40,
@@ -28,13 +27,13 @@ pub(crate) trait Budgeted: RecordStore + Send + 'static {
 /// The budgets of all senders.
 #[derive(Debug)]
 pub(crate) struct Budgets {
-    /// Whose request is being handled.
+    /// The sender of the current request.
     pub(super) sender: Option<PeerId>,
-    /// Rows that were not looked at, since it was last asked.
+    /// Entries dropped unverified since this counter was last read.
     pub(super) refused: u64,
     peers: Left<PeerId>,
     parts: Left<Part>,
-    /// Where connected peers are.
+    /// IP prefixes of connected peers.
     places: HashMap<PeerId, Part>,
 }
 
@@ -51,7 +50,7 @@ impl Default for Budgets {
 }
 
 impl Budgets {
-    /// A peer is connected from there.
+    /// Records a connected peer's IP prefix.
     pub(super) fn connected(&mut self, peer: PeerId, address: &Multiaddr) {
         if let Some(part) = Part::of(address) {
             self.places.insert(peer, part);
@@ -63,13 +62,13 @@ impl Budgets {
         self.places.get(peer).copied()
     }
 
-    /// A peer is gone.
+    /// Forgets a disconnected peer's IP prefix.
     pub(super) fn gone(&mut self, peer: &PeerId) {
         self.places.remove(peer);
     }
 
-    /// Whether one more row is verified, of whoever's request is being handled. Those of this
-    /// node itself all are.
+    /// Charges the current sender for one entry and returns whether it may be verified. Local
+    /// entries are not limited.
     pub(super) fn take_one(&mut self, now: Millis) -> bool {
         let may = self.sender.is_none_or(|peer| self.take(peer, now));
         self.refused += u64::from(!may);
@@ -78,7 +77,7 @@ impl Budgets {
 
     fn take(&mut self, peer: PeerId, now: Millis) -> bool {
         let part = self.places.get(&peer).copied();
-        // What a peer may not send is not taken from its neighbours.
+        // An entry over the peer's limit is not charged to its IP prefix.
         self.peers.take(peer, now) && part.is_none_or(|part| self.parts.take(part, now))
     }
 }

@@ -1,4 +1,4 @@
-//! What Kademlia keeps rows and providers in.
+//! The Kademlia record store for DHT entries and provider records.
 
 use std::{borrow::Cow, collections::BTreeSet, iter, sync::Arc};
 
@@ -24,37 +24,36 @@ use super::{
 };
 use crate::config::Clock;
 
-/// Refusals that wait to be looked at.
+/// Maximum queued rejections.
 const REFUSALS: usize = 256;
 
-/// A row of somebody that was not taken.
+/// A rejected DHT entry.
 #[derive(Debug)]
 pub(crate) struct Refused {
-    /// Who sent it; nobody when it came from here.
+    /// The sender, or `None` for a local entry.
     pub(crate) peer: Option<PeerId>,
-    /// Why.
     pub(crate) why: RowRefusal,
 }
 
-/// Rows and providers of one node.
+/// A node's DHT entries and provider records.
 pub(crate) struct RowStore {
     own: PeerId,
     rows: Rows,
     providers: Providers,
     shelf: Option<Arc<dyn DhtStore>>,
     clock: Clock,
-    /// Where the nodes stand that are known.
+    /// Keyspace positions of known nodes.
     known: Vec<Key>,
-    /// How far apart nodes stand.
+    /// Estimated keyspace distance between nodes.
     spacing: Option<Spacing>,
-    /// Keys of the accounts that this node follows in public.
+    /// Keys of the accounts that this node follows publicly.
     followed: BTreeSet<Key>,
     budgets: Budgets,
     refused: Vec<Refused>,
 }
 
 impl RowStore {
-    /// The store of a node, with what is on its shelf.
+    /// Creates the store and loads the entries persisted in `shelf`.
     pub(crate) fn new(
         own: PeerId,
         room: Room,
@@ -74,7 +73,7 @@ impl RowStore {
             refused: Vec::new(),
         };
         for (key, value) in shelf.iter().flat_map(|shelf| shelf.load()) {
-            // What lies on the disk is believed no more than what a stranger sends.
+            // Entries from disk are verified like those from untrusted peers.
             if let Err(why) = store.take(key, &value) {
                 tracing::debug!(%why, "skipping a saved DHT entry");
             }
@@ -83,13 +82,13 @@ impl RowStore {
         store
     }
 
-    /// Says which nodes are known, and how far apart nodes stand.
+    /// Updates the known nodes and the estimated distance between nodes.
     pub(crate) fn set_known(&mut self, known: Vec<Key>, spacing: Option<Spacing>) {
         self.known = known;
         self.spacing = spacing;
     }
 
-    /// Says whether an account with this key is followed in public.
+    /// Sets whether the account with this key is followed publicly.
     pub(crate) fn set_followed(&mut self, key: Key, followed: bool) {
         match followed {
             true => self.followed.insert(key),
@@ -97,27 +96,27 @@ impl RowStore {
         };
     }
 
-    /// What was refused since it was last asked.
+    /// Drains the queued rejections.
     pub(crate) fn take_refused(&mut self) -> Vec<Refused> {
         std::mem::take(&mut self.refused)
     }
 
-    /// How many rows of peers that send too many were not looked at since it was last asked.
+    /// Returns and resets the number of entries dropped by rate limiting.
     pub(crate) fn take_over_budget(&mut self) -> u64 {
         std::mem::take(&mut self.budgets.refused)
     }
 
-    /// The row of a key.
+    /// The DHT entry for a key.
     pub(crate) fn row(&self, key: &Key) -> Option<&[u8]> {
         self.rows.get(key)
     }
 
-    /// How many rows there are.
+    /// The number of DHT entries.
     pub(crate) fn len(&self) -> usize {
         self.rows.len()
     }
 
-    /// Forgets the rows that nobody has put again since `before`.
+    /// Removes the entries that have not been republished since `before`.
     pub(crate) fn expire(&mut self, before: ourspace_protocol::time::Millis) {
         for key in self.rows.untouched(before) {
             self.forget(&key);
@@ -131,7 +130,7 @@ impl RowStore {
         }
     }
 
-    /// Takes a row, and writes it down before it is acknowledged.
+    /// Accepts an entry, persisting it before it is acknowledged.
     pub(crate) fn take(&mut self, key: Key, value: &[u8]) -> std::result::Result<Put, RowRefusal> {
         let (own, row) = (place(&self.own), place_of_key(&key));
         let nearer = density::nearer(&own, &row, &self.known, self.spacing);
@@ -160,7 +159,7 @@ impl Budgeted for RowStore {
     }
 }
 
-/// Other keys than those of rows are nobody's here.
+/// Returns `None` for a key that cannot belong to a DHT entry.
 fn key(key: &RecordKey) -> Option<Key> {
     key.as_ref().try_into().ok()
 }
@@ -191,8 +190,7 @@ impl RecordStore for RowStore {
                     let peer = self.budgets.sender;
                     self.refused.push(Refused { peer, why });
                 }
-                // The error's kind goes nowhere: it only keeps the request from being
-                // acknowledged.
+                // The variant is irrelevant: any error suppresses the acknowledgment.
                 Err(Error::MaxRecords)
             }
         }
@@ -204,7 +202,7 @@ impl RecordStore for RowStore {
         }
     }
 
-    /// Kademlia copies them to others with this; that is done by our own rules.
+    /// Empty, so that Kademlia does not replicate entries; OurSpace has its own rules for that.
     fn records(&self) -> Self::RecordsIter<'_> {
         iter::empty()
     }
@@ -241,8 +239,8 @@ mod tests {
         Record::new(key_of(author.address()).to_vec(), value.finish())
     }
 
-    /// Counts, not times: of a flood of rows only so many are verified, and those of others
-    /// are all taken beside it.
+    /// Only a limited number of a flooder's entries are verified, and all other peers' entries are
+    /// accepted. Checks counts rather than timing.
     #[test]
     fn rows_of_others_are_taken_beside_a_flood() {
         let clock: Clock = Arc::new(|| NOW);

@@ -9,15 +9,14 @@ use std::{
 use futures::{AsyncRead, AsyncWrite, io::Cursor};
 use ourspace_protocol::limits;
 
-/// Read at once.
+/// Bytes per read.
 const CHUNK: usize = 8 * 1024;
 
-/// Reads frames.
 #[derive(Debug)]
 pub(super) struct FrameReader<S> {
     stream: S,
     buffer: Vec<u8>,
-    /// Bytes of the buffer that were given out already.
+    /// Bytes of the buffer already consumed.
     used: usize,
 }
 
@@ -65,7 +64,7 @@ impl<S: AsyncRead + Unpin> FrameReader<S> {
         }
     }
 
-    /// A whole frame out of the buffer.
+    /// Takes a complete frame from the buffer.
     fn take(&mut self) -> io::Result<Option<Vec<u8>>> {
         let rest = &self.buffer[self.used..];
         let Some((len, head)) = length(rest)? else {
@@ -80,10 +79,10 @@ impl<S: AsyncRead + Unpin> FrameReader<S> {
     }
 }
 
-/// The frames of what one side has sent on a line, as the other one reads them (spec, chapter 8.4).
+/// Splits the bytes of a peer protocol stream into frames (spec, chapter 8.4).
 ///
 /// # Errors
-/// Of a length that is too large or not in its shortest form, and of a frame that breaks off.
+/// If a length is too large or not minimally encoded, or a frame is truncated.
 pub fn frames(bytes: &[u8]) -> io::Result<Vec<Vec<u8>>> {
     let mut reader = FrameReader::new(Cursor::new(bytes));
     let mut cx = Context::from_waker(Waker::noop());
@@ -97,7 +96,7 @@ pub fn frames(bytes: &[u8]) -> io::Result<Vec<Vec<u8>>> {
     Ok(all)
 }
 
-/// The length that `bytes` begin with, and how many bytes say it.
+/// Parses a length prefix, returning its value and its size in bytes.
 fn length(bytes: &[u8]) -> io::Result<Option<(usize, usize)>> {
     let mut len = 0;
     for (at, byte) in bytes.iter().take(3).enumerate() {
@@ -116,7 +115,6 @@ fn length(bytes: &[u8]) -> io::Result<Option<(usize, usize)>> {
     }
 }
 
-/// Writes frames.
 #[derive(Debug)]
 pub(super) struct FrameWriter<S> {
     stream: S,
@@ -131,7 +129,7 @@ impl<S: AsyncWrite + Unpin> FrameWriter<S> {
             stream,
             buffer: Vec::new(),
             written: 0,
-            // The name of its protocol waits to be sent.
+            // The protocol ID has not been flushed yet.
             dirty: true,
         }
     }
@@ -147,7 +145,7 @@ impl<S: AsyncWrite + Unpin> FrameWriter<S> {
         self.buffer.extend_from_slice(frame);
     }
 
-    /// Bytes that wait.
+    /// Buffered bytes not yet written.
     pub(super) fn waiting(&self) -> usize {
         self.buffer.len() - self.written
     }
@@ -174,8 +172,7 @@ impl<S: AsyncWrite + Unpin> FrameWriter<S> {
 }
 
 impl<S: AsyncRead + Unpin> FrameWriter<S> {
-    /// Whether the other side refuses the stream, which it does by ending it: it never says
-    /// anything there.
+    /// Ready if the remote rejects the stream by closing it; it never sends data on this stream.
     pub(super) fn poll_refused(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         Pin::new(&mut self.stream)
             .poll_read(cx, &mut [0])

@@ -18,40 +18,38 @@ use libp2p::{
 use super::frames::{FrameReader, FrameWriter};
 use crate::ip_rate_limit::Pace;
 
-/// Streams that a peer may have open towards this node: a new one may come before the end
-/// of the old one was seen.
+/// Maximum inbound streams. A new one may open before the old one's close is observed.
 const INBOUND: usize = 2;
-/// Bytes that wait for a peer that reads slowly.
+/// Maximum bytes buffered for a slow reader.
 const WAITING: usize = 1024 * 1024;
 
-/// A frame of so many bytes may hold a signature, which costs as much as so many small frames.
+/// A frame of `SIGNED` bytes may contain a signature, which costs `SIGNATURE` small frames.
 const SIGNED: usize = 160;
 const SIGNATURE: usize = 4;
 
-/// What a handler tells.
+/// Handler events.
 #[derive(Debug)]
 pub(crate) enum Told {
     /// The peer speaks the protocol.
     Speaks,
-    /// A frame came.
+    /// A frame arrived.
     Frame(Vec<u8>),
-    /// The peer breaks the rules of frames, or does not read what is sent.
+    /// The peer violated the framing rules or is not reading.
     Fault(&'static str),
 }
 
 type Wire = ReadyUpgrade<StreamProtocol>;
 
-/// One connection's end.
 #[derive(Debug)]
 pub(crate) struct Handler {
     protocol: StreamProtocol,
     inbound: VecDeque<FrameReader<Stream>>,
     outbound: Outbound,
-    /// What is to be sent as soon as there is a stream.
+    /// Frames queued until the outbound stream opens.
     early: VecDeque<Arc<[u8]>>,
     told: VecDeque<Told>,
     speaks: bool,
-    /// How fast frames are taken.
+    /// Rate limiter for inbound frames.
     pace: Pace,
 }
 
@@ -60,9 +58,9 @@ enum Outbound {
     Wanted,
     Opening,
     Open(FrameWriter<Stream>),
-    /// The peer does not speak it.
+    /// The peer does not support the protocol.
     Refused,
-    /// There was a fault.
+    /// Closed after a protocol violation.
     Closed,
 }
 
@@ -79,8 +77,8 @@ impl Handler {
         }
     }
 
-    /// The peer has opened a stream. That the own one is open says nothing yet: its protocol
-    /// is agreed on lazily, and who does not speak it refuses it a round trip later.
+    /// Records protocol support once the peer opens a stream. An open outbound stream proves
+    /// nothing: negotiation is lazy, so a rejection arrives a round trip later.
     fn speaks(&mut self) {
         if !self.speaks {
             self.speaks = true;
@@ -114,8 +112,8 @@ impl Handler {
         if let Outbound::Open(writer) = &mut self.outbound {
             let failed = matches!(writer.poll_flush(cx), Poll::Ready(Err(_)));
             match self.speaks {
-                // The stream is gone: what was not sent is lost, and a new one is opened
-                // for what comes.
+                // The stream failed and its unsent frames are lost. Open a new one for later
+                // frames.
                 true if failed => self.outbound = Outbound::Wanted,
                 false if failed || writer.poll_refused(cx).is_ready() => self.refused(),
                 _ => {}

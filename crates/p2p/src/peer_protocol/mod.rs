@@ -32,41 +32,40 @@ use crate::ip_rate_limit::Meters;
 /// The protocol's name.
 pub(crate) const NAME: StreamProtocol = StreamProtocol::new("/ourspace/peer/1");
 
-/// Frames of all peers of one part of the network: each costs up to half a millisecond.
+/// Frame rate limit per IP prefix. Each frame takes up to half a millisecond.
 const FRAMES: Rate = Rate {
     burst: 8_000,
     second: 160,
 };
 
-/// What happens on the lines.
+/// Peer protocol events.
 #[derive(Debug)]
 pub(crate) enum Event {
-    /// A peer speaks the protocol from now on.
+    /// A peer opened the protocol on its first connection.
     Open(PeerId),
-    /// A peer that speaks it already does so on one more connection.
+    /// A peer opened the protocol on an additional connection.
     Another(PeerId),
-    /// The connection that was used for such a peer has ended, and another one is used from now
-    /// on: what was under way may be lost.
+    /// A peer's active connection closed and another took over. Frames in flight may be lost.
     Moved(PeerId),
-    /// The last connection to such a peer has ended.
+    /// A peer's last connection closed.
     Closed(PeerId),
-    /// A frame came.
+    /// A frame arrived.
     Frame(PeerId, Vec<u8>),
-    /// A peer broke the rules.
+    /// A peer violated the protocol.
     Fault(PeerId, &'static str),
 }
 
-/// A connection that speaks.
+/// A connection on which the protocol is open.
 #[derive(Debug, Clone, Copy)]
 struct Line {
     connection: ConnectionId,
     relayed: bool,
 }
 
-/// All lines.
+/// The peer protocol's `NetworkBehaviour`.
 #[derive(Debug)]
 pub(crate) struct Behaviour {
-    /// Those that speak: direct ones first, and of these the newest.
+    /// Each peer's connections: direct before relayed, then newest first.
     lines: BTreeMap<PeerId, Vec<Line>>,
     relayed: BTreeMap<ConnectionId, bool>,
     queue: VecDeque<ToSwarm<Event, Arc<[u8]>>>,
@@ -87,7 +86,7 @@ impl Default for Behaviour {
 }
 
 impl Behaviour {
-    /// Sends a frame to a peer that speaks; to others nothing is sent.
+    /// Sends a frame, or drops it if the peer has not opened the protocol.
     pub(crate) fn send(&mut self, peer: PeerId, frame: Arc<[u8]>) {
         let Some(line) = self.lines.get(&peer).and_then(|lines| lines.first()) else {
             return;
@@ -99,7 +98,7 @@ impl Behaviour {
         });
     }
 
-    /// Ends the connections to a peer.
+    /// Disconnects a peer.
     pub(crate) fn hang_up(&mut self, peer: PeerId) {
         self.push(ToSwarm::CloseConnection {
             peer_id: peer,
@@ -107,7 +106,7 @@ impl Behaviour {
         });
     }
 
-    /// Whether all lines to a peer go through a relay.
+    /// Whether all protocol connections to a peer are relayed.
     #[must_use]
     pub(crate) fn is_relayed(&self, peer: &PeerId) -> bool {
         let lines = self.lines.get(peer);
@@ -138,7 +137,7 @@ impl Behaviour {
         self.push(ToSwarm::GenerateEvent(event));
     }
 
-    /// Ends all connections to a peer but the newest: those of a program that has ended.
+    /// Closes all but the newest connection to a restarted peer.
     pub(crate) fn end_older(&mut self, peer: PeerId) {
         let lines = self.lines.get(&peer).into_iter().flatten();
         let newest = lines.clone().map(|line| line.connection).max();

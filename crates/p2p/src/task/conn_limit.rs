@@ -18,29 +18,29 @@ use ourspace_protocol::{
 use super::{Task, peers::Peer};
 use crate::behaviour::{OF_A_PEER, spare};
 
-/// New connections are left alone for so long.
+/// Grace period before a new connection can be pruned.
 const GRACE: Millis = 20_000;
-/// Those that do not speak our protocol, for so long where there are too many.
+/// Grace period for peers that do not support the peer protocol.
 const MUTE: Millis = 5_000;
-/// Where the room for newcomers runs out, all have time for a question only,
+/// Grace period when headroom is low: enough for one request.
 const QUESTION: Millis = 2_000;
-/// and it is looked so often who can go.
+/// Pruning interval when headroom is low.
 const CROWDED: Millis = 1_000;
 
-/// Whether a peer is in use in a certain way.
+/// A predicate for one kind of peer activity.
 type Kind<'a> = &'a dyn Fn(&PeerId, &Peer) -> bool;
 
 /// The connections that do not count towards the budget.
 #[derive(Debug, Default)]
 pub(super) struct Leases {
-    /// Connections that are kept beside them.
+    /// The connection limit, excluding leases.
     pub(super) budget: usize,
     pub(super) peers: BTreeSet<PeerId>,
-    /// Who brought the last news of each account that is followed.
+    /// The peer that delivered each followed account's latest announcement.
     pub(super) sources: BTreeMap<Account, PeerId>,
-    /// With more connections than this, half of the room for newcomers is taken.
+    /// Connection count above which half the headroom for new peers is used.
     crowd: u32,
-    /// When they were last chosen.
+    /// When the leases were last chosen.
     chosen: Millis,
 }
 
@@ -54,12 +54,12 @@ impl Leases {
 }
 
 impl Task {
-    /// When room has to be made, if that cannot wait for the housekeeping.
+    /// Time of the next pruning, if it cannot wait for the maintenance tick.
     pub(super) fn crowded(&self) -> Option<Millis> {
         (self.beyond_crowd() > 0).then_some(self.desk.leases.chosen + CROWDED)
     }
 
-    /// Connections, not peers: these are what the limits count.
+    /// The excess over `crowd`. Counts connections rather than peers, as the limits do.
     fn beyond_crowd(&self) -> u32 {
         let all = self
             .swarm
@@ -69,7 +69,7 @@ impl Task {
         all.saturating_sub(self.desk.leases.crowd)
     }
 
-    /// Chooses the leases anew and makes room for them; ends what is too much beside them.
+    /// Reselects the leases, adjusts the limit to fit them, and prunes excess connections.
     pub(super) fn keep_connections(&mut self, now: Millis) {
         let followed = &self.gossip.heads;
         self.desk
@@ -93,8 +93,8 @@ impl Task {
         }
     }
 
-    /// The peers with whom something is under way. Anybody can bring that about, so of each kind
-    /// only a third as many as the budget count: the worthiest, then the oldest.
+    /// Peers with work in progress. Any peer can cause that, so each kind is capped at a third of
+    /// the limit, preferring the highest-ranked and then the oldest.
     fn in_use(&self, worth: &BTreeMap<PeerId, u64>, now: Millis) -> BTreeSet<PeerId> {
         let (bitswap, leases) = (&self.swarm.behaviour().bitswap, &self.desk.leases);
         let kinds: [Kind<'_>; 5] = [
@@ -102,7 +102,7 @@ impl Task {
             &|id, _| bitswap.serves(id),
             &|_, peer| peer.way.carried > 0,
             &|_, peer| peer.way.notified.is_some_and(|at| now < at + GRACE),
-            // Two who follow the same take some seconds to tell each other what is new.
+            // Peers with follows in common need a few seconds to sync.
             &|id, peer| worth.contains_key(id) && now < peer.since + GRACE,
         ];
         let others = self
@@ -132,7 +132,7 @@ impl Task {
             .collect()
     }
 
-    /// The peers that may go, those first that are worth least.
+    /// Peers that may be disconnected, lowest-ranked first.
     fn dispensable(
         &self,
         spared: &BTreeSet<PeerId>,
@@ -154,9 +154,9 @@ impl Task {
                 None => all.push((early, peer.speaks, peer.since, *id)),
             }
         }
-        // Whoever follows whom this node follows goes only to make room for others who do: else
-        // a flood of newcomers, who have their time of grace, would part them.
-        // Of equals the newest that is in no tree goes, so that the ways of news stay as they are.
+        // Peers with follows in common are evicted only for others like them, or a flood of new
+        // peers in their grace period would partition the swarm. On a tie, evict the newest that is
+        // in no broadcast tree, to keep the trees stable.
         friends.sort_unstable();
         let too_many = friends.len().saturating_sub(self.desk.leases.budget);
         friends.truncate(too_many);

@@ -32,36 +32,36 @@ use tokio::sync::mpsc;
 
 use crate::{behaviour::AGENT, dht::RowStore, handle::Event};
 
-/// Questions of this node that wait for answers; of more, the oldest is forgotten.
+/// Maximum pending requests; the oldest is evicted.
 const QUESTIONS: usize = 512;
-/// Accounts whose members are looked for; of more, those that are not followed are forgotten.
+/// Maximum watched accounts; at the limit, those not followed are evicted.
 const WATCHED: usize = 16 * 1024;
 
-/// What is to be done.
+/// Actions for the event loop.
 #[derive(Debug)]
 pub(super) enum Do {
     /// Send a frame.
     Send(PeerId, Arc<[u8]>),
-    /// Tell the rest of the program.
+    /// Emit an event.
     Tell(Event),
-    /// A message about mailboxes came.
+    /// Handle a mailbox message.
     Mail(PeerId, Mail),
-    /// A peer should have known better.
+    /// Record a protocol violation.
     Fault(PeerId, &'static str),
-    /// Something happened that is counted.
+    /// Increment a counter.
     Count(&'static str),
-    /// What a peer's clock says.
+    /// Record a peer's clock reading.
     Clock(PeerId, Millis),
     /// End all connections to a peer but the newest.
     EndOlder(PeerId),
 }
 
-/// A question that waits for its answer.
+/// A pending request.
 #[derive(Debug)]
 struct Question {
     peer: PeerId,
     accounts: BTreeSet<Account>,
-    /// Who wants to see every record that comes; else only what is followed is taken.
+    /// Receives every returned record. Without it, only followed accounts' records are used.
     found: Option<mpsc::Sender<Candidate>>,
 }
 
@@ -101,12 +101,12 @@ impl Gossip {
         }
     }
 
-    /// When it wants to be woken.
+    /// The next timer deadline.
     pub(super) fn wake(&self) -> Option<Millis> {
         self.push.wake()
     }
 
-    /// What is known of an account that is followed.
+    /// The known heads of a followed account.
     pub(super) fn heads(&self, account: Account) -> Option<&Heads> {
         self.heads.get(&account)
     }
@@ -116,12 +116,12 @@ impl Gossip {
         self.push.members(account)
     }
 
-    /// How many accounts a peer follows too.
+    /// Number of follows in common with a peer.
     pub(super) fn overlap(&self, peer: PeerId) -> usize {
         self.push.overlap(peer)
     }
 
-    /// The peers over which news goes at once.
+    /// Peers that receive announcements by eager push.
     pub(super) fn branches(&self) -> BTreeSet<PeerId> {
         self.push.branches()
     }
@@ -163,7 +163,7 @@ impl Gossip {
         out
     }
 
-    /// Tells of peers that follow this account, when they are met.
+    /// Reports followers of this account as they connect.
     pub(super) fn watch(&mut self, account: Account) {
         if self.watched.len() >= WATCHED {
             let heads = &self.heads;
@@ -187,14 +187,14 @@ impl Gossip {
         peers.map(send).collect()
     }
 
-    /// A peer speaks from now on.
+    /// Handles a peer opening the protocol.
     pub(super) fn opened(&mut self, peer: PeerId, now: Millis) -> Vec<Do> {
         let mut out = self.input(Input::Connected(peer), now);
         out.extend(self.introduce(peer, now));
         out
     }
 
-    /// Says who this node is, and whose news it wants.
+    /// Sends the greeting and this node's topic subscriptions.
     pub(super) fn introduce(&self, peer: PeerId, now: Millis) -> Vec<Do> {
         let mut out = vec![self.greet(peer, now)];
         let interests = self.push.interests();
@@ -212,8 +212,8 @@ impl Gossip {
         send(peer, &Message::Hello { clock, agent, run })
     }
 
-    /// A peer has said which run of its program it is: after a new start it knows nothing of
-    /// what it was told before, and connections to the old run lead nowhere.
+    /// Handles a greeting. A changed run ID means that the peer restarted, so it has lost its state
+    /// and its older connections are dead.
     fn hello(&mut self, peer: PeerId, (clock, run): (Millis, u64), now: Millis) -> Vec<Do> {
         let mut out = vec![Do::Clock(peer, clock)];
         let before = self.runs.insert(peer, run);
@@ -248,8 +248,7 @@ impl Gossip {
         self.input(Input::Wake, now)
     }
 
-    /// A record that was learnt by another way: whether it was new of an account that is
-    /// followed.
+    /// Ingests a record obtained outside the broadcast, if it is new and its account is followed.
     pub(super) fn learnt(
         &mut self,
         record: &Verified<SignedRecord>,
@@ -275,7 +274,7 @@ impl Gossip {
         out
     }
 
-    /// News that the rest of the program has learnt by another way.
+    /// Ingests an announcement that the application obtained elsewhere.
     pub(super) fn take_in(&mut self, news: Arc<Announcement>, now: Millis) -> Vec<Do> {
         let account = news.record().record().account;
         let heads = self.heads.get_mut(&account);
@@ -286,7 +285,7 @@ impl Gossip {
         }
     }
 
-    /// Asks peers that follow an account what is new; `found` gets every record.
+    /// Requests an account's newest records from its followers; `found` receives every record.
     pub(super) fn ask(
         &mut self,
         peers: &[PeerId],
@@ -306,7 +305,7 @@ impl Gossip {
     ) -> Do {
         let id = self.next;
         self.next = self.next.wrapping_add(1);
-        // Who wants to see all shall see all.
+        // A waiting caller needs all records, including known ones.
         let all = found.is_some();
         let known = |account: &Account| match self.heads.get(account) {
             Some(heads) if !all => Short::of_heads(heads),
@@ -328,7 +327,7 @@ impl Gossip {
         send(peer, &message)
     }
 
-    /// A frame came.
+    /// Handles a received frame.
     pub(super) fn frame(
         &mut self,
         peer: PeerId,
@@ -413,7 +412,7 @@ impl Gossip {
                 continue;
             }
             if let Some(found) = &found {
-                // Who does not take what was asked for has seen enough.
+                // A caller that has stopped reading needs no more results.
                 drop(found.try_send(Candidate {
                     bytes: bytes.clone(),
                     from: peer.to_string(),
@@ -424,7 +423,7 @@ impl Gossip {
         out
     }
 
-    /// A head, for a peer that has heard of it. Its delta is not at hand any more.
+    /// Sends a head that a peer requested by hash. Its delta is no longer available.
     fn recall(&self, peer: PeerId, account: Account, short: Short) -> Option<Do> {
         let mut heads = self.heads.get(&account)?.iter();
         let head = heads.find(|head| Short::of(&head.digest()) == short)?;

@@ -51,7 +51,7 @@ const IDLE_IN_QUERY: Millis = 150_000;
 /// Addresses of a DHT server that are kept in the routing table.
 const ADDRESSES: usize = 4;
 
-/// A root, and whether it is here.
+/// A root, and whether it is stored locally.
 type Checked = ((Account, Cid), bool);
 
 /// The state of it.
@@ -62,7 +62,7 @@ pub(super) struct Side {
     pub(super) checks: JoinSet<Checked>,
     /// Lookups of a root's providers: for which session, and since when.
     lookups: HashMap<QueryId, (u64, Millis)>,
-    /// How many lookups go on for each session, here and in the DHT of rows.
+    /// Pending lookups per session, across the IPFS and OurSpace DHTs.
     open: BTreeMap<u64, u32>,
     pub(super) bootstrap: Bootstrap,
     announcements: Announcements,
@@ -87,7 +87,7 @@ impl Side {
         }
     }
 
-    /// When something is to be done.
+    /// The next timer deadline.
     pub(super) fn wake(&self) -> Option<Millis> {
         let wakes = [
             self.offers.wake(),
@@ -131,7 +131,7 @@ impl Side {
         }
     }
 
-    /// An account is followed in public from now on; `own` is this person's.
+    /// Adds a public follow; `own` marks the user's account.
     pub(super) fn join(&mut self, account: Account, own: bool) {
         self.offers.join(account, own);
         if own {
@@ -163,12 +163,12 @@ impl Side {
         }
     }
 
-    /// One more lookup goes on for a session.
+    /// Counts a new lookup for a session.
     pub(super) fn begins(&mut self, session: u64) {
         *self.open.entry(session).or_default() += 1;
     }
 
-    /// One has ended; whether it was the last.
+    /// Counts a finished lookup and returns whether it was the session's last.
     pub(super) fn ends(&mut self, session: u64) -> bool {
         let Some(open) = self.open.get_mut(&session) else {
             return true;
@@ -183,7 +183,7 @@ impl Side {
 }
 
 impl Task {
-    /// Looks which roots are the newest.
+    /// Updates the provide schedule with each account's newest root.
     pub(super) fn note_newest(&mut self, now: Millis) {
         for (account, heads) in &self.gossip.heads {
             if let Some(newest) = heads.newest() {
@@ -210,7 +210,7 @@ impl Task {
         }
         if let Some((account, root)) = self.ipfs.offers.due(now) {
             let blocks = Arc::clone(&self.ipfs.blocks);
-            // The disk is waited for in another thread.
+            // Disk I/O runs on a blocking thread.
             self.ipfs.checks.spawn_blocking(move || {
                 let held = blocks.length(&root);
                 ((account, root), matches!(held, Ok(Some(_))))
@@ -230,7 +230,7 @@ impl Task {
         reachable && self.ipfs.bootstrap.joined
     }
 
-    /// It is known whether a root is here.
+    /// Handles the result of checking whether a root is stored locally.
     pub(super) fn checked(&mut self, checked: Result<Checked, JoinError>) {
         let now = self.now();
         let (due, held) = match checked {
@@ -303,7 +303,7 @@ impl Task {
         }
     }
 
-    /// The DHT of IPFS has said something.
+    /// Handles an IPFS DHT event.
     pub(super) fn ipfs_event(&mut self, event: kad::Event) {
         let kad::Event::OutboundQueryProgressed {
             id,
@@ -425,7 +425,7 @@ impl Task {
         }
     }
 
-    /// This node listens at an address. In a private network that is where it is reached.
+    /// Handles a new listen address. In a private network it is also an external address.
     pub(super) fn listens(&mut self, address: &Multiaddr) {
         if !is_relayed(address) {
             self.ipfs.bootstrap.network_changed();

@@ -39,7 +39,7 @@ struct Link {
     peer: PeerId,
     quality: Quality,
     since: Millis,
-    /// Where the peer is, if the connection is a direct one.
+    /// The remote IP address, if the connection is direct.
     ip: Option<IpAddr>,
     /// The relay that this node dialled it through.
     relay: Option<PeerId>,
@@ -57,7 +57,7 @@ pub(super) struct Links {
 }
 
 impl Links {
-    /// Where the peer of a direct connection is.
+    /// The remote IP address of a direct connection.
     pub(super) fn remote(&self, id: ConnectionId) -> Option<IpAddr> {
         self.all.get(&id)?.ip
     }

@@ -11,13 +11,13 @@ use tokio::sync::oneshot;
 use super::{Task, queries::For, swarm::row_key};
 use crate::handle::{Event, Stored};
 
-/// House is kept so often.
+/// Interval between maintenance ticks.
 const HOUSE: Millis = 10_000;
-/// A row of the DHT that nobody has put again for so long is forgotten.
+/// Lifetime of a DHT entry that is not republished.
 const ROW_LIVES: Millis = 7 * 24 * 60 * 60 * 1000;
-/// While no node of the DHT is known, it is looked so often whether one is.
+/// Polling interval while the routing table is empty.
 const LONELY: Millis = 500;
-/// Sessions that are remembered.
+/// Maximum sessions tracked.
 const SESSIONS: usize = 1_024;
 
 impl Task {
@@ -115,7 +115,7 @@ impl Task {
         self.upkeep
             .mind(now, |account| gossip.members(account).len());
         self.catch_up();
-        // A session that asks for nothing any more is forgotten; of more, the oldest.
+        // Bound the tracked sessions by evicting the oldest.
         while self.desk.sessions.len() > SESSIONS {
             self.desk.sessions.pop_first();
         }
@@ -126,7 +126,7 @@ impl Task {
         self.keep_connections(now);
     }
 
-    /// Tells of what did not fit when it came.
+    /// Emits announcements that were deferred because the event channel was full.
     fn catch_up(&mut self) {
         for account in std::mem::take(&mut self.desk.behind) {
             let newest = self

@@ -65,13 +65,13 @@ use crate::{
     metering::Meter,
 };
 
-/// Peers that are asked at once in the swarm of an account.
+/// Swarm members queried concurrently for an account.
 const ASKED: usize = 4;
-/// The shortest pause, and how long it may be put off by what happens meanwhile.
+/// The minimum sleep, and the longest that other events may delay a due timer.
 const LEAST: Duration = Duration::from_millis(1);
 const OVERDUE: Duration = Duration::from_millis(10);
 
-/// A node, before and while it runs.
+/// A node's event loop and state.
 pub struct Task {
     swarm: Box<Swarm<Behaviour>>,
     commands: mpsc::Receiver<Command>,
@@ -93,23 +93,23 @@ struct Requests {
     successions: successions::Claims,
 }
 
-/// Small things that the task remembers.
+/// Miscellaneous event loop state.
 struct Desk {
     counts: BTreeMap<&'static str, u64>,
-    /// Accounts whose news did not fit into the channel of events.
+    /// Accounts whose announcements did not fit in the event channel.
     behind: Vec<Account>,
     reach: Reach,
-    /// When house is kept next.
+    /// Time of the next maintenance tick.
     house_at: Millis,
-    /// Whose feeds are being fetched, by session.
+    /// The account that each session is fetching.
     sessions: BTreeMap<u64, Option<Account>>,
-    /// Sessions that wanted providers before it was known whose feed they fetch.
+    /// Sessions that requested providers before their account was known.
     early: BTreeSet<u64>,
     requests: Requests,
-    /// Nodes of crowded regions that are asked for rows as soon as they speak.
+    /// Region search peers to query once they open the peer protocol.
     unasked: Vec<Unasked>,
     leases: conn_limit::Leases,
-    /// What connections over memory have carried.
+    /// Traffic on in-memory connections.
     memory: Meter,
 }
 
@@ -133,12 +133,12 @@ impl Task {
         self.contact_dht().store_mut().persist_in(disk);
     }
 
-    /// Runs until it is told to stop or every handle is gone.
+    /// Runs until `stop` is canceled or all handles are dropped.
     pub async fn run(mut self, stop: CancellationToken) {
         use futures::StreamExt as _;
         let mut awake = Instant::now();
         loop {
-            // The pause below begins anew with each event: while there always is one, it never ends.
+            // Each event restarts the sleep below, so constant events would starve the timers.
             if awake.elapsed() >= OVERDUE && self.until_wake() <= LEAST {
                 self.awake();
                 awake = Instant::now();
@@ -180,7 +180,7 @@ impl Task {
         Duration::from_millis(next.saturating_sub(self.now())).max(LEAST)
     }
 
-    /// The row of the DHT follows what this node publishes.
+    /// Schedules a DHT entry update for a record that this node publishes.
     fn put_soon(&mut self, news: &Announcement, now: Millis) {
         let record = news.record().record();
         self.upkeep.published(record.account, now);
@@ -223,7 +223,7 @@ impl Task {
             Command::Resolve(account, Way::Swarm, found) => self.ask_mirrors(account, found),
             Command::Providers(session, account) => self.provide_for(session, account),
             Command::Meet(address) => self.meet_named(&address),
-            // Whoever asked may have gone.
+            // The caller may have dropped the receiver.
             Command::Dial(address, tell) => drop(tell.send(self.dial(&address))),
             Command::HangUp(peer) => {
                 if let Ok(peer) = peer.parse() {
@@ -265,7 +265,7 @@ impl Task {
         &mut self.swarm.behaviour_mut().rows
     }
 
-    /// Gives a session those who keep the feed.
+    /// Supplies a session with the feed's providers.
     fn provide_for(&mut self, session: u64, account: Option<Account>) {
         let given = account.is_some_and(|account| self.give_members(session, account));
         self.desk.sessions.insert(session, account);
@@ -274,7 +274,7 @@ impl Task {
         }
     }
 
-    /// Gives a session the connected nodes that keep the feed; says whether there are any.
+    /// Adds the feed's connected mirrors to a session and returns whether there were any.
     pub(super) fn give_members(&self, session: u64, account: Account) -> bool {
         let members = self.gossip.members(account);
         let members: Vec<String> = members.iter().map(PeerId::to_string).collect();
@@ -282,8 +282,8 @@ impl Task {
         bitswap.add_providers(session, &members) > 0
     }
 
-    /// Gives a session those nodes that a person named and that are none of ours: an ordinary
-    /// IPFS node does not say whose feeds it has.
+    /// Adds user-specified non-OurSpace peers to a session, since stock IPFS nodes do not report
+    /// which accounts' feeds they have.
     pub(super) fn give_named(&self, session: u64) {
         let again = &self.desk.reach.again;
         let named = self.peers.iter();
@@ -314,7 +314,7 @@ impl Task {
         }
     }
 
-    /// Tells the rest of the program; if it does not keep up, later and in short.
+    /// Emits an event. If the channel is full, announcements are deferred and coalesced.
     fn tell(&mut self, event: Event) {
         if let Event::News { news, from } = &event
             && let Ok(peer) = from.parse()
@@ -326,7 +326,7 @@ impl Task {
             return;
         };
         let Event::News { news, .. } = error.into_inner() else {
-            // Mailboxes are compared again and again.
+            // Safe to drop: mailboxes are synced repeatedly.
             self.count("mail_dropped", 1);
             return;
         };
@@ -358,8 +358,8 @@ impl Task {
         Ok(())
     }
 
-    /// Connects to a node that a stranger's record names: as to anybody else, so that
-    /// nothing private is dialled for it.
+    /// Dials an address from an untrusted record. The dial filter applies, so a record cannot make
+    /// the node dial private hosts.
     fn meet_named(&mut self, address: &str) {
         let Ok(address) = address.parse::<Multiaddr>() else {
             return;
@@ -373,7 +373,7 @@ impl Task {
         }
     }
 
-    /// Connects to a node that somebody named.
+    /// Dials and trusts a user-specified address.
     fn begin_with(&mut self, address: Multiaddr) {
         self.desk.reach.neighbours.trust(&address);
         if let Some(Protocol::P2p(peer)) = address.iter().last() {

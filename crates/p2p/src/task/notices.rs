@@ -14,7 +14,7 @@ use crate::handle::{Event, Post};
 impl Task {
     pub(super) fn post(&mut self, post: Post) {
         match post {
-            // Whoever asked may have gone.
+            // The caller may have dropped the receiver.
             Post::Members(account, tell) => {
                 let members = self.gossip.members(account).into_iter();
                 let members = members.map(|peer| Member {
@@ -65,19 +65,20 @@ impl Task {
         }
     }
 
-    /// A message about mailboxes came.
+    /// Handles a mailbox message.
     pub(super) fn mail(&mut self, peer: PeerId, mail: Mail) {
         let now = self.now();
         let (may, what) = match &mail {
-            // What is for nobody here is answered, and takes nothing of what all share.
+            // A notice for an account with no mailbox here gets a response, but is not charged to
+            // the global limit.
             Mail::Notice { target, delta, .. } => {
                 let kept = self.gossip.heads(*target).is_some();
                 let size = (delta.len(), kept);
                 (self.peers.may_notify(&peer, size, now), "notices_too_many")
             }
-            // An answer to what this node has sent.
+            // A response to this node's notice.
             Mail::Kept { .. } => (true, ""),
-            // Each that is named is looked at.
+            // Each listed mailbox costs a lookup.
             Mail::Mailboxes(all) => {
                 let may = self.peers.may_compare(&peer, all.len(), now);
                 (may, "mail_too_much")
@@ -93,8 +94,8 @@ impl Task {
         self.tell(Event::Mail { from, origin, mail });
     }
 
-    /// A peer has sent more than it, or its part of the network, may. It is not to blame at
-    /// once, for others may have used that up; who goes on and on is hung up on.
+    /// Handles a peer that exceeded its own or its IP prefix's rate limit. Others may have used up
+    /// the shared budget, so only persistent offenders are disconnected.
     pub(super) fn too_much(&mut self, peer: PeerId, what: &'static str) {
         match self.peers.overflows(&peer) {
             true => self.fault(peer, what),
@@ -102,8 +103,7 @@ impl Task {
         }
     }
 
-    /// Stands for the part of the network that a peer is in: whoever floods from one part
-    /// crowds out nobody in another.
+    /// An opaque ID of a peer's IP prefix, so that a flood from one prefix cannot crowd out others.
     fn origin(&mut self, peer: &PeerId) -> u64 {
         let mut part = Vec::new();
         if let Some(peer) = self.peers.get_mut(peer) {
@@ -117,7 +117,7 @@ impl Task {
                 break;
             }
         }
-        // With the own id, so that what is on the disk does not show it to a reader at a glance.
+        // Salt with the local peer ID, so that the prefix is not obvious from the stored value.
         part.extend(self.swarm.local_peer_id().to_bytes());
         let mut number = [0; 8];
         number.copy_from_slice(&sha256(&part)[..8]);
@@ -125,8 +125,8 @@ impl Task {
     }
 }
 
-/// Under which a node says that it has notices for an account: SHA-256 of
-/// `ourspace/inbox/1` and the address.
+/// The provider key of nodes with notices for an account: SHA-256 of `ourspace/inbox/1` and the
+/// address.
 fn inbox_key(account: Account) -> RecordKey {
     let key = sha256(&[b"ourspace/inbox/1".as_slice(), &account.0].concat());
     RecordKey::new(&key)

@@ -1,4 +1,4 @@
-//! Peers: what is known of those that are connected, and who has misbehaved.
+//! State, rate limits and bans of peers.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -14,41 +14,41 @@ use crate::{
     token_bucket::{Left, Part},
 };
 
-/// Addresses of one peer that are looked at.
+/// Maximum listen addresses considered per peer.
 const LISTENS: usize = 16;
 
-/// So many faults, and a peer is hung up on.
+/// Protocol violations after which a peer is disconnected and banned.
 const FAULTS: u32 = 10;
-/// And not listened to for so long.
+/// Ban duration.
 const SILENCE: Millis = 60 * 60 * 1000;
-/// Peers that are not listened to, at most.
+/// Maximum banned peers.
 const SILENCED: usize = 4_096;
-/// Frames of one peer.
+/// Frame rate limit per peer.
 const FRAMES: Rate = Rate {
     burst: 2_000,
     second: 100,
 };
-/// So many of what was too much, and it is a fault.
+/// Rate limit overruns that count as one protocol violation.
 const OVERFLOWS: u32 = 50;
-/// Bytes of the delta of a notice that counts as one; a larger one counts as several.
+/// Delta bytes charged as one notice; a larger delta counts as several.
 const NOTICE_BYTES: usize = 3 * 1024;
-/// Notices of one peer: a mailbox's worth of strangers' and some more.
+/// Notice rate limit per peer. The burst somewhat exceeds a mailbox's capacity for strangers.
 const NOTICES: Rate = Rate {
     burst: 600,
     second: 20,
 };
-/// Notices of all peers of one part of the network.
+/// Notice rate limit per IP prefix.
 const PART_NOTICES: Rate = Rate {
     burst: 1_200,
     second: 40,
 };
-/// Notices of all peers together: each costs two recoveries of a key.
+/// Global notice rate limit. Each notice costs two public key recoveries.
 const ALL_NOTICES: Rate = Rate {
     burst: 4_000,
     second: 200,
 };
-/// Mailboxes that one peer compares, in other messages about them: each has one read. When two meet who follow
-/// the same thousand accounts, each of these is compared, twice where they differ.
+/// Rate limit per peer for mailbox comparisons, each of which costs a read. Peers with a thousand
+/// follows in common compare them all on connecting, twice if they differ.
 const MAIL: Rate = Rate {
     burst: 3_000,
     second: 20,
@@ -57,19 +57,19 @@ const MAIL: Rate = Rate {
 /// How a peer is connected.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Way {
-    /// The address is one to come back to: this node has dialled it, or the peer listens there.
+    /// The address can be redialed: this node dialed it, or the peer listens there.
     pub(super) lasting: bool,
     /// Through relays only.
     pub(super) relayed: bool,
-    /// Directly, in place of a connection through a relay.
+    /// A direct connection replaced a relayed one.
     pub(super) punched: bool,
     /// It is a server of the IPFS DHT.
     pub(super) ipfs_server: bool,
-    /// It has stopped to answer.
+    /// It has stopped responding.
     pub(super) silent: bool,
-    /// Its reservations here, and its connections that this node passes on.
+    /// Its reservations and circuits on this node's relay.
     pub(super) carried: u32,
-    /// When it was last handed a notice.
+    /// When it was last sent a notice.
     pub(super) notified: Option<Millis>,
 }
 
@@ -80,7 +80,7 @@ pub(super) struct Peer {
     pub(super) way: Way,
     pub(super) agent: String,
     pub(super) speaks: bool,
-    /// Whether it passes on connections.
+    /// Whether it is a relay.
     pub(super) relays: bool,
     pub(super) round_trip: Option<Duration>,
     /// What its clock said, and when. That does not depend on this computer's clock being right.
@@ -90,7 +90,7 @@ pub(super) struct Peer {
     overflows: u32,
 }
 
-/// What peers may still send, whether they are connected or were.
+/// Rate limit state, which persists across disconnects.
 #[derive(Debug)]
 struct May {
     frames: Left<PeerId>,
@@ -112,7 +112,7 @@ impl Default for May {
     }
 }
 
-/// All of them.
+/// Connected and banned peers.
 #[derive(Debug, Default)]
 pub(super) struct Peers {
     connected: BTreeMap<PeerId, Peer>,
@@ -181,19 +181,19 @@ impl Peers {
         self.connected.values().filter(|peer| peer.speaks).count()
     }
 
-    /// This node, as a relay, does so much more or less for a peer.
+    /// Adjusts a peer's count of relay reservations and circuits.
     pub(super) fn carry(&mut self, peer: &PeerId, more: i32) {
         if let Some(known) = self.connected.get_mut(peer) {
             known.way.carried = known.way.carried.saturating_add_signed(more);
         }
     }
 
-    /// Whether a peer is not listened to.
+    /// Whether a peer is banned.
     pub(super) fn is_silenced(&self, peer: &PeerId, now: Millis) -> bool {
         self.silenced.get(peer).is_some_and(|until| *until > now)
     }
 
-    /// Counts a fault; whether it was one too many.
+    /// Counts a protocol violation and returns whether the peer has reached the limit.
     pub(super) fn fault(&mut self, peer: &PeerId, now: Millis) -> bool {
         let Some(known) = self.connected.get_mut(peer) else {
             return false;
@@ -216,7 +216,7 @@ impl Peers {
         self.connected.contains_key(peer) && self.may.frames.take(*peer, now)
     }
 
-    /// Counts what a peer sent beyond what it may; whether that is a fault by now.
+    /// Counts a rate limit overrun and returns whether it amounts to a protocol violation.
     pub(super) fn overflows(&mut self, peer: &PeerId) -> bool {
         self.connected.get_mut(peer).is_some_and(|known| {
             known.overflows += 1;
@@ -224,7 +224,7 @@ impl Peers {
         })
     }
 
-    /// Whether a peer may hand over one more notice now, with a delta of so many bytes.
+    /// Whether a peer may send another notice now, given its delta size in bytes.
     pub(super) fn may_notify(
         &mut self,
         peer: &PeerId,
@@ -236,13 +236,13 @@ impl Peers {
         };
         let part = Part::of(&known.address);
         let count = bytes.div_ceil(NOTICE_BYTES).max(1) as u64;
-        // What a peer may not send is not taken from its neighbours, nor theirs from all.
+        // Short-circuit, so that a notice over one limit is not charged to the broader ones.
         self.may.notices.take_some(*peer, count, now)
             && part.is_none_or(|part| self.may.part.take_some(part, count, now))
             && (!kept || self.may.all.take_some((), count, now))
     }
 
-    /// Whether a peer may compare so many mailboxes more now.
+    /// Whether a peer may compare `count` more mailboxes now.
     pub(super) fn may_compare(&mut self, peer: &PeerId, count: usize, now: Millis) -> bool {
         let count = count.max(1) as u64;
         self.connected.contains_key(peer) && self.may.mail.take_some(*peer, count, now)
@@ -266,7 +266,7 @@ impl Peers {
             let elapsed = i64::try_from(at.elapsed().as_millis()).ok()?;
             Some((Part::of(&peer.address), said.cast_signed() + elapsed))
         });
-        // Many peers of one part of the network may be one person: they have one voice.
+        // Peers in one IP prefix may have a single operator, so each prefix gets one vote.
         let mut all = Vec::new();
         let mut parts: BTreeMap<Part, Vec<i64>> = BTreeMap::new();
         for (part, ahead) in clocks {
@@ -286,8 +286,8 @@ fn middle(mut all: Vec<i64>) -> i64 {
 }
 
 impl Peer {
-    /// It has said where it listens, over a direct connection from `ip`. Where that is not where it
-    /// was thought to be, one of these that leads to it becomes the address to come back to.
+    /// Handles listen addresses reported over a direct connection from `ip`. If the current address
+    /// is not among them, one with that IP becomes the redial address.
     pub(super) fn listens(&mut self, ip: IpAddr, addresses: &[Multiaddr]) {
         let bare = |address: &Multiaddr| -> Multiaddr {
             let parts = address.iter();

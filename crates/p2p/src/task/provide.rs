@@ -16,56 +16,55 @@ const SECOND: Millis = 1_000;
 const MINUTE: Millis = 60 * SECOND;
 const HOUR: Millis = 60 * MINUTE;
 
-/// The same root is said again after this, or up to an hour sooner.
+/// Reprovide interval, minus up to an hour of jitter.
 const AGAIN: Millis = 22 * HOUR;
-/// Between two roots of one account: of the own one, and of any other.
+/// Cooldown between an account's roots, for the user's account and for others.
 const REST: Millis = MINUTE;
 const REST_OF_OTHERS: Millis = 12 * HOUR;
-/// A root is said within this time: of the own account, and of any other.
+/// Maximum random delay before providing a root, for the user's account and for others.
 const SOON: Millis = SECOND;
 const SOON_OF_OTHERS: Millis = HOUR;
-/// Between two of others, half of it at least: at a start all of them come, and what was said
-/// before that is not forgotten.
+/// Mean gap between provides for other accounts; the minimum is half. All are due at startup, when
+/// the previous run's records are still valid.
 const PACE_OF_OTHERS: Millis = 90 * SECOND;
-/// Between two of any account.
+/// Minimum gap between any two provides.
 const PACE: Millis = 5 * SECOND;
-/// A root that is not here yet is looked for again after this, and later each time.
+/// Initial and maximum backoff for rechecking a root that is not stored yet.
 const ABSENT: Millis = 2 * SECOND;
 const ABSENT_LATEST: Millis = 10 * MINUTE;
 
-/// What is offered of one account.
+/// The provide state of one account.
 #[derive(Debug)]
 struct Offer {
     own: bool,
     newest: Option<Cid>,
-    /// What was said last, and when.
+    /// The last provided root, and when.
     said: Option<(Cid, Millis)>,
     at: Millis,
-    /// How often the newest root was not here.
+    /// Number of checks that found the newest root missing.
     absent: u32,
 }
 
-/// All of them.
+/// The provide schedule of all accounts.
 #[derive(Debug)]
 pub(super) struct Offers {
     accounts: BTreeMap<Account, Offer>,
     rng: Rng,
-    /// Nothing before, and nothing of others.
+    /// Earliest time of the next provide, for any account and for other users' accounts.
     pause: Millis,
     pause_of_others: Millis,
 }
 
-/// What is to be said.
+/// A provider record update.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Said {
-    /// That this node has this.
+    /// The root to provide.
     pub(super) root: Cid,
-    /// This no more.
+    /// The root to stop providing.
     pub(super) before: Option<Cid>,
 }
 
 impl Offers {
-    /// None yet.
     pub(super) fn new(rng: Rng) -> Self {
         Self {
             accounts: BTreeMap::new(),
@@ -75,7 +74,7 @@ impl Offers {
         }
     }
 
-    /// An account is followed in public from now on; `own` is this person's.
+    /// Adds a public follow; `own` marks the user's account.
     pub(super) fn join(&mut self, account: Account, own: bool) {
         self.accounts.entry(account).or_insert(Offer {
             own,
@@ -91,7 +90,7 @@ impl Offers {
         self.accounts.get(&account).is_some_and(|offer| offer.own)
     }
 
-    /// It is no longer; gives what was said of it.
+    /// Removes an account and returns its last provided root.
     pub(super) fn leave(&mut self, account: Account) -> Option<Cid> {
         let gone = self.accounts.remove(&account)?;
         gone.said.map(|(root, _)| root)
@@ -107,7 +106,7 @@ impl Offers {
             true => (SOON, REST),
             false => (SOON_OF_OTHERS, REST_OF_OTHERS),
         };
-        // Of an account that speaks all the time, something is said all the same.
+        // Keep a pending deadline, or an account that posts constantly would never be provided.
         let waits = offer.newest.is_some_and(|newest| !offer.is_said(newest));
         if !waits {
             let rested = offer.said.map_or(now, |(_, at)| now.max(at + rest));
@@ -117,7 +116,7 @@ impl Offers {
         true
     }
 
-    /// When something is due next.
+    /// The next deadline.
     pub(super) fn wake(&self) -> Option<Millis> {
         let all = self.accounts.values().filter(|one| one.newest.is_some());
         let at = |one: &Offer| match one.own {
@@ -127,12 +126,12 @@ impl Offers {
         all.map(at).min().map(|at| at.max(self.pause))
     }
 
-    /// Nothing before `until`: there is nobody to say it to.
+    /// Pauses until `until`, for when there are no peers to provide to.
     pub(super) fn wait(&mut self, until: Millis) {
         self.pause = self.pause.max(until);
     }
 
-    /// A root that should be said now, if it is here.
+    /// A root to provide now, if it is stored locally.
     pub(super) fn due(&mut self, now: Millis) -> Option<(Account, Cid)> {
         if now < self.pause {
             return None;
@@ -141,18 +140,18 @@ impl Offers {
         let all = self.accounts.iter_mut();
         let due = all.filter(|(_, one)| one.at <= now && (one.own || others));
         let due = due.filter_map(|(account, one)| one.newest.map(|root| (account, root, one)));
-        // The own one does not wait for others.
+        // The user's account has priority.
         let (account, root, offer) = due.min_by_key(|(.., one)| (!one.own, one.at))?;
         self.pause = now + PACE;
         if !offer.own {
             self.pause_of_others = now + PACE_OF_OTHERS / 2 + self.rng.below(PACE_OF_OTHERS);
         }
-        // Until it is known whether it is here.
+        // A placeholder until the storage check completes.
         offer.at = now + ABSENT_LATEST;
         Some((*account, root))
     }
 
-    /// Whether a root that was due is here.
+    /// Records whether a due root is stored locally, and returns the update to publish.
     pub(super) fn held(
         &mut self,
         (account, root): (Account, Cid),
@@ -161,7 +160,7 @@ impl Offers {
     ) -> Option<Said> {
         let offer = self.accounts.get_mut(&account)?;
         if !held {
-            // A newer one may be here sooner.
+            // A newer root may be stored sooner.
             offer.at = now + ABSENT_LATEST.min(ABSENT << offer.absent.min(16));
             offer.absent += 1;
             return None;
@@ -202,7 +201,7 @@ mod tests {
         Cid::from_digest(Codec::DagPb, [number; 32])
     }
 
-    /// Lets time go by until `end`, with every root here: when each was said.
+    /// Advances time to `end` with every root stored, and returns each provide with its time.
     fn run(offers: &mut Offers, end: Millis) -> Vec<(Millis, Account, Said)> {
         let mut said = Vec::new();
         while let Some(now) = offers.wake().filter(|at| *at < end) {
@@ -245,7 +244,7 @@ mod tests {
             assert_eq!(pair[1].2.before, Some(pair[0].2.root));
             assert!(pair[1].0 - pair[0].0 >= REST);
         }
-        // The last one is said in the end, and it alone is said again.
+        // The last root is eventually provided, and only it is reprovided.
         let rest = run(&mut offers, START + 30 * HOUR);
         assert_eq!(rest[0].2.root, root(59));
         assert!(rest.iter().skip(1).all(|(.., one)| one.root == root(59)));
@@ -267,7 +266,7 @@ mod tests {
         let next = run(&mut offers, START + 31 * MINUTE);
         let own = next.iter().find(|(_, whose, _)| *whose == account(0));
         assert!(own.unwrap().0 <= START + 30 * MINUTE + SOON + PACE);
-        // All of them speak all day long.
+        // Every account posts all day.
         let mut day = 0;
         for hour in 1..=24 {
             let now = START + hour * HOUR;
@@ -292,9 +291,9 @@ mod tests {
         }
         assert!((8..=20).contains(&looked), "{looked}");
         assert_eq!(offers.leave(account(1)), None);
-        // Of one that is not followed any more, nothing is said.
+        // Nothing is provided for an unfollowed account.
         assert_eq!(offers.held((account(1), root(1)), true, START), None);
-        // Nor when there is nobody to say it to.
+        // Nothing is provided while there are no peers.
         offers.join(account(2), true);
         offers.newest(account(2), root(1), START);
         offers.wait(START + 2 * HOUR);

@@ -24,86 +24,85 @@ use self::puts::{Putting, Tell};
 use super::regions::{Region, Regions};
 use crate::dht::Guarded;
 
-/// For what nodes are looked for.
+/// The purpose of a provider lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum For {
-    /// To know how many keep the feed of an account, and to meet them.
+    /// To count an account's mirrors and connect to them.
     Upkeep(Account),
     /// For a session that fetches blocks.
     Session(u64),
-    /// To hand notices over, or to get them.
+    /// To deliver or fetch notices.
     Mail,
 }
 
-/// A lookup that somebody waits for, or that this node does for its own sake.
+/// An entry lookup, for a caller or for maintenance.
 #[derive(Debug)]
 struct Looking {
     machine: Lookup<PeerId>,
     found: Option<mpsc::Sender<Candidate>>,
-    /// It was told to finish.
+    /// Whether the query has been asked to finish.
     ending: bool,
 }
 
-/// What is to be done after a query has said something.
+/// Query results for the event loop to act on.
 #[derive(Debug)]
 pub(super) enum Heard {
-    /// A record that is new to the lookup, and who gave it.
+    /// A record that is new to the lookup, and its sender.
     Record(Box<Verified<SignedRecord>>, PeerId),
-    /// A node gave something that is no row of the account.
+    /// A peer returned an invalid entry for the account.
     Fault(PeerId, &'static str),
-    /// A look for this node's own sake has found the newest row at so many nodes.
+    /// A maintenance lookup found the newest entry on this many nodes.
     Looked(Account, usize),
-    /// The nodes of a region that should be asked for an account's row, because those
-    /// nearest to it are a crowd; and who wants to see what they say.
+    /// Peers to query for an entry whose closest nodes form a Sybil cluster, and the result
+    /// channel.
     Region(Account, Vec<PeerId>, Option<mpsc::Sender<Candidate>>),
-    /// Nodes that are said to have what was looked for, and for what.
+    /// Providers found, and the lookup's purpose.
     Providers(Vec<PeerId>, For),
-    /// Nodes that are said to keep the feed of an account; and who wants to see what they say.
+    /// Providers of an account's feed, and the channel for their records.
     AccountProviders(Vec<PeerId>, Account, mpsc::Sender<Candidate>),
-    /// There are no more for a session.
+    /// A session's provider lookup finished.
     SearchOver(u64),
 }
 
 /// Why a region is searched.
 #[derive(Debug)]
 enum Purpose {
-    /// To put a row there.
+    /// To store an entry.
     Put(Putting),
-    /// To ask for the row of an account, for somebody or for this node's own sake.
+    /// To read an account's entry, for a caller or for maintenance.
     Read(Account, Option<mpsc::Sender<Candidate>>),
 }
 
-/// Why the nodes nearest to a place are looked for.
+/// The purpose of a closest-peers lookup.
 #[derive(Debug)]
 enum Finding {
-    /// To put a row there.
+    /// To store an entry.
     Put(Putting),
-    /// To see a part of a region.
+    /// To cover part of a region.
     Part(u64),
-    /// To learn how dense the network is.
+    /// To estimate network density.
     Probe([u8; 32]),
 }
 
-/// All of them.
+/// All DHT queries in progress.
 #[derive(Debug)]
 pub(super) struct Queries {
     looking: HashMap<QueryId, Looking>,
     finding: HashMap<QueryId, Finding>,
     putting: HashMap<QueryId, Putting>,
-    /// For what, and whether any node was named.
+    /// Each provider lookup's purpose, and whether it has found any.
     providers: HashMap<QueryId, (For, bool)>,
-    /// Keepers of whose feed, and who wants to see their rows.
+    /// Provider lookups that resolve an account, with their result channels.
     seeking: HashMap<QueryId, (Account, mpsc::Sender<Candidate>)>,
     known: KnownGrants,
     regions: Regions<Purpose>,
     density: Density,
     rng: Rng,
-    /// Nodes that a row should be at.
+    /// The replication factor.
     pub(super) replicas: usize,
 }
 
 impl Queries {
-    /// None yet; rows are kept at so many nodes.
     pub(super) fn new(replicas: usize, rng: Rng) -> Self {
         Self {
             looking: HashMap::new(),
@@ -119,7 +118,7 @@ impl Queries {
         }
     }
 
-    /// Looks for the row of an account, for somebody who wants to see what is found.
+    /// Looks up an account's entry and sends the records to `found`.
     pub(super) fn look(
         &mut self,
         rows: &mut Guarded,
@@ -129,7 +128,7 @@ impl Queries {
         self.look_with(rows, Lookup::new(account), Some(found));
     }
 
-    /// Looks whether enough nodes have the newest records of an account, which are these.
+    /// Checks whether enough nodes store `heads`, the account's newest records.
     pub(super) fn look_after(&mut self, rows: &mut Guarded, account: Account, heads: Heads) {
         let machine = match heads.is_empty() {
             true => Lookup::new(account),
@@ -155,7 +154,7 @@ impl Queries {
         self.looking.insert(query, looking);
     }
 
-    /// Looks for nodes that keep the feed of an account, to ask them for its row.
+    /// Looks up providers of an account's feed, to request its records from them.
     pub(super) fn seek(
         &mut self,
         rows: &mut Guarded,
@@ -166,8 +165,7 @@ impl Queries {
         self.seeking.insert(query, (account, found));
     }
 
-    /// Looks for nodes that have said that they have something: the feed of an account, under
-    /// the key of its row; notices for it, under that of its inbox.
+    /// Looks up providers of an account's feed (by its entry key) or notices (by its inbox key).
     pub(super) fn find_providers(&mut self, rows: &mut Guarded, key: RecordKey, why: For) {
         let query = rows.get_providers(key);
         self.providers.insert(query, (why, false));
@@ -179,7 +177,7 @@ impl Queries {
         lookups.filter_map(|one| one.machine.settles_at()).min()
     }
 
-    /// Ends lookups that have heard enough: what they have heard comes with their last word.
+    /// Finishes lookups that have enough responses. Their results arrive with their final event.
     pub(super) fn settle(&mut self, rows: &mut Guarded, now: Millis) -> Vec<Heard> {
         let settled: Vec<QueryId> = self
             .looking
@@ -205,7 +203,7 @@ impl Queries {
         }
     }
 
-    /// A query has said something.
+    /// Handles a query progress event.
     pub(super) fn progress(
         &mut self,
         rows: &mut Guarded,
@@ -276,8 +274,8 @@ impl Queries {
         heard
     }
 
-    /// Ends a lookup: who had something older gets the newest. Where those who answered are
-    /// a crowd, the region around them is asked as well.
+    /// Ends a lookup and sends the newest entry to peers with a stale one. If the responders form a
+    /// Sybil cluster, also searches the surrounding region.
     fn end_lookup(&mut self, rows: &mut Guarded, query: QueryId, empty: Vec<PeerId>) -> Vec<Heard> {
         let Some(looking) = self.looking.remove(&query) else {
             return Vec::new();
@@ -285,7 +283,7 @@ impl Queries {
         let (account, holders) = (looking.machine.account(), looking.machine.holders());
         let key = rows::key_of(account);
         let mut heard = Vec::new();
-        // Where there is no record, nothing is put: the first one would have to wait ten minutes.
+        // Skip the put if there is no record, or the first record would be delayed ten minutes.
         if looking.found.is_none() && !looking.machine.heads().is_empty() {
             heard.push(Heard::Looked(account, holders));
         }
@@ -339,7 +337,7 @@ impl Queries {
         heard
     }
 
-    /// How many are under way, by kind.
+    /// Query counts by kind.
     pub(super) fn counts(&self) -> BTreeMap<&'static str, u64> {
         BTreeMap::from([
             ("regions_searched", self.regions.searched()),
@@ -353,7 +351,7 @@ impl Queries {
 }
 
 impl Looking {
-    /// Whoever asked has gone.
+    /// Whether the caller has dropped the receiver.
     fn is_unwanted(&self) -> bool {
         self.found.as_ref().is_some_and(mpsc::Sender::is_closed)
     }
@@ -366,7 +364,7 @@ impl Looking {
     ) {
         for record in new {
             if let Some(found) = &self.found {
-                // Who does not take what was asked for has seen enough.
+                // A caller that has stopped reading needs no more results.
                 drop(found.try_send(Candidate {
                     bytes: record.get().to_bytes(),
                     from: peer.map_or_else(|| "here".to_owned(), |peer| peer.to_string()),

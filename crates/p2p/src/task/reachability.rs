@@ -32,11 +32,10 @@ use crate::{
 
 /// Relays of a node that cannot be dialled.
 const RELAYS: usize = 2;
-/// Keys that this node provides and tells of again at once when its addresses change: so many
-/// in a turn.
+/// Provider records republished per batch after an address change.
 const TOLD: usize = 16;
 
-/// What is known of it.
+/// Reachability state.
 #[derive(Debug, Default)]
 pub(super) struct Reach {
     /// Whether an IPv4 address has failed two probes, and none has worked since.
@@ -45,13 +44,13 @@ pub(super) struct Reach {
     pub(super) links: Links,
     roles: Roles,
     pub(super) external: External,
-    /// What others are still to be told of the addresses that this node has now.
+    /// Provider keys still to republish with the current addresses.
     untold: Vec<RecordKey>,
-    /// Nodes that were lost.
+    /// Peers to reconnect to.
     pub(super) again: Reconnect,
-    /// What relays have carried for this node.
+    /// Traffic on this node's relayed connections.
     pub(super) relayed: Meter,
-    /// Who is in the same private networks.
+    /// Peers on the same private networks.
     pub(super) neighbours: Neighbours,
     pub(super) onions: Onions,
 }
@@ -86,7 +85,7 @@ fn is_same_kind(one: &Multiaddr, other: &Multiaddr) -> bool {
 }
 
 impl Task {
-    /// Somebody has tried one of this node's addresses.
+    /// Handles an AutoNAT probe result.
     pub(super) fn tried(&mut self, tried: &Tried) {
         if self.is_wide(&tried.address) && !is_ipv6(&tried.address) {
             let failed = &mut self.desk.reach.probes_failed;
@@ -147,7 +146,7 @@ impl Task {
         self.swarm.behaviour_mut().reach.probe(&address);
     }
 
-    /// The addresses by which others reach this node are not what they were.
+    /// Handles a change of external addresses.
     pub(super) fn moved(&mut self) {
         let provided = self.rows().store_mut().provided();
         self.desk.reach.untold = provided.map(|record| record.key.clone()).collect();
@@ -200,8 +199,8 @@ impl Task {
         all.filter(|address| !is_relayed(address) && !is_onion(address) && self.is_wide(address))
     }
 
-    /// Whether an address is one for everybody. That a neighbour reaches this node in the network at
-    /// home says nothing of others, unless it listens on this machine alone.
+    /// Whether an address indicates general reachability. A private one does not, unless the node
+    /// listens only on loopback.
     fn is_wide(&self, address: &Multiaddr) -> bool {
         let beyond = |own: &Multiaddr| {
             !is_relayed(own) && dial_filter::ip(own).is_some_and(|own| !own.is_loopback())
@@ -217,7 +216,7 @@ impl Task {
         if self.desk.reach.untold.is_empty() {
             return;
         }
-        // What was left meanwhile must not be said again.
+        // Skip keys that are no longer provided.
         let provided = self.rows().store_mut().provided();
         let provided: HashSet<RecordKey> = provided.map(|record| record.key.clone()).collect();
         let untold = &mut self.desk.reach.untold;

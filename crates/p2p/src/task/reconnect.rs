@@ -22,23 +22,23 @@ use ourspace_protocol::time::Millis;
 use super::{Task, peers::Peer};
 use crate::{address::is_ipv6, dial_filter};
 
-/// The first try comes after this, each later one after twice as long,
+/// Initial backoff, doubled after each attempt.
 const FIRST: Millis = 2_000;
-/// but never later than this.
+/// Maximum backoff.
 const LATEST: Millis = 5 * 60 * 1000;
-/// Tries, before a node is given up. One that a person named, or that was known in the last
-/// run, never is, but from then on it is tried once in an hour.
+/// Attempts before giving up. Peers specified by the user or known from the last run are then
+/// retried hourly instead.
 const TRIES: u32 = 16;
 const SELDOM: Millis = 60 * 60 * 1000;
-/// Named nodes that are remembered.
+/// Maximum user-specified peers remembered.
 const MOST: usize = 64;
-/// Lost ones, with all leases; of more, the one that was tried most often goes.
+/// Maximum lost peers tracked, including all leases; the most retried is evicted.
 const LOST: usize = 512;
-/// Nodes that are dialled in a turn.
+/// Maximum dials per batch.
 const AT_ONCE: usize = 8;
-/// Peers that are few, whatever the budget is.
+/// Peer count that is considered low regardless of the connection limit.
 const FEW: usize = 8;
-/// Whoever has no room for a connection has ended it before this.
+/// A peer at its connection limit drops a new connection within this time.
 const LASTING: Millis = 60 * 1000;
 
 /// Disconnected peers and their reconnect backoff state.
@@ -53,26 +53,26 @@ pub(super) struct Reconnect {
 
 #[derive(Clone, Debug, Default)]
 struct Lost {
-    /// Where it was reached, if this node had dialled it.
+    /// The peer's address, if this node dialed it.
     address: Option<Multiaddr>,
     tries: u32,
     at: Millis,
 }
 
 impl Reconnect {
-    /// A person has named a node.
+    /// Registers a bootstrap peer.
     pub(super) fn name(&mut self, address: &Multiaddr, now: Millis) {
         let Some(Protocol::P2p(peer)) = address.iter().last() else {
             return;
         };
         if self.named.len() < MOST {
             self.named.insert(peer, address.clone());
-            // It is being dialled now; if nothing comes of that, again.
+            // Schedule a retry in case the current dial fails.
             self.note(peer, Some(address.clone()), now);
         }
     }
 
-    /// A person has a node dialled.
+    /// Registers a peer that the user dialed.
     pub(super) fn dialled(&mut self, address: &Multiaddr) {
         if let Some(Protocol::P2p(peer)) = address.iter().last()
             && self.dialled.len() < MOST
@@ -81,12 +81,12 @@ impl Reconnect {
         }
     }
 
-    /// Whether a person named this node, in either way.
+    /// Whether the user configured or dialed this peer.
     pub(super) fn is_named(&self, peer: &PeerId) -> bool {
         self.named.contains_key(peer) || self.dialled.contains(peer)
     }
 
-    /// Nodes that were named, in either way, or known in the last run.
+    /// Peers that the user configured or dialed, or that are known from the last run.
     pub(super) fn named(&self) -> impl Iterator<Item = &PeerId> {
         let later = self.dialled.iter();
         let later = later.filter(|peer| !self.named.contains_key(peer));
@@ -114,12 +114,12 @@ impl Reconnect {
         }
     }
 
-    /// When somebody is dialled next.
+    /// Time of the next dial.
     pub(super) fn wake(&self) -> Option<Millis> {
         self.lost.values().map(|lost| lost.at).min()
     }
 
-    /// Whom to dial now, and where besides the addresses that are known otherwise.
+    /// Peers to dial now, with addresses to try in addition to the known ones.
     fn due(&mut self, now: Millis) -> Vec<(PeerId, Vec<Multiaddr>)> {
         let mut due = Vec::new();
         for (peer, lost) in &mut self.lost {
@@ -143,7 +143,7 @@ impl Reconnect {
 }
 
 impl Task {
-    /// The last connection to a peer has ended.
+    /// Handles the close of the last connection to a peer.
     pub(super) fn lost(
         &mut self,
         peer: PeerId,
@@ -154,8 +154,7 @@ impl Task {
         let named = self.desk.reach.again.named.contains_key(&peer);
         let known = self.peers.get(&peer);
         let spoke = known.is_some_and(|known| known.speaks);
-        // Without a cause this node has hung up itself; with a time-out of the kind that
-        // follows, nobody had anything to say.
+        // No cause means a local close, and a keep-alive timeout means an idle connection.
         let lost = matches!(cause, Some(ConnectionError::IO(_)));
         if self.peers.is_silenced(&peer, now) || !(named || spoke && lost) {
             return;
@@ -170,20 +169,20 @@ impl Task {
         if few || leased && lasted {
             self.desk.reach.again.note(peer, address, now);
         } else if leased || named {
-            // It has no room. Each meeting tells what is new of all that both follow.
+            // The peer is at its limit. Each reconnect still syncs all follows in common.
             self.desk.reach.again.note(peer, address, now + LATEST);
         }
         self.check_public_address(now, true);
     }
 
-    /// Where a connected peer is to be found again.
+    /// The address at which a connected peer can be redialed.
     fn home_of(&self, peer: PeerId) -> Option<Multiaddr> {
         let known = self.peers.get(&peer).filter(|known| known.way.lasting)?;
         Some(known.address.clone())
     }
 
-    /// An address of this machine is gone, a cable or a network changed: what went over it is dead,
-    /// though it takes a minute and more until that shows. So all that spoke are dialled anew.
+    /// Handles the loss of a local address after a network change. Its connections are dead, but
+    /// that takes a minute or more to detect, so OurSpace peers are redialed right away.
     pub(super) fn address_gone(&mut self, address: &Multiaddr) {
         if dial_filter::ip(address).is_none_or(|ip| ip.is_loopback()) {
             return;
@@ -205,7 +204,7 @@ impl Task {
         }
     }
 
-    /// Dials those that were lost.
+    /// Redials lost peers that are due.
     pub(super) fn dial_again(&mut self, now: Millis) {
         let swarm = &self.swarm;
         self.desk
@@ -235,7 +234,7 @@ mod tests {
         PeerId::from_bytes(&hash).unwrap()
     }
 
-    /// A digest of SHA-256 as peer ids hold it.
+    /// Wraps a SHA-256 digest in a multihash, as in peer IDs.
     fn multihash(digest: &[u8; 32]) -> Vec<u8> {
         [&[0x12, 32], &digest[..]].concat()
     }

@@ -1,4 +1,4 @@
-//! Regions: all nodes around a place of the DHT, where those nearest to it are a crowd.
+//! Region search: finds all nodes around a DHT key whose closest nodes form a Sybil cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,30 +16,30 @@ use crate::dht;
 
 /// How long to wait for a node in a region to speak the peer protocol.
 const PEER_TIMEOUT: Millis = 10_000;
-/// Nodes that are waited for at once.
+/// Maximum peers awaited at once.
 const UNASKED: usize = 1_024;
 
-/// A region that is being searched, for a purpose.
+/// A region search in progress.
 #[derive(Debug)]
 pub(super) struct Region<P> {
-    /// The key of the row in its middle.
+    /// The entry key at the region's center.
     pub(super) key: Key,
     pub(super) spacing: Option<Spacing>,
-    /// Those next to the row: they are known already.
+    /// The already known cluster around the key.
     crowd: BTreeSet<PeerId>,
     peers: BTreeSet<PeerId>,
     purpose: P,
-    /// Parts that are still being looked for.
+    /// Number of pending lookups.
     open: usize,
 }
 
-/// A region that was seen.
+/// The result of a region search.
 #[derive(Debug)]
 pub(super) struct Seen<P> {
     pub(super) purpose: P,
-    /// Nodes next to the row.
+    /// The cluster around the key.
     pub(super) crowd: Vec<PeerId>,
-    /// The others of the region.
+    /// The region's other nodes.
     pub(super) others: Vec<PeerId>,
 }
 
@@ -71,7 +71,7 @@ impl<P> Region<P> {
     }
 }
 
-/// All of them.
+/// All region searches in progress.
 #[derive(Debug)]
 pub(super) struct Regions<P> {
     open: BTreeMap<u64, Region<P>>,
@@ -88,7 +88,7 @@ impl<P> Default for Regions<P> {
 }
 
 impl<P> Regions<P> {
-    /// Begins with one that is seen by so many lookups; gives its number.
+    /// Starts a search that consists of `lookups` lookups, and returns its ID.
     pub(super) fn begin(&mut self, mut region: Region<P>, lookups: usize) -> u64 {
         region.open = lookups.max(1);
         self.searched += 1;
@@ -96,7 +96,7 @@ impl<P> Regions<P> {
         self.searched
     }
 
-    /// A lookup has seen these. With the last one it says what is to be done with all.
+    /// Records one lookup's peers. Returns the search result after the last lookup.
     pub(super) fn found(
         &mut self,
         number: u64,
@@ -112,13 +112,13 @@ impl<P> Regions<P> {
         }
     }
 
-    /// How many there were since the start.
+    /// Number of searches since startup.
     pub(super) fn searched(&self) -> u64 {
         self.searched
     }
 }
 
-/// A node that is asked for an account's row as soon as it speaks.
+/// A peer to query for an account's entry once it opens the peer protocol.
 #[derive(Debug)]
 pub(super) struct Unasked {
     peer: PeerId,
@@ -128,14 +128,14 @@ pub(super) struct Unasked {
 }
 
 impl Task {
-    /// Asks nodes of a region for the row of an account.
+    /// Requests an account's entry from a region's nodes.
     pub(super) fn ask_region(
         &mut self,
         account: Account,
         peers: Vec<PeerId>,
         found: Option<mpsc::Sender<Candidate>>,
     ) {
-        // What this node follows, it takes in without anybody waiting for it.
+        // Records of followed accounts are ingested even if no caller is waiting.
         let found = found.unwrap_or_else(|| mpsc::channel(1).0);
         let own = *self.swarm.local_peer_id();
         let until = self.now() + PEER_TIMEOUT;
@@ -147,7 +147,7 @@ impl Task {
             }
             if !self.swarm.is_connected(&peer)
                 && let Err(error) = self.swarm.dial(peer)
-                // One that is being dialled already is asked when it speaks.
+                // A peer that is already being dialed is queried once it opens the protocol.
                 && !matches!(error, DialError::DialPeerConditionFalse(_))
             {
                 tracing::debug!(%peer, %error, "could not dial a peer in a DHT region");
@@ -167,7 +167,7 @@ impl Task {
         self.carry_out(out);
     }
 
-    /// A peer speaks from now on: it is asked what it was waited for.
+    /// Sends the requests that were waiting for a peer to open the protocol.
     pub(super) fn ask_who_speaks(&mut self, peer: PeerId) {
         let all = std::mem::take(&mut self.desk.unasked);
         let (now, later): (Vec<_>, Vec<_>) = all.into_iter().partition(|one| one.peer == peer);
@@ -178,7 +178,7 @@ impl Task {
         }
     }
 
-    /// Forgets those who have not spoken in time.
+    /// Drops requests whose peers did not open the protocol in time.
     pub(super) fn forget_unasked(&mut self, now: Millis) {
         self.desk.unasked.retain(|one| one.until > now);
     }

@@ -63,7 +63,7 @@ fn is_ourspace(peer: &Peer) -> bool {
 }
 
 impl Task {
-    /// The peers through which this node is reached, or reaches others.
+    /// The relays used for inbound or outbound connections.
     pub(super) fn relays_in_use(&self) -> BTreeSet<PeerId> {
         let own = self.desk.reach.relays.reservations.values();
         let own = own.map(|reservation| reservation.relay);

@@ -1,8 +1,7 @@
-//! Ways to other nodes: what a peer says of its own addresses, and what of it the DHTs tell
-//! others.
+//! Selects which of a peer's self-reported addresses the DHTs share with others.
 //!
-//! Kademlia never forgets an address by itself, and an answer names each of twenty nodes with
-//! all of its addresses: so only those stay that the peer named last.
+//! Kademlia never expires addresses, and a response lists twenty nodes with all of theirs, so only
+//! the most recently reported ones are kept.
 
 use libp2p::{Multiaddr, PeerId, identify, kad::store::RecordStore, swarm::ConnectionId};
 
@@ -14,11 +13,11 @@ use crate::{
     peer_protocol,
 };
 
-/// Addresses of one node that are told to others.
+/// Maximum addresses shared per peer.
 const TOLD: usize = 8;
 
 impl Task {
-    /// A peer has said which addresses and protocols it has.
+    /// Handles a peer's identify message.
     pub(super) fn identified(&mut self, peer: PeerId, link: ConnectionId, info: &identify::Info) {
         let now = self.now();
         let usable = self.usable_addresses(peer, &info.listen_addrs);
@@ -70,7 +69,7 @@ impl Task {
             self.keep_reach(now);
         }
         let told = worth_telling(&usable, away);
-        // A router may lead to it where it does not know of that itself.
+        // The dialed address may be a NAT mapping that the peer does not know about.
         let dialled = dialled.filter(|address| !is_relayed(address));
         self.update_routes(peer, info, (&told, dialled.as_ref()));
         self.ipfs_identified((peer, link), info, dialled.as_ref());
@@ -87,7 +86,7 @@ impl Task {
             route(self.rows(), peer, told, dialled);
             self.note_known();
         } else {
-            // It may have found out that nobody gets through to it.
+            // The peer may have found that it is unreachable.
             self.rows().remove_peer(&peer);
         }
         if info.protocols.contains(&dht::contacts::NAME) {
@@ -97,7 +96,7 @@ impl Task {
         }
     }
 
-    /// Tells the store where the nodes stand that are known.
+    /// Updates the store with the keyspace positions of known nodes.
     pub(super) fn note_known(&mut self) {
         let mut known = Vec::new();
         for bucket in self.rows().kbuckets() {
@@ -111,7 +110,7 @@ impl Task {
         self.rows().store_mut().set_known(known, spacing);
     }
 
-    /// Somebody in the same local network has said where it is.
+    /// Handles a peer discovered on the LAN.
     pub(super) fn found_near(&mut self, peer: PeerId, address: Multiaddr) {
         self.desk.reach.neighbours.met(peer, &address);
         self.rows().add_address(&peer, address);
@@ -123,14 +122,14 @@ impl Task {
     }
 }
 
-/// Those of the addresses that a peer names which are of use to others. `away` says that it is
-/// on another machine than this one.
+/// Selects the reported addresses that are useful to other peers. `away` is true if the peer is on
+/// another machine.
 fn worth_telling(named: &[Multiaddr], away: bool) -> Vec<Multiaddr> {
-    // What leads to its own machine is of use there only.
+    // Loopback addresses are useful only on the peer's machine.
     let useful = named.iter().filter(|one| !(away && dht::is_here(one)));
     let (relayed, direct): (Vec<_>, Vec<_>) = useful.cloned().partition(is_relayed);
-    // A node of the public internet asks for relays until somebody has got through to it; if
-    // nobody does, it leaves the DHT.
+    // A node with a public address uses relays only until it is confirmed reachable, and leaves the
+    // DHT if it is not.
     let open = direct.iter().any(|one| is_outside(one) && !is_ipv6(one));
     let relayed = relayed.into_iter().filter(|_| !open);
     // IPv6 interfaces have many addresses, which must not crowd out the relays.
@@ -144,7 +143,7 @@ fn worth_telling(named: &[Multiaddr], away: bool) -> Vec<Multiaddr> {
         .collect()
 }
 
-/// Makes these addresses, and that at which it was dialled, those that a DHT knows of a peer.
+/// Replaces a peer's addresses in a DHT with `told` and `dialled`.
 pub(super) fn route<S>(
     dht: &mut libp2p::kad::Behaviour<S>,
     peer: PeerId,

@@ -29,19 +29,19 @@ use crate::{
     transport::{self, Kinds},
 };
 
-/// Commands that wait.
+/// Capacity of the command channel.
 const COMMANDS: usize = 256;
-/// Events that wait for the rest of the program.
+/// Capacity of the event channel.
 const EVENTS: usize = 1_024;
 /// An idle connection is closed after this.
 const IDLE: Duration = Duration::from_secs(60);
 
 impl Task {
-    /// Makes a node: sockets are opened, nothing is said yet. The first part is the handle,
-    /// the second one what it tells by itself.
+    /// Creates a node and opens its sockets, but sends nothing yet. Returns the handle, the event
+    /// receiver and the task.
     ///
     /// # Errors
-    /// [`NodeError`] when an address is malformed or cannot be listened on.
+    /// [`NodeError`] if an address is malformed or cannot be listened on.
     pub fn new(config: &Config) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
         Self::with_internet(config, &Internet::default())
     }
@@ -152,14 +152,14 @@ fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, Desk
 fn swarm_config() -> libp2p::swarm::Config {
     libp2p::swarm::Config::with_tokio_executor()
         .with_idle_connection_timeout(IDLE)
-        // The name of a stream's protocol and the first message on it go out together
-        // (decision 0020): a question takes one round trip, not two.
+        // Send the protocol ID with the first message (decision 0020), so that a request takes one
+        // round trip instead of two.
         .with_substream_upgrade_protocol_override(Version::V1Lazy)
         .with_max_negotiating_inbound_streams(64)
 }
 
 fn bootstrap(internet: &Internet) -> Result<Bootstrap, NodeError> {
-    // What was remembered helps, and is not needed.
+    // Remembered peers are optional, so skip invalid ones.
     let remembered = internet.remembered_ipfs_peers.iter();
     Ok(Bootstrap::new(
         addresses(&internet.ipfs_peers)?,

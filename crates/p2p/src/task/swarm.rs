@@ -1,4 +1,4 @@
-//! What the network tells, and what follows.
+//! Swarm event handling.
 
 use libp2p::{
     PeerId, identify, kad, mdns, ping, relay,
@@ -142,15 +142,15 @@ impl Task {
         }
     }
 
-    /// Where the other side's system still answers, nothing else finds out that its program does not.
+    /// Only pings detect a hung peer whose OS still responds.
     fn ping_failed(&mut self, peer: PeerId, connection: ConnectionId, why: &ping::Failure) {
         let Some(known) = self.peers.get_mut(&peer) else {
             return;
         };
         let gone = match why {
             ping::Failure::Timeout => true,
-            // Who has never answered one may not know pings: that comes as an error of the
-            // stream, because its protocol was not agreed on before.
+            // A peer that never answered may not support ping, which lazy negotiation reports as a
+            // stream error.
             ping::Failure::Other { .. } => known.round_trip.is_some(),
             ping::Failure::Unsupported => false,
         };
@@ -174,7 +174,7 @@ impl Task {
                 self.queries.met(&mut self.swarm.behaviour_mut().rows, peer);
             }
             peer_protocol::Event::Another(peer) => {
-                // It may have lost the one before, and forgotten what was said on that.
+                // The peer may have lost the previous connection, and the state sent on it.
                 let out = self.gossip.introduce(peer, now);
                 self.carry_out(out);
             }
@@ -263,7 +263,7 @@ impl Task {
                     let own = *self.swarm.local_peer_id();
                     let all = peers.iter().filter(|peer| **peer != own);
                     let all: Vec<String> = all.map(PeerId::to_string).collect();
-                    // Now, while the query knows their addresses.
+                    // Dial now, while the query still knows their addresses.
                     self.meet(peers);
                     let peers = all;
                     let bitswap = self.swarm.behaviour().bitswap.handle();
@@ -281,7 +281,7 @@ impl Task {
         }
     }
 
-    /// Looks for more who keep the feed that a session fetches.
+    /// Looks up more providers for a session's feed.
     pub(super) fn providers_wanted(&mut self, session: u64) {
         match self.desk.sessions.get(&session).copied() {
             Some(Some(account)) => {
@@ -298,7 +298,7 @@ impl Task {
                 let bitswap = self.swarm.behaviour().bitswap.handle();
                 bitswap.search_is_over(session);
             }
-            // What it fetches is said a moment later.
+            // The session's account arrives in a later command.
             None => {
                 self.desk.early.insert(session);
             }
@@ -308,8 +308,8 @@ impl Task {
     fn bitswap_event(&mut self, event: bitswap::Event) {
         match event {
             bitswap::Event::ProvidersWanted { session, alone } => {
-                // It may want something before it is given those who keep the feed: then it
-                // asks them first, and where they have it not, it says so again.
+                // Wants can precede a session's providers. Try the connected mirrors first; the
+                // session emits this event again if they lack the blocks.
                 let account = self.desk.sessions.get(&session).copied().flatten();
                 let given =
                     alone && account.is_some_and(|account| self.give_members(session, account));
@@ -327,7 +327,7 @@ impl Task {
         }
     }
 
-    /// Connects to nodes that are said to keep a feed.
+    /// Connects to a feed's providers.
     fn meet(&mut self, peers: Vec<PeerId>) {
         for peer in peers.into_iter().take(super::ASKED) {
             let own = peer == *self.swarm.local_peer_id();
@@ -386,7 +386,7 @@ impl Task {
                 self.count("circuits_passed_on", 1);
                 self.peers.carry(src_peer_id, 1);
             }
-            // That a reservation is closed is said of every connection, also of one that had none.
+            // Ignore `ReservationClosed`, which fires even for connections without a reservation.
             Of::ReservationTimedOut { src_peer_id } | Of::CircuitClosed { src_peer_id, .. } => {
                 self.peers.carry(src_peer_id, -1)
             }
@@ -396,12 +396,12 @@ impl Task {
     }
 }
 
-/// The key of an account's row, as Kademlia names it.
+/// The Kademlia key of an account's entry.
 pub(super) fn row_key(account: ourspace_protocol::account::Account) -> kad::RecordKey {
     kad::RecordKey::new(&rows::key_of(account))
 }
 
-/// Under which name a query is counted.
+/// The counter name for a query.
 fn kind(result: &kad::QueryResult) -> &'static str {
     use kad::QueryResult as Of;
     match result {

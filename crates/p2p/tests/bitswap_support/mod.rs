@@ -1,4 +1,4 @@
-//! Real swarms in this process, trees of files, and reading them back.
+//! In-process swarms, and helpers to build and fetch file trees.
 
 #![expect(
     clippy::expect_used,
@@ -34,25 +34,24 @@ use ourspace_protocol::{
 };
 use tokio::task::JoinHandle;
 
-/// How long anything may take.
+/// Timeout for any test step.
 pub(crate) const LIMIT: Duration = Duration::from_secs(120);
 
-/// A connection that nobody speaks on is ended after this: soon, so that one which is in use and taken for
-/// silent is found out.
+/// Idle connection timeout. Short, to expose active connections that are mistaken for idle.
 const IDLE: Duration = Duration::from_secs(5);
 
-/// How two nodes reach each other.
+/// The transport between test nodes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Way {
     Tcp,
     Memory,
 }
 
-/// A node of ours; it ends with the value.
+/// A Bitswap node that stops on drop.
 pub(crate) struct Node {
     pub(crate) handle: Handle,
     pub(crate) id: PeerId,
-    /// Where it listens, with its id.
+    /// Its listen address, including the peer ID.
     pub(crate) address: String,
     events: Arc<Mutex<Vec<Event>>>,
     task: JoinHandle<()>,
@@ -64,7 +63,7 @@ impl Drop for Node {
     }
 }
 
-/// What a node runs: bitswap, and identify, without which Helia asks nobody for anything.
+/// Bitswap plus identify, without which Helia sends no wants.
 #[derive(NetworkBehaviour)]
 struct Both {
     bitswap: Behaviour,
@@ -145,17 +144,17 @@ impl Node {
         }
     }
 
-    /// One that only fetches.
+    /// Starts a node with no blocks.
     pub(crate) async fn empty(way: Way) -> Self {
         Self::start(way, Arc::new(HashMap::new()), Limits::default()).await
     }
 
-    /// One with these blocks.
+    /// Starts a node with these blocks.
     pub(crate) async fn with(way: Way, blocks: &tree::Blocks) -> Self {
         Self::start(way, Arc::new(blocks.clone()), Limits::default()).await
     }
 
-    /// What the behaviour told so far.
+    /// The Bitswap events so far.
     pub(crate) fn events(&self) -> Vec<Event> {
         self.events.lock().unwrap().clone()
     }
@@ -165,7 +164,7 @@ pub(crate) fn wants(cids: impl IntoIterator<Item = Cid>) -> Vec<Want> {
     cids.into_iter().map(Want::block).collect()
 }
 
-/// The next arrival, within the limit.
+/// The next arrival; panics on timeout.
 pub(crate) async fn next(session: &mut BitswapSession) -> Arrival {
     tokio::time::timeout(LIMIT, session.next())
         .await
@@ -179,7 +178,7 @@ pub(crate) async fn next_block(session: &mut BitswapSession) -> Block {
     }
 }
 
-/// Fetches a whole tree, each block when the one above it is there.
+/// Fetches a whole tree, requesting each block once its parent arrives.
 pub(crate) async fn fetch(session: &mut BitswapSession, root: Cid) -> tree::Blocks {
     let mut blocks = HashMap::new();
     let mut open = 1usize;

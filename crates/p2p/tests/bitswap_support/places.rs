@@ -1,4 +1,4 @@
-//! Places that hold blocks and give them in their own way.
+//! Misbehaving block sources.
 
 use std::{
     sync::{Condvar, Mutex},
@@ -10,7 +10,7 @@ use ourspace_protocol::dag::{BlockSource, Cid, SourceError};
 
 use super::tree::Blocks;
 
-/// Gives other bytes than asked for.
+/// Returns corrupted blocks.
 pub(crate) struct Lying(pub(crate) Blocks);
 
 impl BlockSource for Lying {
@@ -23,7 +23,7 @@ impl BlockSource for Lying {
     }
 }
 
-/// Takes its time for every block.
+/// Delays every block.
 pub(crate) struct Slow(pub(crate) Blocks, pub(crate) Duration);
 
 impl BlockSource for Slow {
@@ -33,7 +33,7 @@ impl BlockSource for Slow {
     }
 }
 
-/// Answers nothing before it is let go.
+/// Blocks until `let_go` is called.
 #[derive(Default)]
 pub(crate) struct Silent {
     free: Mutex<bool>,

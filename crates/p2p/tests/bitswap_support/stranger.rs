@@ -1,4 +1,4 @@
-//! A peer that does as it likes: bitswap by hand, over a real connection.
+//! A scripted peer that sends raw Bitswap messages over a real connection.
 
 use std::time::Duration;
 
@@ -60,7 +60,7 @@ impl Stranger {
         }
     }
 
-    /// A stream that speaks this protocol.
+    /// Opens a stream and negotiates `protocol`.
     pub(crate) async fn open(&mut self, protocol: &str) -> SubstreamBox {
         self.wanted.unbounded_send(()).unwrap();
         let mut stream = self.opened.next().await.unwrap();
@@ -71,8 +71,7 @@ impl Stranger {
         stream
     }
 
-    /// The next stream that the node opens for bitswap, which is agreed on in this version.
-    /// What it opens for anything else is refused.
+    /// Accepts the node's next Bitswap stream with this version, rejecting other protocols.
     pub(crate) async fn accept(&mut self, version: &str) -> SubstreamBox {
         loop {
             let mut stream = self.inbound.next().await.unwrap();
@@ -91,7 +90,7 @@ impl Stranger {
     }
 }
 
-/// Does what the connection needs, as long as it lives.
+/// Drives the connection until it closes.
 async fn drive(
     mut muxer: StreamMuxerBox,
     mut wants: mpsc::UnboundedReceiver<()>,

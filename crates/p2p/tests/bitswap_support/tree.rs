@@ -1,4 +1,4 @@
-//! Trees of files: made by the profile, and read in every form that other programs write
+//! Builds file trees with our UnixFS profile, and reads every form that other implementations write
 //! (CIDv0, dag-pb leaves, shards).
 
 use std::{
@@ -15,7 +15,7 @@ use prost::Message as _;
 pub(crate) type Blocks = HashMap<Cid, Vec<u8>>;
 pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 
-/// Bytes that nothing compresses.
+/// Incompressible bytes.
 pub(crate) fn noise(random: &mut Random, size: usize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(size + 8);
     while bytes.len() < size {
@@ -52,7 +52,7 @@ impl BlockSink for Sink<'_> {
     }
 }
 
-/// The blocks of a tree by the profile, and its root.
+/// Builds a tree with our UnixFS profile, returning its blocks and root.
 pub(crate) fn build(files: &Files) -> (Blocks, Cid) {
     let mut blocks = Blocks::new();
     let mut links = Vec::new();
@@ -108,7 +108,7 @@ fn cid(bytes: &[u8]) -> Cid {
     }
 }
 
-/// What a block links.
+/// The CIDs that a block links to.
 pub(crate) fn links(block: &Block) -> Vec<Cid> {
     if block.cid().codec() == Codec::Raw {
         return Vec::new();

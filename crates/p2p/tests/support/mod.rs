@@ -1,4 +1,4 @@
-//! Real nodes in this process, over memory.
+//! In-process nodes on the memory transport.
 #![expect(unreachable_pub, reason = "test helpers fail by panicking")]
 
 use std::{num::NonZeroUsize, sync::Arc, time::Duration};
@@ -15,7 +15,7 @@ use ourspace_testkit::signing::{TestKey, record, sign_record};
 use tokio::{sync::mpsc, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 
-/// The time.
+/// The current Unix time in milliseconds.
 pub fn now() -> Millis {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     Millis::try_from(since.unwrap().as_millis()).unwrap()
@@ -52,7 +52,7 @@ pub fn config(number: u8, replicas: usize) -> Config {
     }
 }
 
-/// Starts a node and waits until it knows where it listens.
+/// Starts a node and waits for its listen address.
 pub async fn start(config: Config) -> Running {
     let (node, events, task) = Task::new(&config).unwrap();
     let peer = task.peer();
@@ -75,7 +75,7 @@ pub async fn start(config: Config) -> Running {
     }
 }
 
-/// So many nodes, each begun with the one before it and the first.
+/// Starts `number` nodes, each bootstrapped from the first and the previous one.
 pub async fn net(number: u8, replicas: usize) -> Vec<Running> {
     let mut nodes: Vec<Running> = Vec::new();
     for at in 0..number {
@@ -88,7 +88,7 @@ pub async fn net(number: u8, replicas: usize) -> Vec<Running> {
     nodes
 }
 
-/// Waits until `what` holds; the test fails if it never does.
+/// Waits until `holds` returns true; panics on timeout.
 pub async fn until<F: Future<Output = bool>>(what: &str, mut holds: impl FnMut() -> F) {
     let waited = tokio::time::timeout(Duration::from_secs(30), async {
         while !holds().await {
@@ -98,7 +98,7 @@ pub async fn until<F: Future<Output = bool>>(what: &str, mut holds: impl FnMut()
     assert!(waited.await.is_ok(), "{what} did not come about");
 }
 
-/// Waits until nobody makes new connections.
+/// Waits until the number of connections is stable.
 pub async fn quiet(nodes: &[Running]) {
     let mut before = usize::MAX;
     loop {
@@ -143,7 +143,7 @@ pub fn news(author: &TestKey, at: Millis) -> Arc<Announcement> {
     Arc::new(Announcement::of(verified(author, at), None).unwrap())
 }
 
-/// The timestamp of the next news that a node tells of; the test fails when there is none.
+/// The timestamp of the node's next announcement event; panics on timeout.
 pub async fn next_news(node: &mut Running) -> Millis {
     let next = async {
         loop {

@@ -1,4 +1,4 @@
-//! What the swarm tells bitswap, and asks it for.
+//! Swarm event handling and polling for Bitswap.
 
 use std::{
     sync::Arc,
@@ -23,10 +23,10 @@ use crate::bitswap::{
     handler::{FromHandler, Handler, ToHandler, Wrong},
 };
 
-/// Commands that are taken in one go, before others get their turn.
+/// Maximum commands handled before yielding.
 const COMMANDS: usize = 64;
 
-/// A dead connection ends within this time. On one that was silent for longer nothing was under way.
+/// A dead connection closes within this time, so one idle for longer had nothing in flight.
 const DEAD: Duration = Duration::from_secs(40);
 
 impl Behaviour {
@@ -45,7 +45,7 @@ impl Behaviour {
             waiting: 0,
             used: None,
         };
-        // The newest is best, for older ones may be dead without a sign; but not one through a relay.
+        // Prefer the newest connection unless it is relayed: older ones may have died silently.
         let all = &mut links.connections;
         let better = |one: &&Link| (one.relayed, one.limited) < (relayed, limited);
         all.insert(all.iter().filter(better).count(), link);
@@ -54,7 +54,7 @@ impl Behaviour {
         if first {
             self.tell_client(client::Input::Up(peer));
         } else if needed {
-            // The one that is used stays, whichever the other side keeps.
+            // Keep the active connection alive, whichever one the peer keeps.
             self.notify(peer, ToHandler::Need(true));
         }
     }
@@ -91,7 +91,7 @@ impl Behaviour {
             self.notify(peer, ToHandler::Need(true));
         }
         self.review_limit(peer, was_limited);
-        // What was under way on it is lost, though there is another one.
+        // Data in flight on this connection is lost, even though another remains.
         self.tell_server(server::Input::Sent(peer, lost.waiting));
         let now = self.clock.start.elapsed();
         if lost.used.is_some_and(|at| now.saturating_sub(at) < DEAD) {
@@ -99,9 +99,8 @@ impl Behaviour {
         }
     }
 
-    /// The peer speaks on this connection: there it is answered. One that was killed and started
-    /// anew does not hear what is sent on its old one, and who says all that it wants has forgotten what it was to
-    /// get on the others.
+    /// Makes the connection on which the peer last sent the active one, since a restarted peer
+    /// cannot receive on its old one. A full wantlist also discards what is queued on the others.
     fn speaks_on(&mut self, peer: PeerId, connection: ConnectionId, says_all: bool) {
         let now = self.clock.start.elapsed();
         let Some(links) = self.links.get_mut(&peer) else {
@@ -127,13 +126,13 @@ impl Behaviour {
         }
     }
 
-    /// Nothing more is served to the peer until it asks again. What is under way to it stays counted.
+    /// Stops serving the peer until its next want. Bytes in flight remain counted.
     fn stop_serving(&mut self, peer: PeerId) {
         self.tell_server(server::Input::Wants(peer, Vec::new(), true));
     }
 
     fn dial_failed(&mut self, failure: &DialFailure<'_>) {
-        // Another part of the program was faster: its dial is the one to wait for.
+        // A false dial condition means that another component dialed first; wait for that dial.
         if let (Some(peer), false) = (
             failure.peer_id,
             matches!(failure.error, DialError::DialPeerConditionFalse(_)),

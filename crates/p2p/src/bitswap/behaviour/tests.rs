@@ -1,4 +1,4 @@
-//! A peer with several connections, of which one is lost.
+//! Tests of a peer that loses one of several connections.
 
 use std::{future::poll_fn, time::Duration};
 
@@ -68,7 +68,7 @@ impl Swarm {
         self.asked_for_all(connection, cid, false);
     }
 
-    /// The peer wants a block; where it wants nothing else, it says so.
+    /// Delivers a want from the peer, as its entire wantlist if `full`.
     fn asked_for_all(&mut self, connection: usize, cid: Cid, full: bool) {
         let incoming = Incoming {
             entries: vec![Entry {
@@ -88,7 +88,7 @@ impl Swarm {
             .on_connection_handler_event(self.peer, connection, event);
     }
 
-    /// The next message, and on which connection it is sent.
+    /// The next outgoing message and its connection.
     async fn sends(&mut self) -> (ConnectionId, Message) {
         loop {
             let told = poll_fn(|cx| self.behaviour.poll(cx)).await;
@@ -136,7 +136,7 @@ async fn who_asks_for_all_again_and_again_on_two_connections_fills_no_memory() {
     swarm.connected(1);
     swarm.connected(2);
     let most = Limits::default().bytes_to_a_peer;
-    // Nothing of it ever leaves.
+    // None of the queued data is ever sent.
     let mut waiting = HashMap::from([(1, 0), (2, 0)]);
     for round in 0..40 {
         let on = 1 + round % 2;

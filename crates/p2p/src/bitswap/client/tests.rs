@@ -37,7 +37,7 @@ fn blocks_go_to_all_who_want_them() {
     let mut client = client();
     give(&mut client, Input::Open(8));
     give(&mut client, Input::Providers(8, vec![1]));
-    // It is asked already: nothing is sent again.
+    // The block is already requested, so nothing is sent.
     let effects = give(&mut client, Input::Want(8, vec![block(1).cid()], false));
     assert!(effects.is_empty(), "{effects:?}");
     let effects = give(&mut client, Input::Received(1, blocks(&[1, 0])));
@@ -88,7 +88,7 @@ fn late_and_double_blocks_are_duplicates_and_no_lies() {
     let effects = give(&mut client, Input::Received(1, blocks(&[0])));
     assert!(effects.is_empty(), "{effects:?}");
     assert_eq!(client.figures(7).unwrap().duplicates, 1);
-    // After the session is gone, too.
+    // Late blocks are tolerated after the session closes, too.
     give(&mut client, Input::Close(7));
     let effects = give(&mut client, Input::Received(1, blocks(&[1, 2])));
     assert!(effects.is_empty(), "{effects:?}");

@@ -1,4 +1,4 @@
-//! The server without a network: what it reads and sends is done here.
+//! Server tests with simulated reads and sends.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ fn want(cids: &[Cid]) -> Vec<Entry> {
     cids.iter().map(|cid| entry(*cid, Ask::Block)).collect()
 }
 
-/// A server with its disk; messages that were sent stay under way until `drain`.
+/// A server and its blocks. Sent messages stay in flight until `drain`.
 struct World {
     server: Server<u8>,
     blocks: Blocks,
@@ -53,7 +53,7 @@ impl World {
         }
     }
 
-    /// Gives an input and runs what it leads to, in order.
+    /// Feeds an input to the server and runs the resulting effects in order.
     fn give(&mut self, input: Input<u8>) {
         let mut open = VecDeque::from(self.server.handle(input));
         while let Some(effect) = open.pop_front() {
@@ -68,7 +68,7 @@ impl World {
         }
     }
 
-    /// What was sent to a peer leaves.
+    /// Completes and returns the messages in flight to a peer.
     fn drain(&mut self, peer: u8) -> Vec<Message> {
         let all = std::mem::take(&mut self.sent);
         let (its, others) = all.into_iter().partition(|(to, ..)| *to == peer);
@@ -224,7 +224,7 @@ fn a_read_that_ends_after_its_peer_is_dropped() {
         panic!("a read");
     };
     assert!(server.handle(Input::Gone(1)).is_empty());
-    // It comes back before the read ends.
+    // The peer reconnects before the read finishes.
     let again = server.handle(Input::Wants(1, want(&cids), false));
     assert!(server.handle(Input::Read(job.run(&held))).is_empty());
     let [Effect::Read(_)] = &again[..] else {

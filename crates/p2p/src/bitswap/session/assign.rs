@@ -1,4 +1,4 @@
-//! Who is asked for what: providers that come and go, and what time changes.
+//! Assigns wants to providers, and handles provider churn and timeouts.
 
 use std::time::Duration;
 
@@ -9,27 +9,26 @@ use super::{
     provider::{Link, Provider},
 };
 
-/// Wants that are looked at beyond those for which there is room: the first ones may be
-/// such that those with room have not got them.
+/// Wants scanned beyond the free capacity, since the free providers may lack the first ones.
 const LOOK_AHEAD: usize = 256;
-/// How often in a row a provider may be silent.
+/// Maximum consecutive timeouts of a provider.
 const STRIKES: u32 = 3;
-/// How often one that was out is taken back, unless it gives something in between.
+/// Maximum readmissions of a dropped provider; reset when it delivers a block.
 const RETURNS: u8 = 3;
-/// How long a dial may take.
+/// Dial timeout.
 const DIAL: Duration = Duration::from_secs(15);
-/// A want is overdue after this and four times what the provider should have taken.
+/// A want is overdue after this many seconds plus four times its expected latency.
 const OVERDUE: f64 = 10.0;
-/// A second provider is asked when the first needs this much longer, in seconds.
+/// Lag in seconds beyond which a block is also requested from a second provider.
 const MUCH_LONGER: f64 = 0.3;
-/// Bytes a second that are expected of one of whom nothing is known, nor of any other.
+/// Assumed bytes per second when no provider's rate is known.
 const ORDINARY: f64 = 1e6;
 
 /// A provider that can take wants.
 struct Free<P> {
     peer: P,
     room: usize,
-    /// Seconds until a block that is asked now is here, and what each more adds.
+    /// Expected seconds until the next requested block arrives, and per additional block.
     wait: f64,
     each: f64,
 }
@@ -43,8 +42,8 @@ impl<P: Copy + Ord> Session<P> {
     ) {
         let mut new = false;
         for (peer, up) in peers {
-            // The DHT names keepers for days after they went: one that could not be reached is dialled no more,
-            // or what only it has would be searched for ever.
+            // The DHT lists providers for days after they leave. Do not redial an unreachable one,
+            // or the search for blocks that only it has would never end.
             let returns = match self.providers.get(&peer) {
                 None => 0,
                 Some((known, _)) if known.link == Link::Out && up => known.returns + 1,
@@ -107,7 +106,7 @@ impl<P: Copy + Ord> Session<P> {
         self.ask_elsewhere(peer, again.open.into_keys().collect());
     }
 
-    /// What was asked of a provider is asked again, of it or of another one.
+    /// Requeues a provider's outstanding wants, for it or another provider.
     pub(super) fn moved(&mut self, peer: P) {
         if let Some((provider, _)) = self.providers.get_mut(&peer) {
             let open = provider.open.drain().map(|(cid, _)| cid).collect();
@@ -115,7 +114,7 @@ impl<P: Copy + Ord> Session<P> {
         }
     }
 
-    /// A provider is no longer one.
+    /// Drops a provider from the session.
     pub(super) fn out(&mut self, peer: P, link: Link, effects: &mut Vec<Effect<P>>) {
         let Some((provider, _)) = self.providers.get_mut(&peer) else {
             return;
@@ -126,7 +125,7 @@ impl<P: Copy + Ord> Session<P> {
         let open: Vec<Cid> = provider.open.drain().map(|(cid, _)| cid).collect();
         effects.extend(open.iter().map(|cid| Effect::TakeBack(peer, *cid)));
         self.ask_elsewhere(peer, open);
-        // What was waiting for it in particular may now be lost.
+        // Queued wants that only this provider could serve now move to `lost`.
         let waiting: Vec<Cid> = self.queue.values().copied().collect();
         waiting.into_iter().for_each(|cid| self.put_in_line(cid));
     }
@@ -140,7 +139,7 @@ impl<P: Copy + Ord> Session<P> {
         }
     }
 
-    /// What nobody has, nobody has.
+    /// Reports all wants without a provider as missing.
     pub(super) fn give_up(&mut self, effects: &mut Vec<Effect<P>>) {
         let lost: Vec<Cid> = self.lost.values().copied().collect();
         for cid in lost {
@@ -150,7 +149,7 @@ impl<P: Copy + Ord> Session<P> {
         }
     }
 
-    /// Hands the wants in the queue to providers that have room, in order.
+    /// Assigns queued wants, in order, to providers with free capacity.
     pub(super) fn assign(&mut self, now: Time, effects: &mut Vec<Effect<P>>) {
         if self.queue.is_empty() {
             return;
@@ -198,7 +197,7 @@ impl<P: Copy + Ord> Session<P> {
         effects.push(Effect::Ask(peer, cid, want.hurried));
     }
 
-    /// Bytes a second to be expected of one of whom nothing is known.
+    /// Assumed bytes per second of an unmeasured provider.
     fn otherwise(&self) -> f64 {
         let known = self.providers.values().filter_map(|(p, _)| p.rate());
         let best = known.fold(0.0, f64::max);
@@ -237,7 +236,7 @@ impl<P: Copy + Ord> Session<P> {
         }
     }
 
-    /// Takes back what a provider does not give.
+    /// Checks a provider's timeouts and cancels its overdue wants.
     fn look_at(&mut self, peer: P, alone: bool, now: Time, effects: &mut Vec<Effect<P>>) {
         let Some((provider, _)) = self.providers.get_mut(&peer) else {
             return;
@@ -267,7 +266,7 @@ impl<P: Copy + Ord> Session<P> {
             }
             return;
         }
-        // It answers, but not this: it may have dropped the want, so it is asked once more.
+        // The provider is responsive but may have dropped a want, so retry overdue wants once.
         let expected = provider.wait(self.typical, ORDINARY / 10.0);
         let overdue = Duration::from_secs_f64(OVERDUE + 4.0 * expected);
         let late: Vec<Cid> = provider
@@ -290,9 +289,8 @@ impl<P: Copy + Ord> Session<P> {
         }
     }
 
-    /// Asks a second provider for what the first is slow with: the first of all that is
-    /// under way, and at the end, when there is nothing else to ask for, more; of how often
-    /// it may be done at all half is kept for the end.
+    /// Duplicates slow requests to a second provider: normally only the first outstanding want, but
+    /// more in the endgame, when the queue is empty. Half the budget is reserved for the endgame.
     fn ask_twice(&mut self, now: Time, effects: &mut Vec<Effect<P>>) {
         let at_the_end = self.queue.is_empty();
         let budget = (2 + self.figures.blocks / 32) / if at_the_end { 1 } else { 2 };
@@ -326,11 +324,11 @@ impl<P: Copy + Ord> Session<P> {
         }
     }
 
-    /// Who would bring a block much sooner than the one who is asked for it.
+    /// Finds a provider that would deliver the block much sooner than `slow`.
     fn faster(&self, slow: P, cid: &Cid, now: Time) -> Option<P> {
         let (provider, _) = self.providers.get(&slow)?;
         let age = now.saturating_sub(*provider.open.get(cid)?).as_secs_f64();
-        // Of one that has given nothing yet it is known only that it takes longer than this.
+        // Without a measured rate, the request's age is the only known lower bound.
         let left = match provider.rate() {
             Some(_) => provider.shortest_wait(self.typical, 1.0),
             None => age,

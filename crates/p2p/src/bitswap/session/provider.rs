@@ -1,4 +1,4 @@
-//! One peer of whom a session asks blocks: how much at a time, and how fast they come.
+//! A provider's request window and throughput estimate.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -6,51 +6,50 @@ use ourspace_protocol::dag::Cid;
 
 use super::Time;
 
-/// Wants that a provider gets before anything is known of it.
+/// Initial window, in wants.
 const FIRST_WANTS: usize = 4;
-/// Wants that are open with one provider, at most. Kubo drops wants beyond 1,024 without a
-/// word, and counts those that it has just answered.
+/// Maximum outstanding wants per provider. Kubo silently drops wants beyond 1,024, counting those
+/// that it has just answered.
 const MOST_WANTS: usize = 512;
-/// Bytes that are asked for while the rate is unknown.
+/// Window in bytes while the rate is unknown.
 const FIRST_BYTES: usize = 4 * 1024 * 1024;
-/// A rate is measured over at least this.
+/// Minimum duration of a rate sample.
 const SAMPLE: Duration = Duration::from_millis(100);
 
-/// Whether a provider can be asked.
+/// A provider's connection state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Link {
-    /// It is being dialled, since then.
+    /// Dialing since this time.
     Making(Time),
-    /// It can.
+    /// Connected.
     Up,
-    /// Not any more, unless it is connected again.
+    /// Dropped until it reconnects.
     Out,
-    /// Never again in this session: it lied.
+    /// Banned from this session for sending wrong data.
     Barred,
 }
 
-/// A peer, as one session sees it.
+/// Per-session state of a provider.
 #[derive(Debug)]
 pub(super) struct Provider {
     pub(super) link: Link,
-    /// What is asked of it, and since when.
+    /// Outstanding wants and when each was sent.
     pub(super) open: HashMap<Cid, Time>,
-    /// When it last sent anything, or was asked after having nothing to do.
+    /// Time of the last received data, or of the first want after being idle.
     pub(super) heard: Time,
-    /// How often in a row it was silent.
+    /// Consecutive timeouts.
     pub(super) strikes: u32,
-    /// How often it was taken back after it was out, without a block since.
+    /// Readmissions since its last block.
     pub(super) returns: u8,
-    /// Not asked before then.
+    /// No wants are assigned before this time.
     pub(super) rests_until: Time,
-    /// Wants that it may have at once: doubles with every round trip.
+    /// Limit on outstanding wants; doubles every round trip.
     allowed: usize,
-    /// Bytes a second, once known.
+    /// Bytes per second, once measured.
     rate: Option<f64>,
-    /// Since when a rate is measured, and the bytes that came since.
+    /// Start time and byte count of the current rate sample.
     sample: (Time, usize),
-    /// Seconds there and back: the shortest time in which a block came, without what its
-    /// bytes took.
+    /// RTT in seconds: the lowest block latency, minus transfer time.
     way: Option<f64>,
 }
 
@@ -70,7 +69,7 @@ impl Provider {
         }
     }
 
-    /// Whether it counts as somebody who may still have a block.
+    /// Whether the provider is connected or being dialed.
     pub(super) fn is_in(&self) -> bool {
         matches!(self.link, Link::Making(_) | Link::Up)
     }
@@ -79,8 +78,7 @@ impl Provider {
         self.link == Link::Up && self.rests_until <= now
     }
 
-    /// How many more wants it should get. It is filled up only when a quarter of its window
-    /// is free, so that wants travel in company.
+    /// Free window slots. Zero until a quarter of the window is free, so that wants are batched.
     pub(super) fn room(&self, typical: usize, most_bytes: usize) -> usize {
         let window = self.window(typical, most_bytes);
         let filled = self.open.len();
@@ -91,7 +89,7 @@ impl Provider {
         }
     }
 
-    /// Wants open at a time: about what it sends in a second and twice the way.
+    /// Window size in wants: about what the provider sends in one second plus two RTTs.
     fn window(&self, typical: usize, most_bytes: usize) -> usize {
         let time = 1.0 + 2.0 * self.way.unwrap_or(0.0);
         let bytes = self.rate.map_or(FIRST_BYTES, |rate| (rate * time) as usize);
@@ -99,14 +97,14 @@ impl Provider {
         wants.clamp(1, MOST_WANTS.min(self.allowed))
     }
 
-    /// In how many seconds a block that is asked now would come; by `otherwise` bytes a
-    /// second where nothing is known.
+    /// Expected seconds until a block requested now arrives. `otherwise` is the fallback rate in
+    /// bytes per second.
     pub(super) fn wait(&self, typical: usize, otherwise: f64) -> f64 {
         let bytes = (self.open.len() + 1) * typical;
         bytes as f64 / self.rate.unwrap_or(otherwise).max(1.0)
     }
 
-    /// The same for a block that is asked before all others.
+    /// Like `wait`, for a top-priority request.
     pub(super) fn shortest_wait(&self, typical: usize, otherwise: f64) -> f64 {
         self.way.unwrap_or(0.0) + typical as f64 / self.rate.unwrap_or(otherwise).max(1.0)
     }
@@ -123,7 +121,7 @@ impl Provider {
         self.open.insert(cid, now);
     }
 
-    /// It said that it has not got a block; whether it had been asked.
+    /// Records a `DONT_HAVE` and returns whether the block was requested.
     pub(super) fn refused(&mut self, cid: &Cid, now: Time) -> bool {
         self.heard(now);
         self.open.remove(cid).is_some()
@@ -134,7 +132,7 @@ impl Provider {
         self.strikes = 0;
     }
 
-    /// It sent a block.
+    /// Records a received block.
     pub(super) fn gave(&mut self, cid: &Cid, bytes: usize, now: Time) {
         self.heard(now);
         self.returns = 0;
@@ -154,7 +152,7 @@ impl Provider {
         }
     }
 
-    /// It was silent for too long: what was asked of it is asked elsewhere.
+    /// Records a timeout and returns the outstanding wants for reassignment.
     pub(super) fn stalled(&mut self, rests_until: Time) -> Vec<Cid> {
         self.strikes += 1;
         self.allowed = 1;

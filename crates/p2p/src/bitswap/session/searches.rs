@@ -1,4 +1,4 @@
-//! Searches for what nobody has come to an end, whoever is named or says what.
+//! Searches for unavailable blocks terminate, whatever lookups and providers report.
 
 use ourspace_protocol::dag::Codec;
 
@@ -8,7 +8,7 @@ fn cid() -> Cid {
     Cid::of(Codec::Raw, b"wanted")
 }
 
-/// What a session does that wants something, when this happens.
+/// Feeds an input to the session and returns its effects.
 fn after(session: &mut Session<u8>, input: Input<u8>) -> Vec<Effect<u8>> {
     session.handle(input, Duration::from_secs(1))
 }
@@ -26,7 +26,7 @@ fn a_keeper_that_cannot_be_reached_is_dialled_once() {
     assert_eq!(after(&mut session, named()), []);
     let over = after(&mut session, Input::SearchOver);
     assert_eq!(over, [Effect::Missing(cid())]);
-    // It is asked when it has come back.
+    // The provider is used again once it reconnects.
     after(&mut session, Input::Want(vec![cid()]));
     let back = after(&mut session, Input::Providers(vec![(1, true)]));
     assert_eq!(back, [Effect::Ask(1, cid(), false)]);

@@ -15,17 +15,17 @@ fn cids(count: usize) -> Vec<Cid> {
     (0..count).map(cid).collect()
 }
 
-/// What a simulated provider is like.
+/// Parameters of a simulated provider.
 #[derive(Clone)]
 struct Like {
     bytes_per_ms: usize,
     delay: u64,
     holds: fn(&Cid) -> bool,
-    /// Answers nothing from then on.
+    /// Stops responding at this time.
     silent_from: u64,
-    /// Its connection is lost then, for good.
+    /// Disconnects permanently at this time.
     dies: u64,
-    /// Loses every so many-th want without a word.
+    /// Silently drops every nth want.
     loses: u64,
 }
 
@@ -133,7 +133,7 @@ impl World {
         }
     }
 
-    /// Until a time, or until nothing is wanted any more.
+    /// Runs until the given time, or until no wants remain.
     fn run(&mut self, until: u64) {
         self.at(self.now + 100, Happens::Tick);
         while self.session.is_waiting()
@@ -235,7 +235,7 @@ const MIB: usize = 1 << 20;
 fn one_provider_is_kept_busy_and_order_is_kept() {
     let mut world = World::new([(1, Like::default())], MIB);
     world.fetch(200);
-    // 200 MiB at 10 MB/s are 21 s: what is more is waiting for nothing.
+    // 200 MiB at 10 MB/s takes 21 s; anything more is idle time.
     assert!(world.now < 22_000, "{} ms", world.now);
     let order: Vec<Cid> = world.got.iter().map(|(_, cid)| *cid).collect();
     assert_eq!(order, cids(200));
@@ -365,7 +365,7 @@ fn a_search_that_finds_somebody_goes_on() {
     world.join(1, Like::default());
     world.run(60_000);
     assert_eq!((world.got.len(), world.missing.len()), (3, 0));
-    // And one that ends with nothing ends the wants.
+    // A search that finds no provider fails the wants.
     world.give(Input::Unusable(1));
     world.give(Input::Want(vec![cid(7)]));
     world.give(Input::SearchOver);
@@ -399,7 +399,7 @@ fn what_is_hurried_comes_first() {
     }
     assert_eq!(world.got.len(), 101);
     assert!(before < 30);
-    // What was asked already is raised where it was asked.
+    // An outstanding want is reprioritized at its current provider.
     world.give(Input::Want(cids(10)));
     world.give(Input::Hurry(vec![cid(3)]));
     world.run(3_600_000);
@@ -429,7 +429,7 @@ fn a_liar_is_out_and_its_wants_go_elsewhere() {
     assert!(!world.session.uses(&1));
     world.run(60_000);
     assert_eq!(world.got.len(), 20);
-    // A connection that comes back does not make it honest.
+    // Reconnecting does not lift the ban.
     world.give(Input::Up(1));
     world.give(Input::Providers(vec![(1, true)]));
     world.give(Input::Unusable(1));

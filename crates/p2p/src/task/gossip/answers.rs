@@ -13,11 +13,11 @@ use ourspace_protocol::{
 use super::{Do, Gossip, send};
 use crate::dht::RowStore;
 
-/// Bytes of records in one answer's frame.
+/// Maximum record bytes per response frame.
 const ANSWER: usize = limits::FRAME_BYTES - 1024;
 
 impl Gossip {
-    /// Answers hold this record too from now on, if its account is followed in public.
+    /// Includes this record in future responses, if its account is followed publicly.
     pub(in crate::task) fn offer_older(
         &mut self,
         account: Account,
@@ -29,7 +29,7 @@ impl Gossip {
         };
     }
 
-    /// Answers with what is followed in public, and with rows of the DHT.
+    /// Responds from public follows and stored DHT entries.
     pub(super) fn answer(
         &self,
         (peer, id): (PeerId, u64),

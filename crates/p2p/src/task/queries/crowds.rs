@@ -1,4 +1,4 @@
-//! Lookups of places: how dense the network is, and what is done where it is crowded.
+//! Closest-peers lookups for density estimation and for region searches around Sybil clusters.
 
 use libp2p::{PeerId, kad::QueryId};
 use ourspace_protocol::{
@@ -16,13 +16,13 @@ use crate::{
 };
 
 impl Queries {
-    /// Notes which nodes are known; gives how far apart nodes stand.
+    /// Records the known nodes and returns the estimated distance between nodes.
     pub(in crate::task) fn note_known(&mut self, own: &PeerId, known: &[Key]) -> Option<Spacing> {
         self.density.note_known(&dht::place(own), known);
         self.density.spacing()
     }
 
-    /// Looks up a place by chance now and then, to learn how dense the network is.
+    /// Occasionally looks up a random key to estimate network density.
     pub(in crate::task) fn probe(&mut self, rows: &mut Guarded, now: Millis) {
         if self.density.take_probe(now) {
             let mut key = [0; 32];
@@ -34,8 +34,8 @@ impl Queries {
         }
     }
 
-    /// Those of these nodes that are near enough to a row to keep it. A lookup that has ended
-    /// early has only asked nodes on the way.
+    /// Keeps the peers that are close enough to a key to store its entry. A lookup that ended early
+    /// has reached only intermediate nodes.
     pub(super) fn near(&self, key: &[u8], mut peers: Vec<PeerId>) -> Vec<PeerId> {
         if let Some(spacing) = self.density.spacing() {
             let place = dht::place_of_key(key);
@@ -44,8 +44,8 @@ impl Queries {
         peers
     }
 
-    /// How far apart nodes stand, when these stand closer than that to a row; and how far from
-    /// it the last of the crowd is.
+    /// Detects peers clustered abnormally close to a key. Returns the expected spacing and the
+    /// cluster's radius.
     pub(super) fn crowded(&self, key: &[u8], peers: &[PeerId]) -> Option<(Spacing, Key)> {
         let places: Vec<Key> = peers.iter().map(dht::place).collect();
         let spacing = self.density.spacing()?;
@@ -53,7 +53,7 @@ impl Queries {
         Some((spacing, far))
     }
 
-    /// Looks for all nodes of a region.
+    /// Starts the lookups that find all nodes in a region.
     pub(super) fn widen(
         &mut self,
         rows: &mut Guarded,
@@ -61,7 +61,7 @@ impl Queries {
         mut region: Region<Purpose>,
     ) -> Vec<Heard> {
         let place = dht::place_of_key(&region.key);
-        // Of a quarter of the region, for a crowd may be larger than what was seen of it.
+        // Include a quarter of the region, since the cluster may be larger than observed.
         let near = |node: &Key| {
             distance(node, &place) <= far || spacing.holds(self.replicas / 4, node, &place)
         };
@@ -107,7 +107,7 @@ impl Queries {
         Vec::new()
     }
 
-    /// A part of a region was seen; with the last one, what it was looked for is done.
+    /// Records one of a region's lookups. After the last, performs the pending put or read.
     fn found_part(&mut self, rows: &mut Guarded, number: u64, peers: Vec<PeerId>) -> Vec<Heard> {
         let Some(seen) = self.regions.found(number, peers, self.replicas) else {
             return Vec::new();
@@ -123,8 +123,8 @@ impl Queries {
     }
 }
 
-/// Takes those who stand near to a row out of the routing table: a lookup begins with the
-/// nearest nodes that are known, and would hear of nobody but the crowd.
+/// Removes the peers near a key from the routing table. A lookup starts at the closest known nodes,
+/// so it would otherwise find only the cluster.
 fn forget(rows: &mut Guarded, near: impl Fn(&Key) -> bool) {
     let mut crowd = Vec::new();
     for bucket in rows.kbuckets() {

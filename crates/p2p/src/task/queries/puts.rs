@@ -1,8 +1,8 @@
-//! Rows being put. They go ahead of their lookups: whoever stands near to one has it as soon as they
-//! are connected.
+//! Optimistic DHT puts: peers close to the key receive the entry as soon as they connect, before
+//! the lookup finishes.
 //!
-//! A lookup ends when the last of the nearest nodes has answered or is given up, which takes ten
-//! seconds where one has gone. Its author may have closed the laptop by then.
+//! A lookup waits for all of the closest nodes, which takes ten seconds if one is offline. The
+//! author may have closed the laptop by then.
 
 use std::collections::BTreeSet;
 
@@ -23,24 +23,24 @@ use crate::{
     handle::Stored,
 };
 
-/// A row on its way.
+/// A put in progress.
 #[derive(Debug)]
 pub(super) struct Putting {
     pub(super) key: Key,
     row: Vec<u8>,
     tell: Tell,
-    /// The nodes that should have it, once these are known.
+    /// The target nodes, once known.
     asked: BTreeSet<PeerId>,
-    /// Those that have said that they have it.
+    /// Nodes that acknowledged the entry.
     holders: BTreeSet<PeerId>,
 }
 
-/// Who hears which nodes have taken a row.
+/// The recipient of a put's result.
 #[derive(Debug)]
 pub(super) enum Tell {
     Nobody,
     Caller(oneshot::Sender<Stored>),
-    /// The lookup that it went ahead of.
+    /// The lookup that this optimistic put belongs to.
     Lookup(QueryId),
 }
 
@@ -57,7 +57,7 @@ impl Putting {
 }
 
 impl Queries {
-    /// Puts the newest records of an account where they belong.
+    /// Stores an account's newest records on the nodes closest to its key.
     pub(in crate::task) fn put(
         &mut self,
         rows: &mut Guarded,
@@ -72,14 +72,14 @@ impl Queries {
         self.send_ahead(rows, query, connected);
     }
 
-    /// A node of the DHT is connected from now on.
+    /// Handles a newly connected DHT peer.
     pub(in crate::task) fn met(&mut self, rows: &mut Guarded, peer: PeerId) {
         for query in self.finding.keys().copied().collect::<Vec<_>>() {
             self.send_ahead(rows, query, vec![peer]);
         }
     }
 
-    /// Sends the row that waits for a lookup to those of these nodes that stand near to it.
+    /// Sends a pending lookup's entry to the `peers` that are close to its key.
     fn send_ahead(&mut self, rows: &mut Guarded, lookup: QueryId, peers: Vec<PeerId>) {
         let Some(Finding::Put(putting)) = self.finding.get(&lookup) else {
             return;
@@ -94,14 +94,14 @@ impl Queries {
         }
     }
 
-    /// Sends a row to those of these nodes that have not taken it yet.
+    /// Sends an entry to the `peers` that have not acknowledged it yet.
     pub(super) fn send_row(
         &mut self,
         rows: &mut Guarded,
         mut putting: Putting,
         peers: Vec<PeerId>,
     ) {
-        // Here as well, if this node is among the nearest.
+        // Store it locally too, if this node is among the closest.
         if let Err(why) = rows.store_mut().take(putting.key, &putting.row) {
             tracing::debug!(%why, "DHT entry not stored locally");
         }
