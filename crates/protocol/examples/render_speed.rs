@@ -1,7 +1,7 @@
-//! How long rendering takes: `cargo run --release -p ourspace-protocol --example render_speed`.
+//! Rendering benchmark: `cargo run --release -p ourspace-protocol --example render_speed`.
 //!
-//! Prints microseconds per short post for every step of the render path, and the longest
-//! time that hostile Markdown of the greatest size takes.
+//! Prints microseconds per short post for each rendering step, and the worst-case time for hostile
+//! Markdown of maximum size.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{hint::black_box, time::Duration};
@@ -19,8 +19,7 @@ use ourspace_protocol::{
 
 const POSTS: usize = 20_000;
 
-/// The CPU time of this thread: other work on the machine does not count. Where Linux
-/// does not tell, the wall time.
+/// This thread's CPU time, which excludes other load. Falls back to wall time if unavailable.
 struct Cpu(Duration);
 
 impl Cpu {
@@ -37,7 +36,7 @@ impl Cpu {
     }
 }
 
-/// Short posts as people write them; every fifth has markup.
+/// Realistic short posts; every fifth has markup.
 fn posts() -> Vec<Item> {
     let texts = [
         "The rain has stopped and the whole street smells of wet stone. Going out to look for snails.",
@@ -112,7 +111,7 @@ fn speed() {
     );
 }
 
-/// What is hard on parsers when there is much of it.
+/// Fragments that stress parsers when repeated.
 const PIECES: &[&str] = &[
     "[",
     "]",
@@ -224,7 +223,7 @@ const PIECES: &[&str] = &[
     "a\\\n",
 ];
 
-/// Markdown that is known to be hard on parsers, repeated to the greatest size.
+/// Known pathological Markdown, repeated to the maximum size.
 fn hostile() -> Vec<(&'static str, String)> {
     let full = limits::TEXT_BYTES;
     let mut cases: Vec<(&str, String)> = PIECES
@@ -239,7 +238,7 @@ fn hostile() -> Vec<(&'static str, String)> {
     cases
 }
 
-/// Hard text of a certain shape.
+/// Structured pathological inputs.
 fn shaped(full: usize) -> Vec<(&'static str, String)> {
     let mut cases = Vec::new();
     let columns = full / 8;
@@ -292,7 +291,7 @@ fn shaped(full: usize) -> Vec<(&'static str, String)> {
     cases
 }
 
-/// Long runs and pairs that are far apart.
+/// Long delimiter runs and widely separated pairs.
 fn runs(full: usize) -> Vec<(&'static str, String)> {
     let mut cases = Vec::new();
     cases.push((

@@ -1,9 +1,9 @@
-//! Writes a sample feed into a folder, to look at the pages in a browser:
+//! Writes a sample feed to a folder, for previewing the pages in a browser:
 //! `cargo run -p ourspace-protocol --example sample_feed -- FOLDER [MEDIA FOLDER]`.
 //!
-//! The media folder may hold `picture-0.webp` to `picture-4.webp` with `small-0.webp` and
-//! so on, `avatar.webp`, `video.mp4`, `poster.webp`, `sound.mp3`, `document.bin`; what is
-//! missing is a stand-in that shows nothing. `FOLDER/empty` gets a feed without posts.
+//! The media folder may hold `picture-0.webp` to `picture-4.webp` with `small-0.webp` and so on,
+//! `avatar.webp`, `video.mp4`, `poster.webp`, `sound.mp3` and `document.bin`. Missing files get
+//! blank placeholders. `FOLDER/empty` gets a feed without posts.
 #![expect(clippy::print_stderr, reason = "an example speaks to a person")]
 
 use std::{env, fs, path::PathBuf, process::ExitCode};

@@ -1,7 +1,7 @@
-//! Accounts: Ethereum addresses, the only identity there is.
+//! Accounts: Ethereum addresses, the only form of identity.
 //!
-//! Text forms: EIP-55 (`0x` and 40 hex digits whose case is a checksum), CAIP-10
-//! (`eip155:1:0x…`) and DID (`did:pkh:eip155:1:0x…`).
+//! Text forms: EIP-55 (`0x` and 40 hex digits whose case is a checksum), CAIP-10 (`eip155:1:0x…`)
+//! and DID (`did:pkh:eip155:1:0x…`).
 
 use std::{fmt, str::FromStr};
 
@@ -13,7 +13,7 @@ use crate::hash::keccak256;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Account(pub [u8; 20]);
 
-/// Why a text is no account.
+/// An error in parsing an account address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AccountError {
     /// Not `0x` and 40 hex digits.
@@ -34,13 +34,13 @@ impl Account {
         Self(address)
     }
 
-    /// `did:pkh:eip155:1:0x…`, the DID spelling of the account.
+    /// The account as a DID: `did:pkh:eip155:1:0x…`.
     #[must_use]
     pub fn did(&self) -> String {
         format!("did:pkh:eip155:1:{self}")
     }
 
-    /// `0x1234…abcd`: enough to recognise, never enough to identify.
+    /// The abbreviation `0x1234…abcd`, for display only: it does not identify the account.
     #[must_use]
     pub fn short(&self) -> String {
         let text = self.to_string();
@@ -111,7 +111,7 @@ impl serde::Serialize for Account {
 }
 
 impl<'de> serde::Deserialize<'de> for Account {
-    /// Only the EIP-55 spelling: canonical JSON has one form for one value.
+    /// Accepts only the EIP-55 form, since canonical JSON has one encoding per value.
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         let account: Self = text.parse().map_err(serde::de::Error::custom)?;
@@ -130,7 +130,7 @@ mod tests {
 
     #[test]
     fn eip55_examples() {
-        // The examples of EIP-55 itself.
+        // Test vectors from EIP-55.
         for text in [
             "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
             "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359",

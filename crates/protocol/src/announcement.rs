@@ -1,8 +1,7 @@
-//! Announcements: a record and its delta, as they travel to followers.
+//! Announcements: a record and its delta, as broadcast to followers.
 //!
-//! An announcement proves itself. Whoever passes it on checks the signature, the delta's
-//! size and its hash, and nothing more; what the delta does to a feed is looked at only by
-//! those who keep that feed.
+//! An announcement is self-authenticating. Forwarders check only the signature and the delta's size
+//! and hash; only nodes that mirror the feed validate the delta's effect on it.
 
 use crate::{
     delta::DeltaError,
@@ -12,13 +11,13 @@ use crate::{
     verify::{Context, KnownGrants, Refusal, Verified, verify},
 };
 
-/// Why an announcement is not believed.
+/// The reason for rejecting an announcement.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AnnouncementError {
-    /// The record is not.
+    /// The record failed verification.
     #[error(transparent)]
     Record(#[from] Refusal),
-    /// The delta is not the one that the record names.
+    /// The delta does not match the record.
     #[error(transparent)]
     Delta(#[from] DeltaError),
 }
@@ -33,8 +32,8 @@ impl AnnouncementError {
         }
     }
 
-    /// Whether whoever sent it should have known better. What is from the future, or of an
-    /// epoch that has ended, may only show that two clocks differ or that news travels.
+    /// Whether the sender is at fault. A future timestamp or a superseded epoch may be just clock
+    /// skew or propagation delay.
     #[must_use]
     pub fn is_fault(&self) -> bool {
         !matches!(
@@ -46,7 +45,7 @@ impl AnnouncementError {
     }
 }
 
-/// A verified record and, where there is one at hand, its delta with the right hash.
+/// A verified record and, if available, its hash-checked delta.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Announcement {
     record: Verified<SignedRecord>,
@@ -54,7 +53,7 @@ pub struct Announcement {
 }
 
 impl Announcement {
-    /// Checks what somebody sent.
+    /// Verifies an untrusted announcement.
     ///
     /// # Errors
     /// [`AnnouncementError`].
@@ -64,7 +63,7 @@ impl Announcement {
         context: Context,
         known: &mut KnownGrants,
     ) -> Result<Self, AnnouncementError> {
-        // The cheap refusals first.
+        // Run the cheap checks first.
         if delta.is_some_and(|delta| delta.len() > limits::DELTA_BYTES) {
             return Err(DeltaError::TooLarge.into());
         }
@@ -94,13 +93,13 @@ impl Announcement {
         &self.record
     }
 
-    /// The delta in its encoding. A record may name one that is not here.
+    /// The encoded delta. May be absent even if the record refers to one.
     #[must_use]
     pub fn delta(&self) -> Option<&[u8]> {
         self.delta.as_deref()
     }
 
-    /// Bytes of both.
+    /// Combined size of the record and delta, in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         self.record.get().to_bytes().len() + self.delta.as_ref().map_or(0, Vec::len)

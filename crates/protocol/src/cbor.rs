@@ -1,16 +1,16 @@
-//! Deterministic DAG-CBOR, as far as records need it: unsigned integers, byte strings,
-//! texts, arrays, null and links.
+//! The subset of deterministic DAG-CBOR that records need: unsigned integers, byte strings, text
+//! strings, arrays, null and links.
 //!
-//! One value has one encoding (RFC 8949 section 4.2.1, IPLD DAG-CBOR): shortest heads,
-//! definite lengths, nothing after the end. The reader refuses every other form, so equal
-//! values are equal bytes. It never allocates more than the input is long.
+//! Each value has one encoding (RFC 8949 section 4.2.1, IPLD DAG-CBOR): shortest heads, definite
+//! lengths, no trailing bytes. The reader rejects every other form, so equal values have equal
+//! bytes. It never allocates more than the input's length.
 
 use crate::{
     dag::cid::{Cid, Codec},
     limits,
 };
 
-/// Why bytes are not the deterministic encoding of what was expected.
+/// An error in decoding deterministic CBOR.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CborError {
     /// The input ends in the middle of a value, or a length points past its end.
@@ -19,22 +19,22 @@ pub enum CborError {
     /// There are bytes after the value.
     #[error("trailing bytes after the value")]
     Trailing,
-    /// Another kind of value than expected stands here.
+    /// The value has an unexpected type.
     #[error("unexpected value type")]
     Type,
     /// A head that is not the shortest, an indefinite length, a simple value or a float.
     #[error("the encoding is not canonical")]
     NotCanonical,
-    /// A text that is not UTF-8.
+    /// A text string that is not valid UTF-8.
     #[error("a string is not valid UTF-8")]
     Utf8,
-    /// A fixed-size field has another size, or a list has more entries than its limit.
+    /// A fixed-size field has the wrong size, or a list exceeds its limit.
     #[error("a field has an invalid size")]
     Size,
     /// A link that is not a CIDv1 with a SHA-256 hash.
     #[error("a link is not a CIDv1 with sha2-256")]
     Link,
-    /// The value is of a later version of the protocol: not wrong, only unreadable here.
+    /// The value is from a later protocol version, so it may be valid but cannot be read.
     #[error("unsupported version {0}; a newer version of OurSpace may be able to read it")]
     Version(u64),
 }
@@ -46,14 +46,14 @@ const ARRAY: u8 = 4;
 const TAG: u8 = 6;
 const NULL: u8 = 0xf6;
 
-/// Writes values one after the other.
+/// A sequential CBOR encoder.
 #[derive(Debug, Default)]
 pub struct Writer {
     out: Vec<u8>,
 }
 
 impl Writer {
-    /// A writer with nothing written.
+    /// Creates an empty writer.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
@@ -87,7 +87,7 @@ impl Writer {
         self.out.extend_from_slice(bytes);
     }
 
-    /// Writes a text.
+    /// Writes a text string.
     pub fn text(&mut self, text: &str) {
         self.head(TEXT, text.len() as u64);
         self.out.extend_from_slice(text.as_bytes());
@@ -106,7 +106,7 @@ impl Writer {
         self.out.extend_from_slice(&cid.to_bytes());
     }
 
-    /// Writes a value that is encoded already.
+    /// Writes an already encoded value.
     pub fn raw(&mut self, encoded: &[u8]) {
         self.out.extend_from_slice(encoded);
     }
@@ -132,7 +132,7 @@ impl Writer {
     }
 }
 
-/// Reads values one after the other from bytes of unknown origin.
+/// A sequential CBOR decoder for untrusted input.
 #[derive(Debug, Clone)]
 pub struct Reader<'a> {
     rest: &'a [u8],
@@ -145,10 +145,10 @@ impl<'a> Reader<'a> {
         Self { rest: bytes }
     }
 
-    /// The input must be used up.
+    /// Checks that all input was consumed.
     ///
     /// # Errors
-    /// [`CborError::Trailing`] when it is not.
+    /// [`CborError::Trailing`] if bytes remain.
     pub fn end(&self) -> Result<(), CborError> {
         if self.rest.is_empty() {
             Ok(())
@@ -157,8 +157,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads an array's head and gives its length, at most `limit` and at most what the
-    /// rest of the input can hold, a byte for each value.
+    /// Reads an array's head and returns its length, which may exceed neither `limit` nor the
+    /// number of remaining input bytes.
     ///
     /// # Errors
     /// Any [`CborError`]; [`CborError::Size`] above the limit.
@@ -182,11 +182,10 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads the head of a value that begins with its version: an array of `len` values,
-    /// the first of which is 1.
+    /// Reads the start of a versioned value: an array of `len` values, the first of which is 1.
     ///
     /// # Errors
-    /// Any [`CborError`]; [`CborError::Version`] for another version, however long.
+    /// Any [`CborError`]; [`CborError::Version`] for another version, regardless of length.
     pub fn version_1(&mut self, len: usize) -> Result<(), CborError> {
         let found = self.expect_head(ARRAY)?;
         if found == 0 {
@@ -228,7 +227,7 @@ impl<'a> Reader<'a> {
         self.bytes()?.try_into().map_err(|_| CborError::Size)
     }
 
-    /// Reads a text of at most `limit` bytes.
+    /// Reads a text string of at most `limit` bytes.
     ///
     /// # Errors
     /// Any [`CborError`]; [`CborError::Size`] above the limit.
@@ -241,7 +240,7 @@ impl<'a> Reader<'a> {
         std::str::from_utf8(bytes).map_err(|_| CborError::Utf8)
     }
 
-    /// Skips a null and says whether there was one.
+    /// Skips a null and returns whether there was one.
     pub fn null(&mut self) -> bool {
         let found = self.rest.first() == Some(&NULL);
         if found {
@@ -253,7 +252,7 @@ impl<'a> Reader<'a> {
     /// Reads a link.
     ///
     /// # Errors
-    /// Any [`CborError`]; [`CborError::Link`] when it is not one of ours.
+    /// Any [`CborError`]; [`CborError::Link`] for an unsupported link.
     pub fn link(&mut self) -> Result<Cid, CborError> {
         if self.expect_head(TAG)? != 42 {
             return Err(CborError::Link);
@@ -268,10 +267,10 @@ impl<'a> Reader<'a> {
         Cid::from_bytes(cid).map_err(|_| CborError::Link)
     }
 
-    /// Runs `read` and gives its result with the bytes that it read.
+    /// Runs `read` and returns its result with the bytes that it consumed.
     ///
     /// # Errors
-    /// Those of `read`.
+    /// Any error from `read`.
     pub fn span<T>(
         &mut self,
         read: impl FnOnce(&mut Self) -> Result<T, CborError>,

@@ -1,4 +1,4 @@
-//! Blocks, links and where blocks come from.
+//! Blocks, links and block sources.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -6,27 +6,27 @@ use super::cid::{Cid, Codec};
 use super::wire::PbError;
 use crate::limits::{BLOCK_BYTES, DIRECTORY_ENTRIES, NAME_BYTES, PATH_DEPTH, TSIZE};
 
-/// What can be wrong with a DAG or with what is asked of it.
+/// An error in a DAG or in an operation on it.
 #[derive(Debug, thiserror::Error)]
 pub enum DagError {
     /// The source does not hold a block that is needed.
     #[error("block {0} is missing; download it first")]
     Absent(Cid),
-    /// The source gave other bytes than the CID names.
+    /// The source returned data that does not match the CID.
     #[error("the data for block {0} does not match its CID")]
     Corrupt(Cid),
     /// The source failed.
     #[error(transparent)]
     Source(#[from] SourceError),
-    /// A block is not a node that the profile has.
+    /// A block is not a valid node in the UnixFS profile.
     #[error("could not read block {cid}: {error}")]
     Node {
         /// The block.
         cid: Cid,
-        /// What is wrong with its bytes.
+        /// The decoding error.
         error: PbError,
     },
-    /// A block can be read but contradicts the block that links it, or itself.
+    /// A block decodes, but is inconsistent with itself or its parent.
     #[error("block {cid}: {what}")]
     Shape {
         /// The block.
@@ -40,16 +40,16 @@ pub enum DagError {
     /// More blocks, bytes, depth or entries than the caller allows.
     #[error("the DAG below {0} exceeds the limit of {1}")]
     Limit(Cid, &'static str),
-    /// A path with a name that cannot be, or too deep.
+    /// A path that has an invalid segment or is too deep.
     #[error(
         "invalid path {0:?}: it can have at most {PATH_DEPTH} segments, each 1 to {NAME_BYTES} \
          bytes, without NUL, and not \".\" or \"..\""
     )]
     Path(String),
-    /// Changes that are not sorted by path, or two of the same path.
+    /// Changes that are not sorted by path, or that repeat a path.
     #[error("changes must be sorted by path, without duplicates; {0:?} is out of order")]
     Unsorted(String),
-    /// A change puts an entry below something that is a file.
+    /// A change adds an entry under a file.
     #[error("{0:?} is a file and cannot have entries; delete it in the same change")]
     BelowFile(String),
     /// More entries than a directory may have.
@@ -63,7 +63,7 @@ pub enum DagError {
     Collision(String),
 }
 
-/// Why a store could not be asked.
+/// A failure to read from a block source.
 #[derive(Debug, thiserror::Error)]
 #[error("block store error: {0}")]
 pub struct SourceError(#[source] Box<dyn std::error::Error + Send + Sync>);
@@ -75,7 +75,7 @@ impl SourceError {
     }
 }
 
-/// A block whose bytes are those that its CID names; it can be made in no other way.
+/// A block whose bytes match its CID by construction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Block {
     cid: Cid,
@@ -83,7 +83,7 @@ pub struct Block {
 }
 
 impl Block {
-    /// Names bytes of ours.
+    /// Creates a block by hashing `bytes`.
     #[must_use]
     pub fn new(codec: Codec, bytes: Vec<u8>) -> Self {
         Self {
@@ -92,11 +92,11 @@ impl Block {
         }
     }
 
-    /// Checks bytes that somebody gave for `cid`.
+    /// Verifies untrusted bytes against `cid`.
     ///
     /// # Errors
-    /// [`DagError::Corrupt`] when they are not that block, [`DagError::Limit`] when they
-    /// are more than [`BLOCK_BYTES`]; these are not even hashed.
+    /// [`DagError::Corrupt`] if they do not match; [`DagError::Limit`], before hashing, if they
+    /// exceed [`BLOCK_BYTES`].
     pub fn check(cid: Cid, bytes: Vec<u8>) -> Result<Self, DagError> {
         if bytes.len() > BLOCK_BYTES {
             return Err(DagError::Limit(cid, "block size"));
@@ -107,7 +107,7 @@ impl Block {
         Ok(Self { cid, bytes })
     }
 
-    /// The block's name.
+    /// The block's CID.
     #[must_use]
     pub const fn cid(&self) -> Cid {
         self.cid
@@ -119,34 +119,33 @@ impl Block {
         &self.bytes
     }
 
-    /// Gives the bytes away.
+    /// Consumes the block and returns its bytes.
     #[must_use]
     pub fn into_bytes(self) -> Vec<u8> {
         self.bytes
     }
 }
 
-/// What a directory says of an entry: its block and its cumulative size.
+/// A directory's link to an entry: its CID and cumulative size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Link {
     /// The entry's root block.
     pub cid: Cid,
-    /// Bytes of all blocks of the entry, each as often as it is linked. For a file made
-    /// by this profile: [`tsize_of`](super::file::tsize_of) its length.
+    /// Total bytes of the entry's blocks, counting each once per link. For a file built with this
+    /// profile, it is [`tsize_of`](super::file::tsize_of) its length.
     pub tsize: u64,
 }
 
-/// A place that may hold blocks. Nothing it returns is believed: callers go through
-/// [`load`].
+/// An untrusted source of blocks. Callers verify its data through [`load`].
 pub trait BlockSource {
-    /// The bytes that the place holds for `cid`, if it holds any.
+    /// Returns the bytes stored for `cid`, if any.
     ///
     /// # Errors
-    /// When the place cannot be asked (a disk error, say); absence is not an error.
+    /// If the source fails, such as on a disk error. A missing block is not an error.
     fn get(&self, cid: &Cid) -> Result<Option<Vec<u8>>, SourceError>;
 
-    /// How many bytes [`get`](Self::get) would give, for whoever asks only whether the
-    /// block is here. A place that knows it without reading the block says it by itself.
+    /// The length that [`get`](Self::get) would return, for presence checks. Override it if the
+    /// length is known without reading the block.
     ///
     /// # Errors
     /// As [`get`](Self::get).
@@ -176,7 +175,7 @@ pub fn load(source: &dyn BlockSource, cid: Cid) -> Result<Block, DagError> {
     Block::check(cid, bytes)
 }
 
-/// Whether `name` can be the name of an entry.
+/// Whether `name` is a valid directory entry name.
 #[must_use]
 pub fn is_name(name: &str) -> bool {
     (1..=NAME_BYTES).contains(&name.len())

@@ -1,9 +1,9 @@
-//! Content identifiers: what a block is called.
+//! Content identifiers (CIDs).
 //!
-//! A [`Cid`] is a CIDv1 (multiformats CID specification) over SHA-256 and nothing else:
-//! 36 bytes on the wire, base32 in text ("bafk…" for raw blocks, "bafy…" for dag-pb,
-//! "bafyr…" for DAG-CBOR). One value has one byte form and one text form; every other
-//! spelling is refused, so that CIDs can be compared, sorted and used as file names.
+//! A [`Cid`] is always a CIDv1 (multiformats CID specification) with SHA-256: 36 bytes on the wire,
+//! base32 in text ("bafk…" for raw blocks, "bafy…" for dag-pb, "bafyr…" for DAG-CBOR). Each has one
+//! binary and one text form. All other encodings are rejected, so that CIDs can be compared, sorted
+//! and used as file names.
 
 use core::fmt;
 use core::str::FromStr;
@@ -12,9 +12,9 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::hash::sha256;
 
-/// Bytes of a CID on the wire: version, codec, hash function, digest length, digest.
+/// Length of a binary CID in bytes: version, codec, hash function, digest length, digest.
 pub const CID_BYTES: usize = 36;
-/// Characters of a CID in text: "b" and 58 base32 digits.
+/// Length of a CID in text: "b" and 58 base32 digits.
 pub const CID_CHARS: usize = 59;
 
 const VERSION: u8 = 1;
@@ -23,11 +23,11 @@ const DIGEST_LEN: u8 = 32;
 const BASE32: &[u8; 32] = b"abcdefghijklmnopqrstuvwxyz234567";
 const BASE58: &[u8; 58] = b"123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 
-/// How a block's bytes are to be read (multicodec table).
+/// A block's format, from the multicodec table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Codec {
-    /// Plain bytes: a file, or a piece of one.
+    /// Raw bytes: a file, or a chunk of one.
     Raw = 0x55,
     /// A dag-pb node: a directory, a shard of one, or an inner node of a large file.
     DagPb = 0x70,
@@ -36,7 +36,7 @@ pub enum Codec {
 }
 
 impl Codec {
-    /// The codec with this multicodec number, if it is one of ours.
+    /// The codec with this multicodec number, if supported.
     #[must_use]
     pub fn from_code(code: u8) -> Option<Self> {
         match code {
@@ -48,7 +48,7 @@ impl Codec {
     }
 }
 
-/// Why bytes or text are not a CID of ours.
+/// An invalid or unsupported CID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CidError {
     /// Not 36 bytes.
@@ -72,7 +72,7 @@ pub enum CidError {
     /// A character outside of the alphabet.
     #[error("invalid character {0:?} in a CID")]
     Character(char),
-    /// Unused bits at the end are set: a second spelling of the same CID.
+    /// Unused trailing bits are set, so the encoding is not canonical.
     #[error("the CID is not in canonical form")]
     TrailingBits,
     /// Not a CIDv0.
@@ -80,7 +80,7 @@ pub enum CidError {
     NotV0,
 }
 
-/// The name of a block: codec and SHA-256 of its bytes. Sorts as its byte form does.
+/// A block's identifier: its codec and SHA-256 digest. Sorts like its binary form.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Cid {
     codec: Codec,
@@ -88,7 +88,7 @@ pub struct Cid {
 }
 
 impl Cid {
-    /// The CID of `bytes` read as `codec`: hashes them.
+    /// Computes the CID of `bytes` with the given codec.
     #[must_use]
     pub fn of(codec: Codec, bytes: &[u8]) -> Self {
         Self::from_digest(codec, sha256(bytes))
@@ -100,7 +100,7 @@ impl Cid {
         Self { codec, digest }
     }
 
-    /// How the block's bytes are to be read.
+    /// The block's codec.
     #[must_use]
     pub const fn codec(&self) -> Codec {
         self.codec
@@ -112,13 +112,13 @@ impl Cid {
         &self.digest
     }
 
-    /// Whether `bytes` are the block with this name.
+    /// Whether `bytes` hash to this CID.
     #[must_use]
     pub fn matches(&self, bytes: &[u8]) -> bool {
         sha256(bytes) == self.digest
     }
 
-    /// The form on the wire and inside of other blocks.
+    /// The binary form, used on the wire and inside blocks.
     #[must_use]
     pub fn to_bytes(&self) -> [u8; CID_BYTES] {
         let mut out = [0; CID_BYTES];
@@ -127,7 +127,7 @@ impl Cid {
         out
     }
 
-    /// Reads the form of [`to_bytes`](Self::to_bytes); exactly these 36 bytes.
+    /// Parses exactly the 36 bytes that [`to_bytes`](Self::to_bytes) produces.
     ///
     /// # Errors
     /// Any other length, version, codec or hash function.
@@ -146,8 +146,8 @@ impl Cid {
         Ok(Self::from_digest(codec, *digest))
     }
 
-    /// Reads a CIDv0 ("Qm…", base58, always dag-pb over SHA-256) as the CIDv1 of the same
-    /// block, for links that people paste. Nothing of ours writes this form.
+    /// Converts a CIDv0 ("Qm…", base58, always dag-pb with SHA-256) to the same block's CIDv1, for
+    /// links that users paste. OurSpace never writes this form.
     ///
     /// # Errors
     /// Anything but 46 base58 characters of a SHA-256 multihash.

@@ -1,8 +1,8 @@
-//! Directories as a function of the set of files: [`update_tree`].
+//! Deterministic directory construction: [`update_tree`].
 //!
-//! A directory is one block while that block has at most 256 KiB, else it is sharded;
-//! it is converted in both directions, so that every way to the same files ends at the
-//! same root (profile `unixfs-v1-2025`, threshold measured on the exact block).
+//! A directory is a single block up to 256 KiB, and sharded above that. It converts in both
+//! directions, so the same files always yield the same root (profile `unixfs-v1-2025`, threshold
+//! measured on the exact block).
 
 use core::cmp::Ordering;
 
@@ -14,30 +14,30 @@ use super::pb::{data_size, link_size, put_data, put_link};
 use super::unixfs::DIRECTORY_DATA;
 use crate::limits::{DIRECTORY_BYTES, DIRECTORY_ENTRIES, PATH_DEPTH, TSIZE};
 
-/// A path and what shall lie there; `None` removes what does.
+/// A path and its new link, or `None` to remove it.
 pub type Change<'a> = (&'a str, Option<Link>);
 
-/// From this many changes in one sharded directory on, whether it may shrink to one block
-/// is found out beforehand, so that new shards need not be held back until it is known.
+/// With at least this many changes to a sharded directory, check up front whether it could shrink
+/// to one block, so that new shards need not be buffered.
 const MANY: usize = 1024;
 
-/// Applies `changes` to the tree `root` (`None`: an empty one) and gives its new root;
-/// `out` takes the new directory blocks, each after what it links. Blocks of the tree
-/// that do not change are neither read nor given.
+/// Applies `changes` to the tree `root` (`None` for an empty tree) and returns the new root. `out`
+/// receives the new directory blocks, children first. Unchanged blocks are neither read nor
+/// emitted.
 ///
-/// `changes` are sorted by path (bytes), each path once. Missing directories are made,
-/// those that become empty are removed; the root stays, if need be empty. Removing what
-/// is not there is no error. A link may be to a file or to a whole directory. Removing a
-/// path and putting something below it in one call replaces a file by a directory.
+/// `changes` must be sorted bytewise by path, without duplicates. Missing directories are created
+/// and empty ones removed, except for the root. Removing a missing path is not an error. A link may
+/// point to a file or a directory. Removing a path and adding an entry below it in one call
+/// replaces a file with a directory.
 ///
-/// The result depends on the resulting set of files only, provided that `root` was made
-/// by this function or another tool of the profile.
+/// The result depends only on the resulting set of files, provided that `root` was built by this
+/// function or another implementation of the profile.
 ///
 /// # Errors
-/// [`DagError::Unsorted`], [`DagError::Path`], [`DagError::BelowFile`] for changes that
-/// cannot be; [`DagError::Absent`] and whatever can be wrong with the tree's blocks;
-/// [`DagError::Collision`], [`DagError::TooManyEntries`], [`DagError::TooLarge`] for a
-/// result that cannot be. Blocks given to `out` before an error are of no use.
+/// [`DagError::Unsorted`], [`DagError::Path`] or [`DagError::BelowFile`] for invalid changes;
+/// [`DagError::Absent`] or any other error in the tree's blocks; [`DagError::Collision`],
+/// [`DagError::TooManyEntries`] or [`DagError::TooLarge`] for an invalid result. On error, discard
+/// the blocks already passed to `out`.
 pub fn update_tree(
     source: &dyn BlockSource,
     root: Option<&Link>,
@@ -70,7 +70,7 @@ fn update_by(
     Ok(link)
 }
 
-/// The directory without entries.
+/// The empty directory.
 #[must_use]
 pub fn empty_directory() -> Block {
     let mut bytes = Vec::with_capacity(4);
@@ -95,26 +95,26 @@ fn check(changes: &[Change<'_>]) -> Result<(), DagError> {
     Ok(())
 }
 
-/// Changes below one directory, whose own path is the first `skip` bytes of theirs.
+/// Changes under one directory, whose path is the first `skip` bytes of each change's path.
 #[derive(Clone, Copy)]
 struct Below<'c, 'a> {
     changes: &'c [Change<'a>],
     skip: usize,
 }
 
-/// What shall happen to one name of a directory.
+/// An operation on one directory entry.
 struct Op<'c, 'a> {
     name: &'a str,
-    /// What is put in its place, if anything is said of that.
+    /// The entry's replacement, if a change targets it directly.
     set: Option<Option<Link>>,
     below: Below<'c, 'a>,
 }
 
 impl Op<'_, '_> {
-    /// How many bytes a directory in one block can lose at most by this.
+    /// The most bytes that this operation can remove from an unsharded directory.
     fn most_lost(&self) -> usize {
         match self.set {
-            // Only the size changes: from eight bytes to one, and a length with it.
+            // Only the size varint can shrink, from eight bytes to one, plus a length prefix.
             Some(Some(_)) => 8,
             _ => link_size(self.name.len(), TSIZE),
         }
@@ -161,8 +161,8 @@ impl<'c, 'a> Below<'c, 'a> {
     }
 }
 
-/// "a" sorts before "a-b" and that before "a/c": the two operations on "a" may stand
-/// apart. Brings them together.
+/// Merges operations on the same name, which may not be adjacent: "a-b" sorts between "a" and
+/// "a/c".
 fn merge_twins<'c, 'a>(mut ops: Vec<Op<'c, 'a>>) -> Vec<Op<'c, 'a>> {
     if ops.is_sorted_by(|a, b| a.name < b.name) {
         return ops;
@@ -183,8 +183,8 @@ fn merge_twins<'c, 'a>(mut ops: Vec<Op<'c, 'a>>) -> Vec<Op<'c, 'a>> {
     ops
 }
 
-/// Old entries and operations, both sorted by name, to new entries: `decide` says what
-/// becomes of the name of an operation.
+/// Merges entries with operations, both sorted by name. `decide` returns each operation's resulting
+/// link.
 fn merge<'n>(
     entries: &[Entry<'n>],
     ops: &[Op<'_, 'n>],
@@ -211,12 +211,12 @@ fn merge<'n>(
 struct Editor<'s, 'o> {
     source: &'s dyn BlockSource,
     out: &'o mut dyn FnMut(Block),
-    /// Bytes of a directory's block.
+    /// Sharding threshold in bytes.
     most: usize,
 }
 
 impl Editor<'_, '_> {
-    /// Applies changes to a directory; `None` when nothing is left of it.
+    /// Applies changes to a directory. Returns `None` if it becomes empty.
     fn directory(
         &mut self,
         old: Option<Link>,
@@ -233,7 +233,7 @@ impl Editor<'_, '_> {
         }
     }
 
-    /// Decides one name of a directory.
+    /// Computes one entry's new link.
     fn resolve(&mut self, op: &Op<'_, '_>, old: Option<Link>) -> Result<Option<Link>, DagError> {
         let base = op.set.unwrap_or(old);
         let puts = op.below.changes.iter().find(|change| change.1.is_some());
@@ -258,7 +258,7 @@ impl Editor<'_, '_> {
         }
     }
 
-    /// Makes a directory anew from all of its entries.
+    /// Rebuilds a directory from all of its entries.
     fn rewrite(
         &mut self,
         old: Option<Cid>,
@@ -358,15 +358,15 @@ fn sorted(found: &[(String, Link)]) -> Vec<Entry<'_>> {
     entries
 }
 
-/// An update of one sharded directory under way.
+/// An update of a sharded directory in progress.
 struct ShardJob<'e, 's, 'o, 'c, 'a> {
     editor: &'e mut Editor<'s, 'o>,
     ops: &'c [Op<'c, 'a>],
-    /// New shards, held back as long as the directory may still fit one block.
+    /// New shards, buffered while the directory might still fit in one block.
     held: Option<Vec<Block>>,
-    /// What each operation came to.
+    /// The result of each operation.
     decided: Vec<Option<Link>>,
-    /// Bytes by which the directory in one block would have grown.
+    /// Change in the directory's unsharded size, in bytes.
     grown: isize,
 }
 

@@ -1,4 +1,4 @@
-//! Directories against a plain builder that knows nothing of updates.
+//! Compares incremental directory updates with a simple from-scratch builder.
 
 use std::collections::{BTreeMap, HashMap};
 

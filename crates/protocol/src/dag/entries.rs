@@ -1,8 +1,7 @@
-//! Reading directories, in one block or sharded, and finding paths in them.
+//! Reads basic and sharded directories, and resolves paths in them.
 //!
-//! A shard is only read as a shard if every entry lies where the hash of its name puts
-//! it. So listing and looking up can never disagree, no name is there twice, and a
-//! stranger's shards cannot link each other into a bomb.
+//! A shard is accepted only if every entry is in the slot that its name's hash selects. So listing
+//! and lookup always agree, names are unique, and untrusted shards cannot form a DAG bomb.
 
 use core::ops::ControlFlow;
 use std::collections::VecDeque;
@@ -15,10 +14,10 @@ use super::unixfs::{DIRECTORY_DATA, Slots, UnixFs};
 use super::wire::PbError;
 use crate::limits::{DIRECTORY_ENTRIES, PATH_DEPTH};
 
-/// Levels of a sharded directory: bytes of the hash.
+/// Maximum depth of a sharded directory: one level per hash byte.
 pub(super) const SHARD_LEVELS: u32 = 8;
 
-/// What kind of thing a block is the root of.
+/// The type of a root block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// A file of this many bytes.
@@ -27,10 +26,10 @@ pub enum Kind {
     Directory,
 }
 
-/// Looks at a root block.
+/// Determines whether a root block is a file or a directory.
 ///
 /// # Errors
-/// Whatever is wrong with the block, or that it is absent.
+/// If the block is missing or invalid.
 pub fn kind(source: &dyn BlockSource, cid: Cid) -> Result<Kind, DagError> {
     if cid.codec() == Codec::DagCbor {
         return Err(DagError::Kind(cid, "file or directory"));
@@ -45,13 +44,12 @@ pub fn kind(source: &dyn BlockSource, cid: Cid) -> Result<Kind, DagError> {
     }
 }
 
-/// Calls `visit` with every entry of a directory; [`ControlFlow::Break`] ends it early.
-/// Entries come sorted by name when the directory is one block, in no useful order when
-/// it is sharded.
+/// Calls `visit` with each entry of a directory; [`ControlFlow::Break`] stops early. Entries are
+/// sorted by name unless the directory is sharded.
 ///
 /// # Errors
-/// [`DagError::Kind`] when it is a file; whatever is wrong with a block; more than
-/// [`DIRECTORY_ENTRIES`] entries.
+/// [`DagError::Kind`] for a file; a missing or invalid block; more than [`DIRECTORY_ENTRIES`]
+/// entries.
 pub fn list(
     source: &dyn BlockSource,
     directory: Cid,
@@ -90,10 +88,10 @@ pub fn list(
     Ok(())
 }
 
-/// The entry `name` of a directory, if it has one.
+/// Looks up `name` in a directory.
 ///
 /// # Errors
-/// [`DagError::Kind`] when it is a file; whatever is wrong with a block on the way.
+/// [`DagError::Kind`] for a file; a missing or invalid block.
 pub fn find(
     source: &dyn BlockSource,
     directory: Cid,
@@ -121,11 +119,10 @@ pub fn find(
     }
 }
 
-/// What lies at `path` (names with "/" between; empty for the root itself).
+/// Resolves a "/"-separated `path`, which is empty for the root. A path below a file is `None`.
 ///
 /// # Errors
-/// [`DagError::Path`] for a path that cannot be; whatever [`find`] finds. A path below a
-/// file leads nowhere: `None`.
+/// [`DagError::Path`] for an invalid path; any error from [`find`].
 pub fn lookup(source: &dyn BlockSource, root: Link, path: &str) -> Result<Option<Link>, DagError> {
     let mut at = root;
     if path.is_empty() {
@@ -148,8 +145,8 @@ pub fn lookup(source: &dyn BlockSource, root: Link, path: &str) -> Result<Option
     Ok(Some(at))
 }
 
-/// All entries of a sharded directory, unless one block with them would have more than
-/// `most` bytes. Loads no more of a large one than shows that it is large.
+/// All entries of a sharded directory, or `None` if they would exceed `most` bytes as one block.
+/// Stops loading as soon as that is certain.
 pub(super) fn entries_within(
     source: &dyn BlockSource,
     directory: Cid,
@@ -181,7 +178,7 @@ pub(super) fn entries_within(
     Ok(Some(found))
 }
 
-/// Where in a sharded directory a shard is.
+/// A shard's position in a sharded directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Place {
     level: u32,
@@ -195,12 +192,12 @@ impl Place {
         prefix: 0,
     };
 
-    /// The slot in which a name with this hash lies.
+    /// The slot for a name with this hash.
     pub(super) const fn slot_of(self, hash: u64) -> u8 {
         hash.to_be_bytes()[self.level as usize]
     }
 
-    /// The place below a slot; none when the hash is used up.
+    /// The position of a slot's child shard, or `None` if the hash is exhausted.
     pub(super) const fn below(self, slot: u8) -> Option<Self> {
         if self.level + 1 == SHARD_LEVELS {
             return None;
@@ -211,20 +208,20 @@ impl Place {
         })
     }
 
-    /// Whether a name with this hash belongs into `slot` of the shard here.
+    /// Whether a name with this hash belongs in `slot` of this shard.
     const fn holds(self, slot: u8, hash: u64) -> bool {
         hash >> (56 - 8 * self.level) == (self.prefix << 8) | slot as u64
     }
 }
 
-/// An entry of a directory that is one block.
+/// An entry of an unsharded directory.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Entry<'a> {
     pub(super) name: &'a str,
     pub(super) link: Link,
 }
 
-/// A taken slot of a shard: an entry, or (without a name) a shard below.
+/// An occupied slot of a shard: an entry, or a child shard if the name is empty.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Slot<'a> {
     pub(super) index: u8,
@@ -233,8 +230,7 @@ pub(super) struct Slot<'a> {
 }
 
 impl Slot<'_> {
-    /// The place of the shard below, if this is one. Reading has made sure that there is
-    /// a level for it.
+    /// The child shard's position, if this slot holds one. Decoding has already checked the depth.
     pub(super) fn below(&self, place: Place) -> Option<Place> {
         if self.name.is_empty() {
             place.below(self.index)
@@ -244,7 +240,7 @@ impl Slot<'_> {
     }
 }
 
-/// A node of a directory, read.
+/// A decoded directory node.
 pub(super) enum Directory<'a> {
     Basic(Vec<Entry<'a>>),
     Shard(Vec<Slot<'a>>),
