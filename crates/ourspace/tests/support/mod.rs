@@ -71,7 +71,7 @@ impl Place {
         Self::with_program(env!("CARGO_BIN_EXE_ourspace").into())
     }
 
-    /// No home yet, for another build of the program.
+    /// Like `empty`, for another build of the program.
     pub(crate) fn with_program(program: PathBuf) -> Self {
         let folder = TempDir::new().unwrap();
         Self {
@@ -83,7 +83,7 @@ impl Place {
         }
     }
 
-    /// A home with an account: a copy of one that `init --yes` made earlier in this test run.
+    /// A data directory with an account, copied from an earlier `init --yes` in this test run.
     pub(crate) fn new() -> Self {
         let place = Self::empty();
         let pool = Path::new(env!("CARGO_TARGET_TMPDIR")).join("homes");
