@@ -85,7 +85,7 @@ impl Offers {
         });
     }
 
-    /// Whether an account is this person's.
+    /// Whether an account is the user's own.
     pub(super) fn is_own(&self, account: Account) -> bool {
         self.accounts.get(&account).is_some_and(|offer| offer.own)
     }
@@ -96,7 +96,7 @@ impl Offers {
         gone.said.map(|(root, _)| root)
     }
 
-    /// Sets the newest root of an account; says whether that is news about a public follow.
+    /// Sets an account's newest root and returns whether it is a new root of a public follow.
     pub(super) fn newest(&mut self, account: Account, root: Cid, now: Millis) -> bool {
         let offer = self.accounts.get_mut(&account);
         let Some(offer) = offer.filter(|offer| offer.newest != Some(root)) else {
