@@ -16,25 +16,25 @@ use std::{
 
 use rustix::time::{ClockId, clock_gettime};
 
-/// What is measured in a bench's own process allocates as the program does.
+/// In-process measurements use the same allocator as the binary.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 #[global_allocator]
 static MEMORY: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
-/// What a piece of work took.
+/// CPU and wall time of an operation.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Cost {
-    /// CPU time of all threads of this process, in user and kernel.
+    /// User and kernel CPU time of all threads in this process.
     pub cpu: Duration,
-    /// Time on the clock.
+    /// Wall-clock time.
     pub wall: Duration,
 }
 
 impl Cost {
-    /// Runs `work` and says what it took.
+    /// Runs and times `work`.
     ///
     /// # Errors
-    /// Those of `work`.
+    /// Any error from `work`.
     pub fn of<T, E>(work: impl FnOnce() -> Result<T, E>) -> Result<(T, Self), E> {
         let (wall, cpu) = (Instant::now(), process_cpu());
         let value = work()?;
@@ -45,13 +45,13 @@ impl Cost {
         Ok((value, cost))
     }
 
-    /// How many of `count` are done in a second of CPU.
+    /// Throughput per CPU second for `count` operations.
     #[must_use]
     pub fn per_cpu_second(&self, count: u64) -> f64 {
         per(count, self.cpu)
     }
 
-    /// How many of `count` are done in a second on the clock.
+    /// Throughput per wall-clock second for `count` operations.
     #[must_use]
     pub fn per_second(&self, count: u64) -> f64 {
         per(count, self.wall)
@@ -77,14 +77,14 @@ fn per(count: u64, time: Duration) -> f64 {
     count as f64 / time.as_secs_f64().max(1e-9)
 }
 
-/// CPU time of all threads of this process so far, ended ones too.
+/// Total CPU time of this process, including exited threads.
 #[must_use]
 pub fn process_cpu() -> Duration {
     let time = clock_gettime(ClockId::ProcessCPUTime);
     Duration::try_from(time).unwrap_or_default()
 }
 
-/// Memory of this process in bytes: resident now, and the most that it ever was.
+/// Current and peak resident memory of this process, in bytes.
 #[must_use]
 pub fn memory() -> (u64, u64) {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
@@ -96,14 +96,14 @@ pub fn memory() -> (u64, u64) {
     (bytes("VmRSS:"), bytes("VmHWM:"))
 }
 
-/// The middle of several measurements.
+/// The median, or NaN if `values` is empty.
 #[must_use]
 pub fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
     values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
 }
 
-/// The value below which this share of several measurements is.
+/// The `share` quantile (0 to 1) of `values`.
 #[must_use]
 pub fn share(mut values: Vec<f64>, share: f64) -> f64 {
     values.sort_by(f64::total_cmp);
@@ -117,25 +117,25 @@ pub fn share(mut values: Vec<f64>, share: f64) -> f64 {
     values.get(at).copied().unwrap_or(f64::NAN)
 }
 
-/// A line of the report: what, the figure, the goal, and whether it is met.
+/// A report line: a measurement, its goal, and whether the goal is met.
 #[derive(Debug)]
 pub struct Line<'a> {
-    /// What was measured.
+    /// Name of the measurement.
     pub what: &'a str,
-    /// The figure.
+    /// Measured value.
     pub figure: f64,
-    /// Its unit.
+    /// Unit of the value.
     pub unit: &'a str,
     /// The goal, if there is one.
     pub goal: Option<Goal>,
 }
 
-/// What a figure should be.
+/// A target for a measurement.
 #[derive(Clone, Copy, Debug)]
 pub enum Goal {
-    /// At most this.
+    /// Upper bound.
     AtMost(f64),
-    /// At least this.
+    /// Lower bound.
     AtLeast(f64),
 }
 
@@ -164,7 +164,7 @@ fn met(met: bool) -> &'static str {
     if met { "met" } else { "**missed**" }
 }
 
-/// Three digits, with thousands set apart.
+/// Formats a value with thousands separators, or with two decimals below 100.
 fn figure(value: f64) -> String {
     if value.abs() < 100.0 {
         return format!("{value:.2}");
@@ -192,5 +192,5 @@ pub fn line(what: &str, figure: f64, unit: &str, goal: Option<Goal>) {
     println!("{line}");
 }
 
-/// The head of a report's table.
+/// Header of the report table.
 pub const TABLE: &str = "| what | figure | goal | |\n|---|---|---|---|";

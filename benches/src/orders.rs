@@ -1,15 +1,15 @@
-//! Programs of a bench that stand elsewhere and take orders: lines of JSON, each answered
-//! with one. They end with their input.
+//! Control protocol for benchmark subprocesses: one JSON line per request and response. A
+//! subprocess exits when stdin closes.
 
 use std::io::{self, BufRead as _, Write as _};
 
 use anyhow::Result;
 use serde_json::{Value, json};
 
-/// Says something first, and then obeys until the input ends.
+/// Prints `first`, then handles commands until stdin closes.
 ///
 /// # Errors
-/// When input or output is broken. What an order says is answered.
+/// On I/O failure or malformed input. A command's own error is sent as its response.
 pub fn obey(first: &Value, mut act: impl FnMut(&Value) -> Result<Value>) -> Result<()> {
     say(first)?;
     for line in io::stdin().lock().lines() {
@@ -25,7 +25,7 @@ fn say(answer: &Value) -> Result<()> {
     Ok(out.flush()?)
 }
 
-/// The numbers of an answer's list.
+/// The numbers in a response's array `name`.
 #[must_use]
 pub fn numbers(answer: &Value, name: &str) -> Vec<f64> {
     let list = answer[name].as_array().into_iter().flatten();

@@ -1,4 +1,4 @@
-//! A home with an account, made without a password: benches measure what comes after.
+//! Creates data directories with a passwordless account, since benchmarks do not measure setup.
 
 use std::{fs, path::Path};
 
@@ -22,32 +22,32 @@ use ourspace_testkit::{
 };
 use ourspace_wallet::device;
 
-/// When everything in a bench happens.
+/// The fixed current time in benchmarks.
 pub const NOW: Millis = ourspace_testkit::signing::NOW;
 
-/// Posts that are taken in together when a home is filled.
+/// Batch size when populating a feed.
 const TOGETHER: usize = 20_000;
 
-/// Makes a home in an empty folder, at [`NOW`].
+/// Creates a data directory in an empty folder, at [`NOW`].
 ///
 /// # Errors
-/// Those of the home.
+/// If the data directory cannot be set up.
 pub fn make(folder: &Path) -> Result<(Home, Account)> {
     make_at(folder, NOW)
 }
 
-/// The same at another time.
+/// Like `make`, at time `now`.
 ///
 /// # Errors
-/// Those of the home.
+/// If the data directory cannot be set up.
 pub fn make_at(folder: &Path, now: Millis) -> Result<(Home, Account)> {
     make_as(folder, "bench", now)
 }
 
-/// Makes a home of the account with this name, at this time.
+/// Creates a data directory for the test account `name`, at time `now`.
 ///
 /// # Errors
-/// Those of the home.
+/// If the data directory cannot be set up.
 pub fn make_as(folder: &Path, name: &str, now: Millis) -> Result<(Home, Account)> {
     let home = Home::open_or_make(folder)?;
     fs::create_dir_all(folder.join("keys"))?;
@@ -71,7 +71,7 @@ pub fn make_as(folder: &Path, name: &str, now: Millis) -> Result<(Home, Account)
     Ok((home, account))
 }
 
-/// Posts of real text, always the same: pieces of Debian's collection of sayings.
+/// A deterministic post generator that takes real text from Debian's fortunes.
 #[derive(Debug)]
 pub struct Posts {
     texts: Vec<String>,
@@ -115,7 +115,7 @@ impl Posts {
         Item::new(ItemId(id), 1_500_000_000_000 + self.made * 60_000, text)
     }
 
-    /// The same posts as every other feed gets that came here, whatever is before them.
+    /// Resets the random generator, so that every feed gets the same posts from here on.
     pub fn begin_anew(&mut self) {
         self.random = Random::new(3);
     }
@@ -123,7 +123,7 @@ impl Posts {
     /// Publishes posts until the feed has `count` of them.
     ///
     /// # Errors
-    /// Those of publishing.
+    /// If publishing fails.
     pub fn fill(&mut self, home: &Home, count: u64) -> Result<()> {
         while self.made < count {
             let room = usize::try_from(count - self.made)?.min(TOGETHER);

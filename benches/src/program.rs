@@ -1,4 +1,4 @@
-//! The program, whole: started, asked, measured from outside, stopped.
+//! Starts, queries, measures and stops the `ourspace` binary.
 
 use std::{
     env,
@@ -12,10 +12,10 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-/// The program, built as this bench is; or that which `OURSPACE_PROGRAM` names.
+/// Builds the binary with this benchmark's profile, unless `OURSPACE_PROGRAM` names one.
 ///
 /// # Errors
-/// When it cannot be built.
+/// If the build fails.
 pub fn build() -> Result<PathBuf> {
     if let Some(named) = env::var_os("OURSPACE_PROGRAM") {
         return Ok(named.into());
@@ -34,7 +34,7 @@ pub fn build() -> Result<PathBuf> {
     Ok(own.with_file_name("ourspace"))
 }
 
-/// What makes `run` stay on this machine, at any free ports.
+/// Flags that keep `run` local, on any free ports.
 pub const ALONE: [&str; 5] = ["--local", "--feed-port", "0", "--node-port", "0"];
 
 /// What makes `run` contact only the peers that it is given.
@@ -45,10 +45,10 @@ pub const NAMED_PEERS_ONLY: [&str; 4] = [
     "--no-well-known-hosts",
 ];
 
-/// Runs a command on a home.
+/// Runs a subcommand on a data directory.
 ///
 /// # Errors
-/// What it complains of.
+/// The command's stderr, if it fails.
 pub fn verb(program: &Path, home: &Path, words: &[&str]) -> Result<()> {
     let mut command = Command::new(program);
     let done = command.env("OURSPACE_HOME", home).args(words).output()?;
@@ -62,8 +62,8 @@ pub fn verb(program: &Path, home: &Path, words: &[&str]) -> Result<()> {
 /// # Errors
 /// If its clock cannot be read.
 pub fn cpu_of(pid: u32) -> Result<f64> {
-    // The clock of a process is named by its number (clock_getcpuclockid(3)); only unsafe
-    // code gets at it from here.
+    // A process's CPU clock ID derives from its PID (clock_getcpuclockid(3)). Reading it from Rust
+    // would need unsafe code.
     let clock = (!i64::from(pid) << 3) | 2;
     let ask = format!("import time; print(time.clock_gettime({clock}))");
     let output = Command::new("python3").args(["-c", &ask]).output()?;
@@ -71,24 +71,24 @@ pub fn cpu_of(pid: u32) -> Result<f64> {
     said.trim().parse().context("its CPU clock is not read")
 }
 
-/// A program that runs; it ends with the value.
+/// A running node process, killed on drop.
 #[derive(Debug)]
 pub struct Running {
     child: Child,
     home: PathBuf,
-    /// When it was started.
+    /// Start time.
     pub began: Instant,
-    /// Where it listens: multiaddrs with its peer id.
+    /// Listen multiaddrs, including the peer ID.
     pub listen: Vec<String>,
-    /// The link that lets a browser in.
+    /// The web app's sign-in link.
     pub app: String,
 }
 
 impl Running {
-    /// Starts it on a home. `command` is the program, in its place; `more` goes to `run`.
+    /// Starts a node in `home`. `command` runs the binary on its host; `more` is passed to `run`.
     ///
     /// # Errors
-    /// When it does not start, or listens nowhere.
+    /// If it fails to start or has no listen address.
     pub fn start(mut command: Command, home: &Path, more: &[&str]) -> Result<Self> {
         command
             .args(["run", "--json", "--port", "0"])
@@ -128,19 +128,18 @@ impl Running {
             .context("it has no helper")
     }
 
-    /// CPU time of all its threads so far in seconds, by its own clock: ticks are too coarse.
+    /// CPU seconds of all threads so far, from the process clock because ticks are too coarse.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// If the clock cannot be read.
     pub fn cpu(&self) -> Result<f64> {
         cpu_of(self.child.id())
     }
 
-    /// Bytes of its memory: what is resident, what of it is its own, and the most that was
-    /// ever resident.
+    /// Resident, anonymous resident and peak resident memory, in bytes.
     ///
     /// # Errors
-    /// When the process has ended.
+    /// If the process has exited.
     pub fn memory(&self) -> Result<(f64, f64, f64)> {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id()))?;
         let line = |name: &str| -> Result<f64> {
@@ -152,10 +151,10 @@ impl Running {
         Ok((line("VmRSS:")?, line("RssAnon:")?, line("VmHWM:")?))
     }
 
-    /// What it says of its network.
+    /// Queries the node's network status.
     ///
     /// # Errors
-    /// When it does not answer.
+    /// If the node does not respond.
     pub fn network(&self) -> Result<Value> {
         let ask = "import socket, sys; node = socket.socket(socket.AF_UNIX); \
                    node.settimeout(30); node.connect(sys.argv[1]); \
@@ -170,10 +169,10 @@ impl Running {
         Ok(said["part"].clone())
     }
 
-    /// Ends it as Ctrl-C does.
+    /// Shuts the node down gracefully with SIGTERM.
     ///
     /// # Errors
-    /// When it ends with a failure.
+    /// If it exits with a failure status.
     pub fn stop(mut self) -> Result<()> {
         let pid = Pid::from_child(&self.child);
         kill_process(pid, Signal::TERM)?;

@@ -1,6 +1,6 @@
-//! Adding files durably, beside Kubo and raw SHA-256: one of 512 MiB, 10,000 of 4 KiB.
+//! Benchmarks adding files durably, against Kubo and raw SHA-256: one of 512 MiB, 10,000 of 4 KiB.
 //!
-//! The middle of three rounds that take turns. The files are in the page cache for both.
+//! Reports the median of three interleaved rounds. Both read the files from the page cache.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{
@@ -22,7 +22,7 @@ const SMALL: usize = 4 * 1024;
 const FILES: u64 = 10_000;
 const ROUNDS: usize = 3;
 
-/// Bytes that nothing compresses.
+/// Incompressible bytes.
 fn noise(random: &mut Random, size: usize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(size + 8);
     while bytes.len() < size {
@@ -32,7 +32,7 @@ fn noise(random: &mut Random, size: usize) -> Vec<u8> {
     bytes
 }
 
-/// Writes what is to be added: one large file, and a folder of small ones.
+/// Writes the input: one large file and a directory of small ones.
 fn write_files(folder: &Path) -> Result<(PathBuf, PathBuf)> {
     let mut random = Random::new(1);
     let (large, small) = (folder.join("large"), folder.join("small"));
@@ -48,7 +48,7 @@ fn write_files(folder: &Path) -> Result<(PathBuf, PathBuf)> {
     Ok((large, small))
 }
 
-/// Adds a file, or all files of a folder, to a new store.
+/// Adds a file, or every file in a directory, to a new store.
 fn ours(path: &Path) -> Result<Cost> {
     let home = tempfile::tempdir_in(path.parent().context("no folder")?)?;
     let store = Store::open(home.path())?;
@@ -78,7 +78,7 @@ fn ours(path: &Path) -> Result<Cost> {
     Ok(cost)
 }
 
-/// The same by Kubo.
+/// Adds `path` to a new Kubo repository.
 fn kubo(path: &Path) -> Result<Cost> {
     let repo = tempfile::tempdir_in(path.parent().context("no folder")?)?;
     let peers = env::var("OURSPACE_PEERS").context("OURSPACE_PEERS is not set")?;
@@ -103,7 +103,7 @@ fn sha256(path: &Path) -> Result<Cost> {
     Ok(cost)
 }
 
-/// The memory that adding takes at most, in a process of its own.
+/// Peak memory of adding `path`, measured in a separate process.
 fn peak(path: &Path) -> Result<f64> {
     let output = Command::new(env::current_exe()?)
         .arg("--peak")
@@ -115,7 +115,7 @@ fn peak(path: &Path) -> Result<f64> {
         .with_context(|| format!("no figure: {text}"))
 }
 
-/// One thing to add, and how well it should go beside Kubo.
+/// An input and its performance targets relative to Kubo.
 struct Case<'a> {
     path: &'a Path,
     what: &'a str,

@@ -1,4 +1,4 @@
-//! What importing 100,000 posts of real text costs, and what they take on the disk.
+//! Benchmarks the time and disk space needed to import 100,000 posts of real text.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{fmt::Write as _, fs, path::Path, time::Instant};
@@ -16,7 +16,7 @@ use ourspace_store::Search;
 
 const POSTS: usize = 100_000;
 
-/// Short pieces of real text: Debian's sayings, and paragraphs of its documentation.
+/// Short samples of real text: Debian's fortunes and paragraphs of its documentation.
 fn pieces() -> Result<Vec<String>> {
     let mut pieces = Vec::new();
     let sayings = "/usr/share/games/fortunes";
@@ -56,8 +56,8 @@ fn escaped(text: &str) -> String {
         .replace('>', "&gt;")
 }
 
-/// A text as blogs write it: one in four with markup, one in six with a link, one in ten
-/// with a mention.
+/// Formats text as blog HTML: one in four with markup, one in six with a link, one in ten with a
+/// mention.
 fn html(n: usize, text: &str) -> String {
     let text = escaped(text);
     let link = match n % 6 {

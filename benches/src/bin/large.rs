@@ -1,5 +1,5 @@
-//! What posting, searching and reading cost behind 1,000, 10,000 and 1,000,000 posts, and
-//! how the program starts with the largest.
+//! Benchmarks posting, searching and reading with 1,000, 10,000 and 1,000,000 existing posts, and
+//! startup with the largest store.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{
@@ -25,8 +25,8 @@ use ourspace_protocol::{
 use ourspace_store::Search;
 use ourspace_testkit::random::Random;
 
-/// Posts measured: pages of about 64, so some eight page cycles. They are the same for
-/// every size, and so are those before them that the live feed shows.
+/// Posts measured: about eight pages of about 64. They are identical for every size, as are the
+/// preceding posts that the live feed shows.
 const MEASURED: u32 = 512;
 const BEFORE: u32 = 256;
 const SIZES: [u64; 3] = [1_000, 10_000, 1_000_000];
@@ -39,7 +39,7 @@ fn new_bytes(old: &dyn BlockSource, new: &dyn BlockSource, roots: (Cid, Cid)) ->
     }
     let read = |source: &dyn BlockSource, cid| match load(source, cid) {
         Ok(block) => Ok(Some(block.into_bytes())),
-        // The directory of a post is not kept.
+        // A post's directory is not stored.
         Err(DagError::Absent(_)) => Ok(None),
         Err(error) => Err(error),
     };
@@ -151,7 +151,7 @@ fn reading(home: &Home, account: Account) -> Result<()> {
         let began = Instant::now();
         let items = home.store().read()?.timeline(account, before, 20)?;
         pages.push(began.elapsed());
-        // Anywhere in the feed, not only at its top.
+        // Sample the whole feed, not just the newest posts.
         before = items.last().map(|item| item.key()).map(|mut key| {
             key.date -= 60_000 * random.below(4_000) as u64;
             key
@@ -161,7 +161,7 @@ fn reading(home: &Home, account: Account) -> Result<()> {
     Ok(())
 }
 
-/// Starts the real program, waits for the line with its address, looks at its memory.
+/// Starts the binary, waits for it to print its address, and measures its memory.
 fn starting(folder: &Path) -> Result<()> {
     let program = env::current_exe()?.with_file_name("ourspace");
     let began = Instant::now();
@@ -195,7 +195,7 @@ fn starting(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Only reading and starting, with a home that stays.
+/// Measures only reading and startup, with a persistent data directory.
 fn read_only(folder: &Path) -> Result<()> {
     let home = if folder.exists() {
         Home::open(folder)?

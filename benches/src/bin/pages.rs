@@ -1,7 +1,8 @@
-//! What the pages of the web app cost in a home of a million posts by 500 follows: the program runs as people
-//! run it, and is asked as browsers ask. Then a real browser goes through ten thousand of these posts.
+//! Benchmarks the web app's pages with a million posts from 500 follows. The binary runs normally
+//! and receives browser-like requests. A real browser then scrolls through 10,000 posts.
 //!
-//! `pages --home FOLDER` keeps the home there, and takes it from there the next time: it takes minutes to make.
+//! `pages --home FOLDER` stores the data directory there for reuse, since it takes minutes to
+//! build.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{
@@ -36,12 +37,12 @@ use serde_json::{Value, json};
 
 const FOLLOWS: usize = 500;
 const EACH: usize = 2_000;
-/// Accounts that those follow in public, and how many of them each.
+/// Size of the pool that the follows publicly follow, and how many each of them follows.
 const ACCOUNTS: usize = 25_000;
 const FOLLOWEES: usize = 300;
-/// Accounts of one circle: seven of ten that somebody follows are of their own, the well-known ones first.
+/// Accounts per social circle. 70% of follows stay within the circle and favor popular accounts.
 const CIRCLE: usize = 250;
-/// Follows that the person would have had, left out to see whether they are suggested.
+/// Follows held out to test whether they are suggested.
 const HIDDEN: usize = 20;
 
 fn main() -> Result<()> {
@@ -62,7 +63,7 @@ fn main() -> Result<()> {
     running.stop()
 }
 
-/// Makes the home where there is none; gives its thread with answers, as `ACCOUNT/ID`.
+/// Creates the data directory if missing. Returns a thread with replies, as `ACCOUNT/ID`.
 fn thread(folder: &Path, home: &Path) -> Result<String> {
     let name = folder.join("thread");
     if name.exists() {
@@ -80,19 +81,19 @@ fn thread(folder: &Path, home: &Path) -> Result<String> {
     Ok(thread)
 }
 
-/// Somebody of the 25,000.
+/// One of the 25,000 accounts.
 fn somebody(number: usize) -> Account {
     let mut bytes = [7; 20];
     bytes[..8].copy_from_slice(&number.to_be_bytes());
     Account(bytes)
 }
 
-/// Somebody among so many, the first of them three times as likely as one would be by chance.
+/// A random index below `among`, skewed so that the first is three times as likely as average.
 fn known(random: &mut Random, among: usize) -> usize {
     (0..3).map(|_| random.below(among)).min().unwrap_or(0)
 }
 
-/// Whom a person of five circles would follow: the last twenty are left out.
+/// The follows of a user in five circles. The last twenty are held out.
 fn friends() -> Vec<usize> {
     let mut random = Random::new(5);
     let mut friends = Vec::new();
@@ -105,7 +106,7 @@ fn friends() -> Vec<usize> {
     friends
 }
 
-/// Whom somebody follows.
+/// Generates the follow list of account `who`.
 fn followees(random: &mut Random, who: usize, written: Millis) -> Vec<(Followee, Stamped<Follow>)> {
     let one = |_| {
         let whom = match random.below(10) {
@@ -124,7 +125,7 @@ fn followees(random: &mut Random, who: usize, written: Millis) -> Vec<(Followee,
     (0..FOLLOWEES).map(one).collect()
 }
 
-/// Makes the home; gives a thread with answers, as `ACCOUNT/ID`.
+/// Creates the data directory. Returns a thread with replies, as `ACCOUNT/ID`.
 fn fill(home: &Path, now: Millis) -> Result<(String, Cost)> {
     let (home, _) = make_at(home, now - 1_000)?;
     let mut posts = Posts::new()?;
@@ -171,7 +172,7 @@ fn answer(item: &mut Item, target: Target) {
     });
 }
 
-/// What fails while the home is filled.
+/// An error while populating the data directory.
 #[derive(Debug)]
 struct Failed(anyhow::Error);
 
@@ -193,7 +194,7 @@ impl From<Failed> for anyhow::Error {
     }
 }
 
-/// Who is suggested, and how many of those who were left out are among them.
+/// Times follow suggestions and counts the held-out follows among them.
 fn suggestions(home: &Path) -> Result<()> {
     let home = Home::open_reader(home)?;
     let own = home.account()?;
@@ -214,7 +215,7 @@ fn suggestions(home: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Asks for pages as a browser does, then goes through ten thousand posts in Chromium.
+/// Requests pages like a browser, then scrolls through 10,000 posts in Chromium.
 fn pages(running: &Running, thread: &str) -> Result<()> {
     let modules = |variable| -> Result<PathBuf> {
         let peers = env::var_os(variable).context("run it by `cargo xtask bench pages`")?;

@@ -1,6 +1,6 @@
-//! A post with a photo of 12 megapixels, from the bytes of its JPEG to the durable record:
-//! `photo [FILE]`. Without a file the photo is made: gradients, waves and noise, as grainy
-//! as one taken by dim light. Beside it, in the same run, what only decoding it takes.
+//! Benchmarks posting a 12-megapixel photo, from JPEG bytes to durable record: `photo [FILE]`.
+//! Without a file, it generates gradients, waves and noise as grainy as a low-light photo. The
+//! baseline, in the same run, only decodes the image.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{
@@ -22,7 +22,7 @@ use ourspace_node::{
 
 const ROUNDS: u64 = 5;
 
-/// Gradients and waves with noise of a few steps on top.
+/// Generates gradients and waves with slight noise.
 fn photograph() -> Result<Vec<u8>> {
     let mut state = 0x9E37_79B9_u32;
     let image = RgbImage::from_fn(4000, 3000, |x, y| {

@@ -1,8 +1,8 @@
-//! What a record costs to verify, beside raw libsecp256k1.
+//! Benchmarks record verification against raw libsecp256k1.
 //!
-//! Cold: the grant was never seen, so two signatures are recovered. Warm: the grant is
-//! known, so one is. All in one thread; medians of many short rounds that take turns, so
-//! that whatever else the machine does falls on all alike.
+//! Cold: the grant is new, so two signatures are recovered. Warm: the grant is cached, so one is.
+//! Runs on one thread and reports medians of many short interleaved rounds, so that background load
+//! affects all cases equally.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::hint::black_box;
@@ -21,17 +21,17 @@ use secp256k1::{
 
 const RECORDS: usize = 2000;
 const ROUNDS: usize = 9;
-/// Records of a round: some milliseconds.
+/// Records per round, which takes a few milliseconds.
 const TOGETHER: usize = 100;
 const CONTEXT: Context = Context {
     now: NOW,
     highest_epoch: 0,
 };
 
-/// A signature and what it signs.
+/// A signature and the signed digest.
 type Raw = (RecoverableSignature, [u8; 32]);
 
-/// Records of as many accounts, each with a grant of its own, and what is recovered raw.
+/// Records, each with its own account and grant, and raw signatures for the baseline.
 struct Work {
     records: Vec<Vec<u8>>,
     raw: Vec<Raw>,
@@ -59,7 +59,7 @@ impl Work {
         Ok(Self { records, raw })
     }
 
-    /// The rounds: records, and what is recovered raw of as many.
+    /// Splits the records and raw signatures into equal rounds.
     fn rounds(&self) -> impl Iterator<Item = (&[Vec<u8>], &[Raw])> {
         self.records.chunks(TOGETHER).zip(self.raw.chunks(TOGETHER))
     }

@@ -28,7 +28,7 @@ const SMALL: usize = 4 * 1024;
 const FILES: u64 = 10_000;
 const ROUNDS: usize = 3;
 
-/// Who gives and who takes.
+/// Sender and receiver pairings.
 const PAIRS: [(Who, Who); 4] = [
     (Who::Ours, Who::Ours),
     (Who::Kubo, Who::Kubo),
@@ -55,19 +55,19 @@ impl Who {
     }
 }
 
-/// What one fetch took.
+/// Measurements of one fetch.
 #[derive(Clone, Copy, Debug, Default)]
 struct Fetch {
     wall: f64,
     taker_cpu: f64,
     giver_cpu: f64,
     peak: f64,
-    /// Bytes of messages for each byte of blocks, and duplicates in a hundred; of ours only.
+    /// Wire bytes per block byte, and percentage of duplicates. OurSpace only.
     wire: f64,
     duplicates: f64,
 }
 
-/// Somebody who holds the folder.
+/// A node that serves the directory.
 struct Giver {
     node: IpfsNode,
     cid: String,
@@ -83,7 +83,7 @@ fn noise(random: &mut Random, size: usize) -> Vec<u8> {
     bytes
 }
 
-/// Two folders: with one large file, and with many small ones.
+/// Writes two directories: one with a large file, one with many small files.
 fn write_files(folder: &Path) -> Result<(PathBuf, PathBuf)> {
     let mut random = Random::new(1);
     let (large, small) = (folder.join("large"), folder.join("small"));
@@ -126,7 +126,7 @@ fn equal(mut one: fs::File, mut other: fs::File) -> Result<bool> {
     }
 }
 
-/// Compares the files of two folders without folders in them.
+/// Compares the files of two flat directories.
 fn same(one: &Path, other: &Path) -> Result<()> {
     let mut files = 0;
     for entry in fs::read_dir(one)? {
@@ -170,7 +170,7 @@ fn fetch(from: &mut Giver, who: Who) -> Result<Fetch> {
     })
 }
 
-/// The middle of each figure.
+/// The median of each measurement.
 fn middle(fetches: &[Fetch]) -> Fetch {
     let of = |figure: fn(&Fetch) -> f64| median(fetches.iter().map(figure).collect());
     Fetch {
@@ -183,7 +183,7 @@ fn middle(fetches: &[Fetch]) -> Fetch {
     }
 }
 
-/// One folder, and how much faster than Kubo ours should be.
+/// An input directory and its target speedup over Kubo.
 struct Case<'a> {
     folder: &'a Path,
     what: &'a str,
@@ -193,7 +193,7 @@ struct Case<'a> {
     cpu: f64,
 }
 
-/// Gives what Kubo takes from Kubo.
+/// Runs all pairings and returns the Kubo-to-Kubo result.
 fn compare(case: &Case<'_>) -> Result<Fetch> {
     let mut ours = give(Who::Ours, case.folder)?;
     let mut kubo = give(Who::Kubo, case.folder)?;

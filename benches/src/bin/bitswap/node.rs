@@ -1,5 +1,5 @@
-//! A node of ours that takes the same orders as the peers: bitswap over TCP, and nothing
-//! else. What it fetches it writes to a file of blocks, flushed to the disk at the end.
+//! A minimal OurSpace node (Bitswap over TCP) that accepts the same commands as the third-party
+//! peers. It writes fetched blocks to one file and syncs it at the end.
 
 use std::{
     collections::{HashSet, VecDeque},
@@ -22,10 +22,10 @@ use serde_json::{Value, json};
 
 use crate::pack::{self, Pack, Writer};
 
-/// Bytes that are wanted at a time, about: what more is known stays in a list.
+/// Approximate limit on requested bytes in flight. Further known blocks are queued.
 const OPEN: usize = 32 * 1024 * 1024;
 
-/// What is served: nothing before something is added.
+/// The served blocks; empty until something is added.
 #[derive(Clone, Default)]
 struct Shelf(Arc<Mutex<Option<Arc<Pack>>>>);
 
@@ -48,7 +48,6 @@ impl BlockSource for Shelf {
     }
 }
 
-/// The node.
 struct Node {
     handle: Handle,
     shelf: Shelf,
@@ -56,7 +55,7 @@ struct Node {
     providers: Vec<String>,
 }
 
-/// Runs until the input ends.
+/// Runs until stdin closes.
 pub(crate) fn run(folder: &Path) -> Result<()> {
     let runtime = tokio::runtime::Runtime::new()?;
     let shelf = Shelf::default();
@@ -85,7 +84,7 @@ fn say(answer: &Value) -> Result<()> {
     Ok(out.flush()?)
 }
 
-/// Starts the swarm, which then runs by itself.
+/// Starts the swarm in a background task.
 async fn start(behaviour: Behaviour) -> Result<String> {
     let mut swarm = libp2p::SwarmBuilder::with_new_identity()
         .with_tokio()
@@ -152,7 +151,7 @@ impl Node {
     }
 }
 
-/// The blocks of a tree, written as they come.
+/// Fetches a tree, writing blocks as they arrive.
 async fn fetch(session: &mut BitswapSession, root: Cid, writer: &mut Writer) -> Result<()> {
     let mut known = HashSet::from([root]);
     let mut waiting = VecDeque::from([root]);
@@ -175,7 +174,7 @@ async fn fetch(session: &mut BitswapSession, root: Cid, writer: &mut Writer) -> 
     Ok(())
 }
 
-/// What a dag-pb block links, also in the forms that only other programs write.
+/// The links of a dag-pb block, including encodings that only other implementations write.
 fn links(block: &Block) -> Result<Vec<Cid>> {
     let mut links = Vec::new();
     if block.cid().codec() == Codec::Raw {
@@ -193,7 +192,7 @@ fn links(block: &Block) -> Result<Vec<Cid>> {
     Ok(links)
 }
 
-/// The fields of a protobuf message that have a length or are numbers.
+/// Parses the length-delimited and varint fields of a protobuf message.
 fn fields(mut bytes: &[u8]) -> Result<Vec<(u64, &[u8])>> {
     let mut fields = Vec::new();
     while !bytes.is_empty() {

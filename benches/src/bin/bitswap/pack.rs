@@ -1,4 +1,4 @@
-//! Blocks in one file: read by their places, written one after the other.
+//! An append-only block file, read by offset.
 
 use std::{
     collections::HashMap,
@@ -13,7 +13,6 @@ use ourspace_protocol::dag::{
 };
 use rustix::{buffer::spare_capacity, io::pread};
 
-/// Writes blocks.
 pub(crate) struct Writer {
     file: BufWriter<File>,
     places: HashMap<Cid, (u64, usize)>,
@@ -41,7 +40,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Flushes all to the disk.
+    /// Flushes and syncs the file.
     pub(crate) fn finish(self) -> Result<Pack> {
         let file = self.file.into_inner()?;
         file.sync_all()?;
@@ -64,7 +63,7 @@ impl BlockSink for Writer {
     }
 }
 
-/// Blocks that were written.
+/// A finished block file.
 pub(crate) struct Pack {
     file: File,
     places: HashMap<Cid, (u64, usize)>,
@@ -75,7 +74,7 @@ impl BlockSource for Pack {
         let Some((start, length)) = self.places.get(cid) else {
             return Ok(None);
         };
-        // As the store reads: not into zeros. What came short would not be the block.
+        // Like the store, skip zeroing the buffer. A short read would not match the CID.
         let mut bytes = Vec::with_capacity(*length);
         pread(&self.file, spare_capacity(&mut bytes), *start).map_err(SourceError::new)?;
         bytes.truncate(*length);
@@ -87,7 +86,7 @@ impl BlockSource for Pack {
     }
 }
 
-/// Packs a folder by the profile; gives its root.
+/// Packs a directory using the UnixFS profile and returns its root.
 pub(crate) fn add(folder: &Path, into: &Path) -> Result<(Pack, Cid)> {
     let mut writer = Writer::create(into)?;
     let mut links = Vec::new();

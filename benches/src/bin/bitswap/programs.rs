@@ -1,5 +1,5 @@
-//! The same between two whole programs: one has posted a recording, the other one follows. The giver
-//! checks what it reads of its disk, and the taker has the file for good when the clock stops.
+//! The same transfer between two full nodes: one posts an audio file and the other follows it. The
+//! sender verifies what it reads from disk, and timing stops once the receiver's copy is durable.
 
 use std::{
     path::{Path, PathBuf},
@@ -18,10 +18,10 @@ use ourspace_protocol::account::Account;
 
 use crate::Fetch;
 
-/// Nothing takes longer.
+/// Timeout for any step.
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// The program that has posted it.
+/// The node that posted the file.
 pub(crate) struct Author {
     program: PathBuf,
     running: Running,
@@ -40,7 +40,7 @@ impl Author {
         })
     }
 
-    /// A new program follows, by `tcp` or `quic`.
+    /// Measures the fetch by a new follower over `tcp` or `quic`.
     pub(crate) fn followed(&self, by: &str) -> Result<Fetch> {
         let folder = tempfile::tempdir()?;
         let home = folder.path().join("home");
@@ -76,7 +76,7 @@ fn make(home: &Path, name: &str) -> Result<Account> {
     Ok(make_as(home, name, now - 1_000)?.1)
 }
 
-/// What stands before so many bytes of sound in a WAV file: two channels of 16 bits, 44,100 times a second.
+/// The WAV header for `bytes` bytes of 16-bit stereo audio at 44.1 kHz.
 pub(crate) fn wav_head(bytes: u32) -> Vec<u8> {
     let format = b"WAVEfmt \x10\0\0\0\x01\0\x02\0\x44\xac\0\0\x10\xb1\x02\0\x04\0\x10\0data";
     [

@@ -1,5 +1,4 @@
-//! The floods: each from four connections at a time, as fast as they go, made anew when the
-//! program hangs up.
+//! Flood generators. Each uses four connections at full speed and reconnects when disconnected.
 
 #[path = "../../../../crates/p2p/tests/bitswap_support/stranger.rs"]
 #[expect(
@@ -34,9 +33,9 @@ use ourspace_testkit::{
 
 use self::stranger::Stranger;
 
-/// What comes: connections, requests for blocks that nobody has, forged news, forged notices,
-/// forged rows, questions for nodes, blocks that nobody asked for, and requests of those who never read
-/// the answer, and true news of somebody who is followed, with deltas that are costly and lead to another tree.
+/// Flood kinds: connections, wants for missing blocks, forged announcements, forged notices, forged
+/// DHT entries, node lookups, unsolicited blocks, requests whose responses are never read, and a
+/// followed account's valid announcements with expensive deltas that yield the wrong tree.
 pub(crate) const KINDS: [&str; 9] = [
     "connections",
     "wants",
@@ -49,15 +48,16 @@ pub(crate) const KINDS: [&str; 9] = [
     "deltas",
 ];
 
-/// No flood at all, and as much work for the core that it would be made on.
+/// The control: no flood, but the same load on the flooding core.
 pub(crate) const NOTHING: &str = "nothing";
 
 const BITSWAP: &str = "/ipfs/bitswap/1.2.0";
 const TASKS: usize = 4;
-/// Whom the program follows.
+/// The hostile account that the node follows.
 pub(crate) const AUTHOR: &str = "hostile";
 
-/// Never ends by itself. `kept` are blocks that the program has, first the root of [`AUTHOR`]'s feed.
+/// Floods until killed. `kept` lists blocks that the node has, starting with the root of
+/// [`AUTHOR`]'s feed.
 pub(crate) fn flood(kind: &str, address: &str, account: Account, kept: &[Cid]) -> Result<()> {
     if kind == NOTHING {
         let mut hash = [0; 32];
@@ -85,7 +85,7 @@ pub(crate) fn flood(kind: &str, address: &str, account: Account, kept: &[Cid]) -
     Ok(())
 }
 
-/// One connection, until the program ends it.
+/// Floods over one connection until the node closes it.
 async fn once(kind: String, address: String, account: Account, kept: Vec<Cid>) {
     let mut stranger = Stranger::dial(&address).await;
     let (protocol, pieces) = match kind.as_str() {
@@ -144,7 +144,8 @@ async fn once(kind: String, address: String, account: Account, kept: Vec<Cid>) {
     }
 }
 
-/// Each deletes posts all over the feed, and comes as often as it is not hung up on for that.
+/// Sends deltas that delete posts throughout the feed, as often as possible without being
+/// disconnected.
 async fn deltas(mut stranger: Stranger, base: Cid) -> Result<()> {
     let mut posts = Posts::new()?;
     let posts = (0..crate::POSTS).map(|_| posts.next_post());
@@ -201,7 +202,7 @@ fn wants(cids: &[Cid]) -> Vec<Vec<u8>> {
         .collect()
 }
 
-/// Wrong bytes are a block that nobody asked for: each is as large as it is still read.
+/// Unsolicited blocks of the largest size that is read. A corrupt block looks the same.
 fn blocks() -> Vec<Vec<u8>> {
     let block = Payload {
         codec: Codec::Raw,
@@ -215,7 +216,7 @@ fn blocks() -> Vec<Vec<u8>> {
     vec![message.encode(Version::V1_2).concat()]
 }
 
-/// Records of an account that others than its devices have signed, each another one.
+/// Distinct records for `account`, signed by an unauthorized key.
 fn forged(account: Account) -> Vec<Vec<u8>> {
     let key = TestKey::named("forger");
     let signed = (0..50).map(|n| {
@@ -237,7 +238,7 @@ fn frames(message: impl Fn(Vec<u8>) -> Message, account: Account) -> Vec<Vec<u8>
     all.collect()
 }
 
-/// A field of protobuf that holds bytes.
+/// Encodes a length-delimited protobuf field.
 fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
     [vec![number << 3 | 2], length(bytes.len()), bytes.to_vec()].concat()
 }
@@ -252,7 +253,7 @@ fn length(mut length: usize) -> Vec<u8> {
     bytes
 }
 
-/// PUT_VALUE of libp2p's Kademlia: rows of one record each.
+/// libp2p Kademlia PUT_VALUE messages, each with a single-record DHT entry.
 fn rows_of(account: Account) -> Vec<Vec<u8>> {
     let key = rows::key_of(account);
     let all = forged(account).into_iter().map(|row| {
@@ -267,7 +268,7 @@ fn rows_of(account: Account) -> Vec<Vec<u8>> {
     all.collect()
 }
 
-/// FIND_NODE for places all over the network.
+/// FIND_NODE requests for random keys.
 fn questions() -> Vec<Vec<u8>> {
     let mut random = Random::new(5);
     let question = |key: [u8; 8]| {

@@ -37,19 +37,19 @@ use ourspace_testkit::lab::{Lab, Nat, Weather};
 use rustix::thread::{CpuSet, sched_setaffinity};
 use tokio_util::sync::CancellationToken;
 
-/// The core of the program and its peer, and that of the flood.
+/// CPU cores: one for the node and the honest peer, one for the flood.
 const HONEST: usize = 0;
 const HOSTILE: usize = 1;
 /// Posts in the feed.
 const POSTS: usize = 5_000;
-/// A round of each.
+/// Duration of one round.
 const ROUND: Duration = Duration::from_secs(2);
-/// A flood has so long to swell.
+/// Ramp-up time for a flood.
 const SWELL: Duration = Duration::from_secs(1);
 const ROUNDS: usize = 7;
-/// Nothing takes longer.
+/// Timeout for any step.
 const LIMIT: Duration = Duration::from_secs(60);
-/// Blocks that are wanted at a time.
+/// Maximum outstanding wants.
 const OPEN: usize = 64;
 
 fn main() -> Result<()> {
@@ -89,8 +89,8 @@ fn main() -> Result<()> {
     running.stop()
 }
 
-/// Runs all of it on a host of its own, where two addresses lead to the program, and whoever dials
-/// one comes from it.
+/// Runs the benchmark on a dedicated host where the node has two addresses. A connection's source
+/// address is the one it dialed.
 fn inside(program: &Path, kinds: &[String]) -> Result<()> {
     let known = |kind: &String| hostile::KINDS.contains(&kind.as_str());
     ensure!(
@@ -109,7 +109,7 @@ fn inside(program: &Path, kinds: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// All threads that this process will start run on one core, and its children.
+/// Pins future threads and child processes to one core.
 fn stay_on(core: usize) -> Result<()> {
     let mut cores = CpuSet::new();
     cores.set(core);
@@ -134,7 +134,7 @@ fn make_home(path: &Path, name: &str) -> Result<Account> {
     Ok(account)
 }
 
-/// The program follows somebody, who then goes; gives the root of their feed.
+/// Makes the node follow the hostile author, stops the author, and returns its feed's root.
 fn follow_hostile(program: &Path, home: &Path) -> Result<Cid> {
     let theirs = home.with_file_name(hostile::AUTHOR);
     let account = make_home(&theirs, hostile::AUTHOR)?;
@@ -151,7 +151,7 @@ fn follow_hostile(program: &Path, home: &Path) -> Result<Cid> {
     Ok(root.context("the feed has not come")?.cid)
 }
 
-/// The honest peer, and what it wants.
+/// The honest peer and the blocks it requests.
 struct Peer {
     account: Account,
     /// The root of the hostile author's feed.
@@ -168,7 +168,7 @@ impl Peer {
         let served = Served::new(home)?;
         walk::walk(&served, root, walk::WalkLimits::default(), &mut |visit| {
             match visit {
-                // Pages are rendered when they are asked for: that would hide what the flood costs.
+                // Skip pages: they are rendered on demand, which would mask the flood's cost.
                 walk::Visit::File { path, link, .. } if path.ends_with(".json") => {
                     wants.push(link.cid);
                 }
@@ -212,7 +212,7 @@ impl Peer {
         Ok(node)
     }
 
-    /// Asks for the newest record; gives how long that took.
+    /// Requests the newest record and returns the latency.
     async fn ask(&self, node: &Node) -> Result<Option<Duration>> {
         let begin = Instant::now();
         let mut lookup = node.swarm().resolve(self.account, &[]);
@@ -220,7 +220,7 @@ impl Peer {
         Ok(found.map(|_| begin.elapsed()))
     }
 
-    /// Fetches the feed once; gives its bytes.
+    /// Fetches the feed once and returns its size in bytes.
     async fn fetch(&self, node: &Node) -> Result<usize> {
         let mut session = node.open(Some(self.account), &[]);
         let (mut open, mut bytes) = (0, 0);
@@ -242,7 +242,7 @@ impl Peer {
         }
     }
 
-    /// Megabytes a second, and milliseconds for the newest record.
+    /// Returns the throughput in MB/s and the record lookup latency in ms.
     async fn round(&self, node: &Node) -> Result<(f64, f64)> {
         let (begin, mut bytes, mut asked) = (Instant::now(), 0, Vec::new());
         while begin.elapsed() < ROUND {
@@ -293,12 +293,12 @@ fn report(kind: &str, kept: Vec<f64>, waits: Vec<f64>, costs: Vec<f64>) {
     let least = Some(Goal::AtLeast(90.0));
     say("speed that honest work keeps", median(kept), "%", least);
     say("the newest record", median(waits), "ms", None);
-    // The same without the noise of two cores that share a cache and more.
+    // The same cost, without the noise from two cores sharing a cache and other resources.
     let most = Some(Goal::AtMost(10.0));
     say("of a core, for the flood alone", median(costs), "%", most);
 }
 
-/// What the program has counted of it.
+/// Prints the node's counters.
 fn counted(running: &Running) -> Result<()> {
     let network = running.network()?;
     for (name, count) in network["counts"].as_object().into_iter().flatten() {
@@ -307,7 +307,7 @@ fn counted(running: &Running) -> Result<()> {
     Ok(())
 }
 
-/// A flood; it ends with the value.
+/// A flood process, killed on drop.
 struct Flood(Child);
 
 impl Flood {

@@ -40,12 +40,12 @@ use ourspace_testkit::signing::{TestKey, grant, record, sign_grant, sign_record}
 
 const ACCOUNTS: usize = 1_000;
 const EACH: usize = 100;
-/// Those of them that are followed when the timeline is asked for.
+/// Accounts included in the timeline query.
 const FOLLOWS: usize = 500;
-/// Feeds that are taken in one change.
+/// Feeds ingested per transaction.
 const TOGETHER: usize = 50;
 
-/// The blocks of all feeds, in a file: only what is taken in shall count as memory.
+/// The blocks of all feeds, stored in a file so that they do not count toward memory use.
 struct Blocks {
     file: File,
     size: u64,
@@ -68,7 +68,7 @@ impl Blocks {
         Ok(Block::check(cid, bytes)?)
     }
 
-    /// Makes the feed of one account; gives its record.
+    /// Builds one account's feed and returns its record.
     fn feed(&mut self, name: &str, items: Vec<Item>) -> Result<Vec<u8>> {
         let (wallet, device) = (TestKey::named(name), TestKey::named("device"));
         let account = wallet.address();
@@ -102,7 +102,7 @@ impl Blocks {
     }
 }
 
-/// A session that has everything at once.
+/// A session that returns every block immediately.
 struct Line<'b> {
     blocks: &'b Blocks,
     waiting: Vec<Want>,
@@ -135,7 +135,7 @@ impl Session for Line<'_> {
     }
 }
 
-/// Runs what never has to wait.
+/// Runs a future that must be ready on the first poll.
 fn run<T>(work: impl Future<Output = T>) -> Result<T> {
     let mut work = pin!(work);
     match work.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
@@ -186,20 +186,20 @@ fn size(folder: &Path) -> Result<u64> {
     Ok(sizes.sum())
 }
 
-/// What ours took.
+/// OurSpace's results.
 #[derive(Clone, Copy, Debug)]
 struct Figures {
     /// Posts per CPU second.
     speed: f64,
-    /// Bytes on the disk for each post.
+    /// Disk bytes per post.
     disk: f64,
-    /// Bytes of memory, at most, the bench's own too.
+    /// Peak memory in bytes, including the benchmark's own.
     memory: f64,
-    /// CPU seconds of a timeline.
+    /// CPU seconds per timeline query.
     home: f64,
 }
 
-/// The posts by author; written to a file for the peers, if there is one.
+/// Generates posts, grouped by author. Also writes them to `file`, if given, for the peers.
 fn posts(file: Option<&Path>) -> Result<Vec<Vec<Item>>> {
     let mut posts = Posts::new()?;
     let mut feeds: Vec<Vec<Item>> = vec![Vec::new(); ACCOUNTS];

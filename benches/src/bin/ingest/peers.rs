@@ -1,6 +1,6 @@
-//! The same posts through nostr-sdk (LMDB) and ssb-db2. Each signs them in its own way and writes
-//! them to a file, off the clock; another process of it then reads, verifies, stores and indexes
-//! them. The files of its store are flushed to the disk on the clock.
+//! Ingests the same posts with nostr-sdk (LMDB) and ssb-db2. Each first signs them in its own
+//! format and writes them to a file, untimed. A second process then reads, verifies, stores and
+//! indexes them. Syncing the store to disk is timed.
 
 use std::{
     env, fs,
@@ -14,19 +14,19 @@ use serde::Deserialize;
 
 use crate::Figures;
 
-/// What one of them took.
+/// One peer's results.
 #[derive(Debug, Deserialize)]
 struct Took {
     count: f64,
     /// CPU and wall time in seconds.
     cpu: f64,
     wall: f64,
-    /// Bytes on the disk.
+    /// Bytes on disk.
     disk: f64,
-    /// Bytes of anonymous memory, at most, while taking in; and after the questions.
+    /// Peak anonymous memory in bytes, during ingestion and after the queries.
     memory: f64,
     memory_asked: Option<f64>,
-    /// CPU seconds of the first question, where it differs, and the middle of the others.
+    /// CPU seconds of the first query, if it differs, and the median of the rest.
     home_first: Option<f64>,
     home: f64,
 }
@@ -78,7 +78,7 @@ impl Peer {
     }
 }
 
-/// Runs both on a file of posts, and prints what they took and how ours stands beside them.
+/// Runs both peers on a file of posts and compares their results with ours.
 pub(crate) fn compare(posts: &Path, follows: usize, ours: &Figures) -> Result<()> {
     let installed = env::var_os("OURSPACE_BENCH_PEERS")
         .context("no peers to compare with: run this as `cargo xtask bench ingest`")?;

@@ -1,4 +1,4 @@
-//! The same with libp2p's gossipsub in its default configuration, over the same transport.
+//! The baseline: libp2p gossipsub in its default configuration, over the same transport.
 
 use std::{
     collections::BTreeSet,
@@ -36,17 +36,17 @@ use tokio::{
 
 use super::{DELAY, DELIVERY_TIMEOUT, Spread, WORD};
 
-/// The mesh is given so long to be made.
+/// Time allowed for the mesh to form.
 const SETTLED: Duration = Duration::from_secs(20);
 
-/// What a node is told.
+/// A command for a node.
 enum Order {
     Dial(Multiaddr),
     Publish(Vec<u8>),
     Links(oneshot::Sender<usize>),
 }
 
-/// A node, and what is counted of it.
+/// A node and its metrics.
 struct Running {
     orders: mpsc::Sender<Order>,
     address: Multiaddr,
@@ -63,7 +63,7 @@ fn swarm(registry: &mut Registry, meter: Meter) -> Result<Swarm<Behaviour>> {
         .authenticate(noise::Config::new(&key)?)
         .multiplex(yamux::Config::default())
         .boxed();
-    // All as it is by default, but that only what was verified is passed on.
+    // Defaults, except that messages are validated before forwarding.
     let settings = ConfigBuilder::default().validate_messages().build()?;
     let behaviour = Behaviour::new(MessageAuthenticity::Signed(key), settings);
     let behaviour = behaviour.map_err(anyhow::Error::msg)?;
@@ -79,7 +79,7 @@ fn topic() -> IdentTopic {
     IdentTopic::new("news")
 }
 
-/// Whether a message is an announcement that is to be believed.
+/// Whether a message is a valid announcement.
 fn is_valid(message: &Gossip, now: Millis, known: &mut KnownGrants) -> bool {
     let Ok(Message::News { record, delta }) = Message::from_bytes(&message.data) else {
         return false;
@@ -135,7 +135,7 @@ fn judge(swarm: &mut Swarm<Behaviour>, (id, from): (&MessageId, &PeerId), valid:
     behaviour.report_message_validation_result(id, from, verdict);
 }
 
-/// So many nodes, each connected with about so many others.
+/// Starts `nodes` nodes with about `links` connections each.
 async fn start(
     nodes: usize,
     links: usize,
@@ -153,7 +153,7 @@ async fn start(
             }
         };
         let (orders, come) = mpsc::channel(nodes);
-        // Each dials half of them.
+        // Each node dials half of its connections.
         let mut whom: BTreeSet<usize> = BTreeSet::new();
         while whom.len() < (links / 2).min(at) {
             whom.insert(random.below(at));
@@ -199,7 +199,7 @@ async fn links(all: &[Running]) -> Result<f64> {
     Ok(sum as f64 / all.len() as f64)
 }
 
-/// Spreads all the news.
+/// Broadcasts every announcement and measures its propagation.
 pub(crate) async fn measure(
     nodes: usize,
     degree: usize,

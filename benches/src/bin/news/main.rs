@@ -19,35 +19,35 @@ use ourspace_node::publish::publish;
 use ourspace_protocol::{announcement::Announcement, feed::set::Changes, time::Millis};
 use tokio::runtime::Runtime;
 
-/// Nodes of the swarm.
+/// Swarm size.
 const NODES: usize = 200;
-/// One way, between any two of them.
+/// One-way latency between any two nodes.
 const DELAY: Duration = Duration::from_millis(50);
-/// Pieces of news; the first ones make the tree, and these last ones are measured.
+/// Announcements sent. The first ones build the broadcast tree; the last `MEASURED` count.
 const PIECES: usize = 12;
 const MEASURED: usize = 7;
-/// So long word of a piece goes on, and so long idle bytes are counted.
+/// How long IHAVE traffic follows an announcement; also the window for counting idle bytes.
 const WORD: Duration = Duration::from_secs(3);
-/// So long a piece may take to reach everybody.
+/// Timeout for an announcement to reach every node.
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How a piece of news has spread.
+/// Propagation statistics for an announcement.
 #[derive(Debug, Default)]
 struct Spread {
-    /// Milliseconds until each had it.
+    /// Each node's delivery latency in milliseconds.
     after: Vec<f64>,
-    /// Copies of it that each received.
+    /// Copies received per node.
     copies: f64,
-    /// Bytes that each received for it, encrypted, without the idle ones.
+    /// Encrypted bytes received per node, minus idle traffic.
     bytes: f64,
-    /// Bytes that each received in as long a silence.
+    /// Bytes received per node in an idle period of equal length.
     idle: f64,
-    /// Connections of each.
+    /// Connections per node.
     links: f64,
 }
 
 impl Spread {
-    /// The middle of the last pieces; the times of all of these.
+    /// Combines the last `MEASURED` results: all latencies, and medians of the other fields.
     fn of(pieces: &[Self]) -> Self {
         let last = &pieces[pieces.len().saturating_sub(MEASURED)..];
         let middle = |of: fn(&Self) -> f64| median(last.iter().map(of).collect());
@@ -66,7 +66,7 @@ fn now() -> Millis {
     since.map_or(0, |since| since.as_millis() as Millis)
 }
 
-/// Announcements of an account's posts, one after the other.
+/// Announcements of one account's consecutive posts.
 fn announcements() -> Result<Vec<Arc<Announcement>>> {
     let folder = tempfile::tempdir()?;
     let (home, _) = place::make_as(folder.path(), "author", now())?;
@@ -79,7 +79,7 @@ fn announcements() -> Result<Vec<Arc<Announcement>>> {
         publish(&home, now(), |_| Ok(changes))?;
     }
     let outbox = home.store().read()?.outbox(PIECES + 1)?;
-    // The first one came with the account.
+    // The first is from account creation.
     let posts = outbox.into_iter().skip(1);
     let news = posts.map(|one| Ok(Arc::new(Announcement::of(one.record, one.delta)?)));
     news.collect()

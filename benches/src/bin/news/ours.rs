@@ -1,4 +1,4 @@
-//! A swarm of real nodes of ours in this process.
+//! An in-process swarm of real OurSpace nodes.
 
 use std::{sync::Arc, time::Instant};
 
@@ -9,7 +9,7 @@ use ourspace_sim::real::{Net, mean, total};
 
 use super::{DELAY, Spread, WORD};
 
-/// Spreads all the news.
+/// Broadcasts every announcement and measures its propagation.
 pub(crate) async fn measure(nodes: usize, all: &[Arc<Announcement>]) -> Result<Spread> {
     let first = all.first().context("no news")?;
     let mut net = Net::start(nodes, DELAY).await?;
@@ -26,14 +26,14 @@ pub(crate) async fn measure(nodes: usize, all: &[Arc<Announcement>]) -> Result<S
     })
 }
 
-/// Spreads one piece, after as long a silence.
+/// Measures an idle period, then one broadcast for the same duration.
 async fn piece(net: &mut Net, news: Arc<Announcement>) -> Result<Spread> {
     let idle = net.status().await?;
     tokio::time::sleep(WORD).await;
     let before = net.status().await?;
     let begin = Instant::now();
     let arrivals = net.spread(news).await?;
-    // Word of it goes on for a moment; idle bytes were counted for as long.
+    // IHAVE traffic continues briefly. Match the window used for idle bytes.
     tokio::time::sleep(WORD.saturating_sub(begin.elapsed())).await;
     let told = net.status().await?;
     let grown = |from: &[Status], to: &[Status], what| (total(to, what) - total(from, what)) as f64;

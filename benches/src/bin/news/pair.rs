@@ -1,5 +1,5 @@
-//! An author and a follower on two hosts, each with all that the program runs: from the call
-//! of `publish` to the post in the follower's store, and the bytes that went over the link.
+//! An author and a follower as full nodes on two hosts. Measures the time from `publish` until the
+//! post is in the follower's store, and the bytes on the link.
 
 use std::{
     env,
@@ -37,15 +37,14 @@ use tokio::sync::{broadcast, mpsc};
 use tokio_util::sync::CancellationToken;
 
 const DELAY: Duration = Duration::from_millis(50);
-/// Posts that are measured, and those before them.
+/// Measured posts and warm-up posts.
 const POSTS: usize = 20;
 const BEFORE: usize = 3;
-/// So long is counted after a post.
+/// Traffic measurement window after each post.
 const TURN: Duration = Duration::from_millis(2500);
-/// So long a post may take.
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Microseconds on the clock that both programs see.
+/// Wall-clock time in microseconds, comparable between both processes.
 fn micros() -> f64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     since.map_or(0.0, |since| since.as_secs_f64() * 1e6)
@@ -56,7 +55,7 @@ fn now() -> Millis {
     since.map_or(0, |since| since.as_millis() as Millis)
 }
 
-/// Nobody here follows anything on the ordinary web.
+/// A stub web client; this benchmark follows no web feeds.
 struct NoWeb;
 
 impl Web for NoWeb {
@@ -76,10 +75,10 @@ impl Web for NoWeb {
     }
 }
 
-/// When feeds have changed here, in microseconds.
+/// Timestamps of local feed changes, in microseconds.
 type Changed = Arc<Mutex<Vec<(Account, f64)>>>;
 
-/// A place that runs.
+/// A running node.
 struct Place {
     home: Arc<Home>,
     node: Node,
@@ -194,7 +193,7 @@ impl Place {
         }
     }
 
-    /// Waits until the newest tree of an account is here; since when it is.
+    /// Waits until `root` is the account's stored tree and returns its arrival time.
     async fn seen(&self, account: Account, root: &str) -> Result<Value> {
         let begin = Instant::now();
         while begin.elapsed() < DELIVERY_TIMEOUT {
@@ -230,7 +229,7 @@ fn number(told: &Value, name: &str) -> f64 {
     told[name].as_f64().unwrap_or(f64::NAN)
 }
 
-/// Measures, and says it.
+/// Runs the benchmark and prints the results.
 pub(crate) fn measure() -> Result<()> {
     let mut lab = Lab::new(Weather {
         delay: DELAY,
@@ -264,7 +263,7 @@ pub(crate) fn measure() -> Result<()> {
         post(n)?;
         thread::sleep(TURN);
     }
-    // What only the first minutes bring has come.
+    // Wait for startup traffic to end.
     thread::sleep(Duration::from_secs(20));
     let turns = u32::try_from(POSTS)?;
     let begin = lab.traffic().bytes;

@@ -1,4 +1,4 @@
-//! IPNS beside it: Kubo nodes that make up the DHT, and Helia that publishes and resolves.
+//! The IPNS baseline: Kubo nodes form the DHT, and Helia publishes and resolves.
 
 use std::thread;
 
@@ -8,16 +8,15 @@ use serde_json::json;
 
 use super::{Layout, Measured, SETTLED, connections, number};
 
-/// Kubo nodes; IPFS keeps a record at 20.
+/// Number of Kubo nodes. IPFS replicates a record to 20.
 const NODES: usize = 30;
-/// Names.
 const NAMES: usize = 20;
-/// Kubo nodes that are started at once.
+/// Kubo nodes started concurrently.
 const AT_ONCE: usize = 5;
-/// What the names stand for: the empty folder.
+/// The target of every name: the empty directory.
 const VALUE: &str = "QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn";
 
-/// Kubo nodes that know each other.
+/// Interconnected Kubo nodes.
 pub(crate) struct Network {
     nodes: Vec<IpfsNode>,
 }
@@ -55,7 +54,7 @@ impl Network {
         Ok(Self { nodes })
     }
 
-    /// Helia, connected to a few of them.
+    /// Starts Helia, connected to a few of the nodes.
     fn helia(&self, layout: &Layout) -> Result<IpfsNode> {
         let mut helia = helia(layout.near())?;
         for node in self.nodes.iter().step_by(10) {

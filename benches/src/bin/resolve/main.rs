@@ -30,30 +30,29 @@ use ourspace_testkit::{
 };
 use serde_json::{Value, json};
 
-/// Nodes of our DHT.
+/// Size of the OurSpace DHT.
 const NODES: usize = 50;
-/// Records that are put and looked for.
+/// Records to put and look up.
 const RECORDS: u64 = 40;
-/// So long a node is there before it asks.
+/// Warm-up time before a node's first query.
 const SETTLED: Duration = Duration::from_secs(31);
-/// So long is waited for the nodes of ours to come to rest: in their first minutes they look
-/// around.
+/// Timeout for our nodes to become idle. They explore the network in their first minutes.
 const REST: Duration = Duration::from_secs(300);
-/// Connections that a node of ours keeps, and where it shall have to dial for its questions.
+/// Connection limits: the usual one, and one that forces queries to dial.
 const MANY: u32 = 150;
 const FEW: u32 = 12;
-/// Connections that are left before a question that shall have to dial.
+/// Connections left open before a query that must dial.
 const LEFT: u32 = 3;
 const DELAY: Duration = Duration::from_millis(50);
 const POSTS: usize = 60;
 
-/// Where the DHT stands, and where those who ask it.
+/// Placement of the DHT and its clients.
 enum Layout {
     Loopback,
     Link(Box<Link>),
 }
 
-/// Two hosts and what is between them.
+/// Two hosts and the link between them.
 struct Link {
     lab: Lab,
     far: Host,
@@ -77,7 +76,7 @@ impl Layout {
         }
     }
 
-    /// How the asking node is asked: connections that it is left with before each question.
+    /// Query scenarios: how many connections the querying node keeps before each query.
     fn asks(&self) -> &'static [Option<u32>] {
         match self {
             Self::Loopback => &[None],
@@ -85,7 +84,7 @@ impl Layout {
         }
     }
 
-    /// Connections of a node.
+    /// Connection limit per node.
     fn keeps(&self) -> u32 {
         match self {
             Self::Loopback => MANY,
@@ -108,7 +107,7 @@ impl Layout {
     }
 }
 
-/// A program of ours on a host, or on this machine itself.
+/// Spawns this binary on a lab host, or locally.
 fn ours(host: Option<&Host>, flag: &str, rest: &[&str]) -> Result<IpfsNode> {
     let own = env::current_exe()?;
     let address = host.map_or(Ipv4Addr::LOCALHOST, Host::address);
@@ -117,30 +116,30 @@ fn ours(host: Option<&Host>, flag: &str, rest: &[&str]) -> Result<IpfsNode> {
     IpfsNode::other(command)
 }
 
-/// What was measured of one of the two.
+/// Results for one implementation.
 #[derive(Debug, Default)]
 struct Measured {
     put: Vec<f64>,
     asked: Asked,
 }
 
-/// Milliseconds that rows of ours took.
+/// OurSpace DHT put latencies in milliseconds.
 #[derive(Debug, Default)]
 struct Put {
-    /// Until five nodes near to it had it, with the way back of their word.
+    /// Until five close nodes stored the entry, plus the acknowledgment's return trip.
     most: Vec<f64>,
-    /// Until the eight nearest were looked up, and had said that they have it.
+    /// Until the eight closest nodes were found and had acknowledged it.
     all: Vec<f64>,
 }
 
-/// Questions, and how they were answered.
+/// Lookup results.
 #[derive(Debug, Default)]
 struct Asked {
     found: Vec<f64>,
     lost: usize,
-    /// Answers that came from a node that was dialled for the question.
+    /// Responses from a node that was dialed for the query.
     fresh: usize,
-    /// Connections before each question.
+    /// Connection count before each query.
     connections: Vec<f64>,
 }
 
@@ -155,7 +154,7 @@ fn connections(node: &mut IpfsNode) -> Result<f64> {
     ))
 }
 
-/// The known nodes of a DHT of ours, which is at rest.
+/// Starts an OurSpace DHT, waits until it is idle, and returns it with its bootstrap peers.
 fn net(layout: &Layout) -> Result<(IpfsNode, Value)> {
     let (nodes, keeps) = (NODES.to_string(), layout.keeps().to_string());
     let mut net = ours(layout.far(), "--net", &[&nodes, &keeps])?;
@@ -163,7 +162,7 @@ fn net(layout: &Layout) -> Result<(IpfsNode, Value)> {
     loop {
         thread::sleep(Duration::from_secs(5));
         let now = connections(&mut net)?;
-        // Each has learnt how dense the network is, and hung up on whom it met for that.
+        // Each node has estimated network density and closed the connections used for that.
         let few = now <= f64::from(layout.keeps()) * 1.25;
         if few && now <= before * 1.02 && begin.elapsed() > SETTLED {
             break;
@@ -178,7 +177,7 @@ fn net(layout: &Layout) -> Result<(IpfsNode, Value)> {
     Ok((net, known))
 }
 
-/// What was put, and each way to ask.
+/// Measures puts, then lookups in each scenario.
 fn measure_ours(layout: &Layout) -> Result<(Put, Vec<Asked>)> {
     let ways = layout.asks();
     let (mut net, known) = net(layout)?;
@@ -240,7 +239,7 @@ fn p95(values: &[f64]) -> f64 {
     share(values.to_vec(), 0.95)
 }
 
-/// How one way to ask went, beside IPNS.
+/// Prints one lookup scenario's results against IPNS.
 fn answers(layout: &Layout, left: Option<u32>, ours: &Asked, ipns: &Asked) {
     let name = match left {
         None => layout.name().to_owned(),
@@ -287,7 +286,7 @@ fn report(layout: &Layout, ours: &(Put, Vec<Asked>), ipns: &Measured) {
         answers(layout, *left, ours, other);
     }
     say("IPNS publish, median", middle(&ipns.put), "ms", None);
-    // Not what IPNS's time is of, and so soon only where most of the net is connected.
+    // Not what IPNS's figure measures, and only this fast when most nodes are connected.
     say("at five nodes, median", middle(&put.most), "ms", None);
     say("in the DHT, median", middle(&put.all), "ms", None);
     let ratio = middle(&put.all) / middle(&ipns.put);

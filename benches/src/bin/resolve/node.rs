@@ -1,4 +1,4 @@
-//! Nodes of ours: many in one process, or one that puts and one that asks.
+//! OurSpace node processes: a whole DHT, or a single node that puts or queries.
 
 use std::{
     collections::HashMap,
@@ -24,11 +24,10 @@ use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
 
-/// Nodes that a row is kept at.
+/// Replication factor of a DHT entry.
 const REPLICAS: usize = 8;
-/// Looks, 20 ms apart, until those who were hung up on are gone.
+/// Maximum polls, 20 ms apart, while waiting for disconnects to finish.
 const PARTING: usize = 10;
-/// So long is looked for an account.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn now() -> Millis {
@@ -40,7 +39,7 @@ fn author(number: u64) -> TestKey {
     TestKey::named(&format!("author {number}"))
 }
 
-/// When each row was taken by nodes of the net, in milliseconds since 1970.
+/// Times at which nodes stored each DHT entry, in Unix milliseconds.
 #[derive(Default)]
 struct Taken(Mutex<HashMap<Key, Vec<f64>>>);
 
@@ -49,7 +48,7 @@ impl Taken {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// When more than half as many had an author's row as should.
+    /// The time at which a majority of `REPLICAS` had an author's entry.
     fn by_most(&self, number: u64) -> Option<f64> {
         let key = key_of(author(number).address());
         self.times().get(&key)?.get(REPLICAS / 2).copied()
@@ -89,7 +88,7 @@ fn config(seed: &str, host: &str, connections: u32, peers: Vec<String>) -> Resul
     })
 }
 
-/// Starts a node; where it listens, as others dial it.
+/// Starts a node and returns it with its dialable addresses.
 async fn start(config: &Config) -> Result<(Node, Vec<String>)> {
     let (node, mut events, task) = Task::new(config)?;
     tokio::spawn(task.run(CancellationToken::new()));
@@ -135,7 +134,7 @@ pub(crate) fn net(host: &str, nodes: usize, connections: u32) -> Result<()> {
     })
 }
 
-/// `--one HOST NAME CONNECTIONS PEERS`: a node that puts rows, or looks for them.
+/// `--one HOST NAME CONNECTIONS PEERS`: a node that puts or looks up DHT entries.
 pub(crate) fn one(host: &str, name: &str, connections: u32, peers: &str) -> Result<()> {
     let runtime = Runtime::new()?;
     let peers: Vec<String> = serde_json::from_str(peers)?;
@@ -176,8 +175,7 @@ async fn put(node: &Node, number: u64) -> Result<Value> {
     Ok(json!({ "at": at, "ms": ms, "holders": stored.holders, "asked": stored.asked }))
 }
 
-/// Hangs up on all peers but some. Others may come at once: how many are there is told with the
-/// answer.
+/// Disconnects all but `keeps` peers. Others may connect at once, so returns the actual count.
 async fn part(node: &Node, keeps: u64) -> Result<Value> {
     let peers = node.status().await?.peers;
     for peer in peers.into_iter().skip(usize::try_from(keeps)?) {
@@ -210,9 +208,9 @@ async fn resolve(node: &Node, number: u64) -> Result<Value> {
             ["queries_requests", "queries_failures"].map(|of| now[of] - counts[of]);
         bail!("nothing was found in {ms:.0} ms: {failed} of {asked} nodes did not answer");
     };
-    // Who gave the first record may not have been connected when the question was asked.
+    // The first responder may not have been connected when the query started.
     let fresh = before.iter().all(|peer| peer.peer != found.from);
-    // What else was dialled for it comes to its end.
+    // Let the query's remaining dials finish.
     tokio::time::sleep(Duration::from_millis(500)).await;
     let after = node.status().await?.peers.len();
     Ok(json!({ "ms": ms, "before": before.len(), "after": after, "fresh": fresh }))

@@ -1,4 +1,4 @@
-//! The feeds that the home follows: signed, in two versions each.
+//! Generates the followed feeds, each in two signed versions.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -21,7 +21,6 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::{DAY, TestKey, grant, record, sign_grant, sign_record};
 
-/// One author.
 pub(crate) struct Author {
     wallet: TestKey,
     device: TestKey,
@@ -31,16 +30,16 @@ pub(crate) struct Author {
     last: Option<Verified<SignedRecord>>,
 }
 
-/// What publishing gave.
+/// The result of publishing.
 pub(crate) struct Published {
     pub(crate) record: Verified<SignedRecord>,
     /// Bytes of the blocks that a mirror has to fetch.
     pub(crate) new_bytes: u64,
-    /// And of those that it computes from these.
+    /// Bytes of the blocks that a mirror derives from the fetched ones.
     pub(crate) computed: u64,
 }
 
-/// Whose feed it is that has a number.
+/// The account of author `number`.
 pub(crate) fn account(number: usize) -> Account {
     wallet(number).address()
 }
@@ -150,7 +149,7 @@ pub(crate) fn posts(from: &mut Posts, count: usize, now: Millis) -> Vec<Item> {
     next.collect()
 }
 
-/// A record as news.
+/// Wraps a record in an announcement.
 pub(crate) fn news(record: Verified<SignedRecord>) -> Result<Arc<Announcement>> {
     Ok(Arc::new(Announcement::of(record, None)?))
 }

@@ -42,21 +42,21 @@ use ourspace_testkit::{
 };
 use serde_json::{Value, json};
 
-/// Nodes beside the program.
+/// Nodes other than the one under test.
 const NODES: usize = 49;
-/// Whom the program follows.
+/// Followed accounts.
 const AUTHORS: usize = 500;
-/// Posts of each in the beginning, and those that come.
+/// Initial posts per author, and the number added later.
 const POSTS: usize = 20;
-/// After the first fetch the program is left alone for so long: in its first minutes a node
-/// learns how dense the network is, which it does once an hour afterwards, and ten minutes after
-/// they were put, the rows of a net that has grown meanwhile are put where they belong now.
+/// Settling time after the first fetch. A node estimates network density in its first minutes
+/// (hourly afterward), and ten minutes after a put, entries are republished to their new closest
+/// nodes if the network has grown.
 const SETTLING: Duration = Duration::from_secs(840);
-/// Then it is measured for so long: lookups come by chance, about one a minute.
+/// Duration of the idle measurement. Lookups occur at random, about once a minute.
 const REST: Duration = Duration::from_secs(600);
-/// With `--away`, the program runs for so long after the first fetch.
+/// Run time after the first fetch with `--away`.
 const SHORT: Duration = Duration::from_secs(30);
-/// Nothing takes longer.
+/// Timeout for any step.
 const LIMIT: Duration = Duration::from_secs(600);
 
 fn main() -> Result<()> {
@@ -124,7 +124,7 @@ fn start_net(host: &Host) -> Result<Lines> {
     Lines::start(own)
 }
 
-/// The newest roots of all followed feeds that are here.
+/// The newest stored roots of all followed feeds.
 fn roots(home: &Home) -> Result<BTreeSet<String>> {
     let reader = home.store().read()?;
     let mut roots = BTreeSet::new();
@@ -135,7 +135,7 @@ fn roots(home: &Home) -> Result<BTreeSet<String>> {
     Ok(roots)
 }
 
-/// Waits until something is so of the roots that are here.
+/// Waits until the stored roots satisfy `holds`.
 fn until(home: &Path, what: &str, holds: impl Fn(&BTreeSet<String>) -> bool) -> Result<()> {
     let home = Home::open_reader(home)?;
     let begin = Instant::now();
@@ -193,7 +193,7 @@ fn at_rest(lab: &Lab, running: &Running) -> Result<()> {
     Ok(())
 }
 
-/// What the program itself has counted meanwhile.
+/// Prints the increase in each of the node's counters.
 fn counted(before: &Value, after: &Value) {
     let empty = serde_json::Map::new();
     let counts = after["counts"].as_object().unwrap_or(&empty);

@@ -1,5 +1,5 @@
-//! The rest of the net: nodes of ours that keep some authors' feeds each, in one process, which
-//! takes orders.
+//! The rest of the network: OurSpace nodes that each host several authors' feeds, in one
+//! remote-controlled process.
 
 use std::{
     collections::BTreeMap,
@@ -23,10 +23,10 @@ use crate::{
     feeds::{Author, news, posts},
 };
 
-/// A node and the authors that live there.
+/// A node and the authors it hosts.
 struct Home {
     node: Node,
-    /// What they will publish.
+    /// Announcements to publish later.
     next: Vec<Arc<Announcement>>,
 }
 
@@ -36,7 +36,7 @@ fn now() -> Millis {
     Millis::try_from(millis).unwrap_or(Millis::MAX)
 }
 
-/// The authors of one node, with what they have published and will.
+/// The published and upcoming content of one node's authors.
 #[derive(Default)]
 struct Share {
     /// The blocks of both versions of their feeds.
@@ -66,7 +66,7 @@ impl Share {
     }
 }
 
-/// Runs until the input ends. The nodes listen at an address of this host.
+/// Runs until stdin closes. The nodes listen on `host`.
 pub(crate) fn run(host: &str) -> Result<()> {
     let runtime = tokio::runtime::Runtime::new()?;
     let mut texts = Posts::new()?;
@@ -92,7 +92,7 @@ pub(crate) fn run(host: &str) -> Result<()> {
     Ok(())
 }
 
-/// Waits until the nodes know each other, and hardly make new connections.
+/// Waits until the nodes have found each other and the connection count is stable.
 async fn met(homes: &[Home]) -> Result<()> {
     let mut before: usize = 0;
     for _ in 0..30 {
@@ -115,9 +115,8 @@ fn say(answer: &Value) -> Result<()> {
     Ok(out.flush()?)
 }
 
-/// Waits until the nodes have put the rows of what was published. It came in the course of hours
-/// for whoever was away: that all put them at one moment is the bench's doing, and takes the two
-/// cores from the program that is measured.
+/// Waits for the DHT puts to finish. In real use they are spread over hours. The burst is a
+/// benchmark artifact that would take both cores from the node under test.
 async fn put(homes: &[Home]) -> Result<()> {
     loop {
         tokio::time::sleep(Duration::from_secs(2)).await;
@@ -149,7 +148,7 @@ async fn obey(homes: &[Home], order: &Value) -> Result<Value> {
     }
 }
 
-/// Starts a node with its share of the authors: the first version of their feeds is announced.
+/// Starts a node and announces the first version of its authors' feeds.
 async fn start(
     (number, host): (usize, &str),
     known: Vec<String>,
@@ -157,7 +156,7 @@ async fn start(
 ) -> Result<(Home, String)> {
     let mut seed = [7; 32];
     seed[0] = u8::try_from(number)?;
-    // All in one place: with TCP besides, each pair of nodes has several connections.
+    // QUIC only: on a single host, adding TCP gives each pair of nodes several connections.
     let listen = vec![format!("/ip4/{host}/udp/0/quic-v1")];
     let config = Config {
         seed,
