@@ -1,78 +1,76 @@
-//! What can go wrong between a question to a web host and the end of its answer.
+//! HTTP client errors.
 
 use std::{io, time::Duration};
 
-/// Why a web host gave no answer that could be used. An answer that says "not found" is
-/// an answer.
+/// A failure to get a usable response. A status such as 404 is not an error.
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
-    /// The address is none that is asked.
+    /// The URL is not allowed.
     #[error("cannot request {url}: {why}")]
     Url {
-        /// The address.
+        /// The URL.
         url: String,
-        /// What is wrong with it.
+        /// The reason.
         why: &'static str,
     },
-    /// The host is in a private network, and must not be.
+    /// The host is on a private network, which the request does not allow.
     #[error(
         "{0} is on a private network; if you trust this address, allow private network access for it"
     )]
     Private(String),
-    /// No connection came about.
+    /// Connecting failed.
     #[error("could not connect to {host}: {source}")]
     Connect {
         /// The host.
         host: String,
-        /// What the network or TLS said.
+        /// The network or TLS error.
         source: io::Error,
     },
-    /// The host did not follow HTTP, or the connection broke.
+    /// The host violated HTTP, or the connection broke.
     #[error("HTTP request to {host} failed: {source}")]
     Http {
         /// The host.
         host: String,
-        /// What was wrong.
+        /// The underlying error.
         source: hyper::Error,
     },
-    /// The answer did not begin in time, or went on too slowly.
+    /// The response timed out or arrived too slowly.
     #[error("{0} is responding too slowly; try again later")]
     Slow(String),
-    /// The answer is longer than whoever asked can use.
+    /// The response exceeds the caller's size limit.
     #[error("the response from {host} is larger than {limit} bytes")]
     TooLarge {
         /// The host.
         host: String,
-        /// What was allowed, after unpacking.
+        /// The limit in decompressed bytes.
         limit: u64,
     },
-    /// The answer is packed in a way that was not asked for, or wrongly.
+    /// The content encoding is corrupt or was not requested.
     #[error("could not decompress the response from {0}")]
     Packed(String),
-    /// The host sends on to an address that is not followed.
+    /// A redirect was rejected.
     #[error("could not follow the redirect from {host}: {why}")]
     Redirect {
         /// The host.
         host: String,
-        /// Why not.
+        /// The reason.
         why: &'static str,
     },
-    /// The host wants to be left alone, or failed often: it is not asked before.
+    /// The client is backing off, at the host's request or after repeated failures.
     #[error("waiting {} seconds before contacting {host} again", .wait.as_secs())]
     Later {
         /// The host.
         host: String,
-        /// How long.
+        /// The remaining backoff.
         wait: Duration,
     },
-    /// Where the answer was to be written could not be written to.
+    /// Writing the response to its destination failed.
     #[error("could not save the download: {0}")]
     Keep(#[source] io::Error),
 }
 
 impl HttpError {
-    /// Whether the host may answer better some time later, so that it need not be given
-    /// up.
+    /// Whether the error may be transient, so that a later retry could succeed.
     #[must_use]
     pub const fn may_pass(&self) -> bool {
         matches!(

@@ -1,4 +1,4 @@
-//! The ordinary web behind its seam: feeds, pages and files of whoever.
+//! Implements the `Web` trait, which fetches third-party feeds, pages and files.
 
 use std::{io, time::Duration};
 
@@ -10,9 +10,9 @@ use crate::{
     client::{Answer, Ask, Client, Limits, Validators},
 };
 
-/// Bytes of an answer that may take longer than a page or a feed.
+/// Size threshold, in bytes, for a response that gets more time than a page or feed.
 const LARGE: u64 = 64 << 20;
-/// How long may be waited for all of a large answer.
+/// Total timeout for a large response.
 const LARGE_TIME: Duration = Duration::from_secs(6 * 3600);
 
 impl Web for Client {
@@ -70,7 +70,7 @@ async fn fetch(
     })
 }
 
-/// The parameter of that name (RFC 9110, 8.3.2).
+/// The `charset` parameter of a content type (RFC 9110, 8.3.2).
 fn charset(kind: &str) -> Option<String> {
     let mut parameters = kind
         .split(';')

@@ -1,4 +1,4 @@
-//! The client against web servers that behave.
+//! Tests the client against well-behaved servers.
 
 use std::{
     sync::{
@@ -148,7 +148,7 @@ async fn only_known_authorities_are_believed() {
     let net = Arc::clone(&village) as Arc<dyn ourspace_protocol::seams::Net>;
     let client = Client::new(net, std::slice::from_ref(&authority.root)).unwrap();
     assert_eq!(text(&client, "https://safe.example/").await, "secret");
-    // Not the name in the certificate; not an authority that is known.
+    // A hostname mismatch, then an unknown CA.
     for (client, address) in [
         (&client, "https://other.example/"),
         (&village.client(), "https://safe.example/"),
@@ -242,7 +242,7 @@ async fn redirects_that_lead_nowhere_good_are_not_followed() {
             .unwrap_err();
         assert!(error.to_string().contains(what), "{path}: {error}");
     }
-    // What a person allowed for one host is not allowed for the one it sends them to.
+    // Private network access does not carry over a redirect to another host.
     let direct = url(&inside);
     let allowed = |url| Ask {
         private: true,
@@ -257,7 +257,7 @@ async fn redirects_that_lead_nowhere_good_are_not_followed() {
         matches!(strange, Err(HttpError::Private(_))),
         "an idle connection was used"
     );
-    // From https to http.
+    // A downgrade from HTTPS to HTTP.
     let authority = Authority::new("safe.example");
     authority.guard(&village, "safe.example", plain).await;
     let net = Arc::clone(&village) as Arc<dyn ourspace_protocol::seams::Net>;

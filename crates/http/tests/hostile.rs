@@ -1,4 +1,4 @@
-//! The client against servers that do what they can.
+//! Tests the client against malicious servers.
 
 use std::{io::Write as _, time::Duration};
 
@@ -27,7 +27,7 @@ async fn fetch(client: &Client, name: &str) -> Result<Vec<u8>, HttpError> {
     answer.body.whole().await
 }
 
-/// What becomes of an answer.
+/// Fetches from a server that sends this raw response.
 async fn of(answer: impl Into<Vec<u8>>) -> Result<Vec<u8>, HttpError> {
     let village = Village::new();
     village.say("a.example", answer).await;
@@ -114,7 +114,7 @@ async fn bombs_do_not_go_off() {
         matches!(large, Err(HttpError::TooLarge { .. })),
         "{large:?}"
     );
-    // Members with nothing in them, for ever.
+    // An endless run of empty gzip members.
     let nothing = GzEncoder::new(Vec::new(), Compression::best())
         .finish()
         .unwrap();
@@ -145,7 +145,7 @@ async fn heads_that_never_end_are_not_waited_for() {
             }
         })
         .await;
-    // Neither one that says "wait" for ever.
+    // A server that sends 102 Processing forever.
     village
         .act("b.example", async |mut stream| {
             hear(&mut stream).await;
@@ -205,7 +205,7 @@ async fn who_keeps_failing_is_left_alone() {
     );
 }
 
-/// The honest work beside all that is not held up.
+/// A stalling host does not delay requests to other hosts.
 #[tokio::test]
 async fn others_are_served_meanwhile() {
     let village = Village::new();

@@ -1,4 +1,4 @@
-//! Feeds at web hosts that know nothing of us, and at some that cheat.
+//! Tests fetching feeds from plain static hosts and from hosts that tamper with them.
 
 use std::{sync::atomic::Ordering, time::Duration};
 
@@ -45,7 +45,7 @@ async fn a_tree_comes_whole_with_ranges_and_without() {
         let counts = sites.counts();
         assert_eq!(counts.blocks, site.blocks.len() as u64);
         assert_eq!((counts.altered, counts.missing), (0, 0));
-        // A large file is read in one go, and nothing twice.
+        // A large file takes one request, and nothing is fetched twice.
         assert_eq!(seen.times(MANY), 1);
         assert_eq!(seen.asked.lock().unwrap().len() as u64, counts.blocks - 5);
         assert!(village.dialled() <= 6, "{}", village.dialled());
@@ -72,7 +72,7 @@ async fn a_piece_in_the_middle_is_asked_for_by_its_place() {
             };
             assert!(block.bytes() == piece);
         }
-        // 3; 1, with 4 and 5 behind it in the same answer; 0.
+        // Three requests: chunk 3; chunks 1, 4 and 5; chunk 0.
         assert_eq!(seen.times(MANY), 3);
         let asked = seen.ranges.load(Ordering::SeqCst);
         assert_eq!(asked, if ranges { 2 } else { 0 });
@@ -117,7 +117,7 @@ async fn hosts_that_answer_everything_with_a_page_have_nothing() {
 #[tokio::test]
 async fn a_site_in_the_middle_of_a_change_is_read() {
     let (village, mut site) = (Village::new(), feed());
-    // Chapter 7.4, step 2: the old blocks are there by name before the file is replaced.
+    // Section 7.4, step 2: old blocks are available by CID before the file is replaced.
     for path in ["posts/7/index.html", "media/2025/11/many.bin"] {
         let old = site.files[path].clone();
         for piece in old.chunks(1 << 20) {

@@ -1,4 +1,4 @@
-//! The seam to the ordinary web, against real servers.
+//! Tests the `Web` implementation against real servers.
 
 use std::{io, time::Duration};
 

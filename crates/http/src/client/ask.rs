@@ -1,25 +1,24 @@
-//! What is asked of a web host.
+//! Request parameters.
 
 use std::time::Duration;
 
 use url::Url;
 
-/// What an answer may cost.
+/// Size and time limits for a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Bytes of the body, unpacked.
+    /// Maximum decompressed body size in bytes.
     pub body: u64,
-    /// How long the answer may take to begin, connecting included; of a redirect each
-    /// step.
+    /// Timeout for the response headers, including connecting. Applies to each redirect hop.
     pub head: Duration,
-    /// How long may be waited for the body in all.
+    /// Maximum total time spent waiting for the body.
     pub total: Duration,
-    /// Bytes each second that the body must bring, over twenty seconds.
+    /// Minimum body throughput in bytes per second, over a 20-second window.
     pub slowest: u64,
 }
 
 impl Limits {
-    /// For answers of at most so many bytes.
+    /// Default limits for a body of at most `body` bytes.
     #[must_use]
     pub const fn bytes(body: u64) -> Self {
         Self {
@@ -31,35 +30,35 @@ impl Limits {
     }
 }
 
-/// How an answer that is known already is recognised (RFC 9110, 8.8).
+/// Cache validators for conditional requests (RFC 9110, 8.8).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Validators {
     /// The entity tag.
     pub etag: Option<String>,
-    /// The date of the last change, as the host wrote it.
+    /// The `Last-Modified` value, verbatim.
     pub last_modified: Option<String>,
 }
 
-/// A question.
+/// An HTTP request.
 #[derive(Clone, Debug)]
 pub struct Ask<'a> {
-    /// The address: `http` or `https`.
+    /// An `http` or `https` URL.
     pub url: &'a Url,
-    /// Kinds of content (`Accept`).
+    /// The `Accept` header.
     pub accept: &'a str,
-    /// Whether the host may be in a private network, because a person named it.
+    /// Whether the host may be on a private network, because the user specified it.
     pub private: bool,
-    /// What is known: if it is still so, the answer is 304 and has no body.
+    /// Validators of the cached copy. If they match, the response is a 304 without a body.
     pub known: Validators,
-    /// The first and, perhaps, the last byte that is wanted. The answer may be the whole
-    /// all the same: its status is 206 if not.
+    /// First and optional last byte to request. The host may ignore the range; a partial response
+    /// has status 206.
     pub range: Option<(u64, Option<u64>)>,
-    /// What the answer may cost.
+    /// Limits for the response.
     pub limits: Limits,
 }
 
 impl<'a> Ask<'a> {
-    /// Asks for anything at an address, from the open internet.
+    /// A request for any content type, restricted to public hosts.
     #[must_use]
     pub fn new(url: &'a Url, limits: Limits) -> Self {
         Self {

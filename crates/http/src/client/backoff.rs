@@ -1,20 +1,18 @@
-//! When a host is to be left alone.
+//! Per-host backoff.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Failures in a row that are taken for hiccups.
+/// Consecutive failures tolerated before backing off.
 const HICCUPS: u32 = 2;
-/// How long a host is left alone after the first failure that is none; then twice as long
-/// each time.
+/// Initial backoff, doubled on each further failure.
 const FIRST: Duration = Duration::from_secs(2);
-/// The longest time for which a host is left alone: by failing or by asking for it.
+/// Maximum backoff, whether caused by failures or requested by the host.
 const LONGEST: Duration = Duration::from_secs(3600);
-/// How long a host is left alone that says it is asked too much, and not for how long.
+/// Backoff when a host rate-limits us without `Retry-After`.
 const UNSAID: Duration = Duration::from_secs(30);
 
-/// What is remembered of a host's failures.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Backoff {
     failures: u32,
@@ -22,18 +20,18 @@ pub(super) struct Backoff {
 }
 
 impl Backoff {
-    /// How long the host is to be left alone from now on.
+    /// The remaining backoff, if any.
     pub(super) fn wait(&self, now: Instant) -> Option<Duration> {
         let wait = self.until?.saturating_duration_since(now);
         (!wait.is_zero()).then_some(wait)
     }
 
-    /// The host answered.
+    /// Resets the backoff after a response.
     pub(super) fn answered(&mut self) {
         *self = Self::default();
     }
 
-    /// The host did not answer, or said that it could not.
+    /// Records a missing response or a server error.
     pub(super) fn failed(&mut self, now: Instant) {
         self.failures = self.failures.saturating_add(1);
         if let Some(steps) = self.failures.checked_sub(HICCUPS + 1) {
@@ -42,7 +40,7 @@ impl Backoff {
         }
     }
 
-    /// The host asked to be left alone, perhaps for how long (`Retry-After`).
+    /// Records a request to back off, with its `Retry-After` delay if any.
     pub(super) fn asked(&mut self, now: Instant, wait: Option<Duration>) {
         self.leave(now + wait.unwrap_or(UNSAID).min(LONGEST));
     }

@@ -1,4 +1,4 @@
-//! The body of an answer, as it comes.
+//! Streaming response bodies.
 
 use std::time::Duration;
 
@@ -13,20 +13,20 @@ use super::{
 };
 use crate::error::HttpError;
 
-/// How long a body may be slower than the slowest.
+/// Window over which the minimum throughput is enforced.
 const WINDOW: Duration = Duration::from_secs(20);
-/// What comes packed may be so much longer than what comes out of it: a body that never
-/// unpacks to anything has to end too.
+/// Bytes by which compressed input may exceed the body limit. Bounds a body that never decompresses
+/// to anything.
 const PACKED_MORE: u64 = 64 * 1024;
 
-/// How fast a body comes, counting only the time in which it is waited for.
+/// Tracks body throughput, counting only time spent waiting for data.
 #[derive(Debug)]
 struct Pace {
     slowest: u64,
-    /// In this window.
+    /// Time waited in the current window.
     waited: Duration,
     bytes: u64,
-    /// In all.
+    /// Remainder of the total time limit.
     left: Duration,
 }
 
@@ -40,12 +40,12 @@ impl Pace {
         }
     }
 
-    /// How long may be waited now.
+    /// Timeout for the next read.
     fn timeout(&self) -> Duration {
         WINDOW.saturating_sub(self.waited).min(self.left)
     }
 
-    /// So many bytes came after this time; false when that is too few.
+    /// Records `bytes` received after `waited`. Returns false if the body is too slow.
     fn came(&mut self, bytes: usize, waited: Duration) -> bool {
         self.waited += waited;
         self.bytes = self.bytes.saturating_add(bytes as u64);
@@ -58,7 +58,7 @@ impl Pace {
     }
 }
 
-/// The body of an answer. Dropping it before its end closes the connection.
+/// A response body. Dropping it early closes the connection.
 #[derive(Debug)]
 pub struct Body {
     host: String,
@@ -67,7 +67,7 @@ pub struct Body {
     limit: u64,
     packed_left: u64,
     pace: Pace,
-    /// None after the end.
+    /// `None` once the body has ended.
     lease: Option<Lease>,
 }
 
@@ -91,11 +91,11 @@ impl Body {
         })
     }
 
-    /// What comes next, unpacked; none at the end. May be dropped while it waits.
+    /// The next decompressed chunk, or `None` at the end. Cancel-safe.
     ///
     /// # Errors
-    /// [`HttpError`] when the body is too long, too slow, packed wrongly or cut off. Then
-    /// nothing more comes of it.
+    /// [`HttpError`] if the body is too large, too slow, badly compressed or truncated. No data
+    /// follows an error.
     pub async fn chunk(&mut self) -> Result<Option<Bytes>, HttpError> {
         loop {
             if self.lease.is_none() {
@@ -118,7 +118,7 @@ impl Body {
         }
     }
 
-    /// All of it.
+    /// Reads the whole body.
     ///
     /// # Errors
     /// As [`chunk`](Self::chunk).
@@ -178,11 +178,11 @@ mod tests {
             ..Limits::bytes(1 << 30)
         };
         let mut pace = Pace::new(&limits);
-        // A byte a second: 19 times fine, then too few for the window.
+        // One byte per second passes 19 times, then fails when the window ends.
         let second = Duration::from_secs(1);
         assert!((0..19).all(|_| pace.came(1, second)));
         assert!(!pace.came(1, second));
-        // Fast ones may go on until the time for all is over.
+        // A fast body may continue until the total time limit.
         let mut pace = Pace::new(&limits);
         assert!((0..299).all(|_| pace.came(10_000, second)));
         assert_eq!(pace.timeout(), second);

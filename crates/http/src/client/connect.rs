@@ -1,4 +1,4 @@
-//! A connection: dialled, perhaps under TLS, ready to be asked.
+//! Connection setup: dialing, optional TLS and the HTTP handshake.
 
 use std::{
     io,
@@ -33,9 +33,9 @@ use super::{
 };
 use crate::error::HttpError;
 
-/// Headers of an answer.
+/// Maximum number of response headers.
 const HEADERS: usize = 100;
-/// Bytes of an answer's line and headers, and of what is read ahead of a body.
+/// Maximum bytes of status line and headers, and of body read-ahead.
 const BUFFER: usize = 64 * 1024;
 
 /// The operating system's trust anchors, which include an organisation's own.
@@ -45,8 +45,7 @@ static SYSTEM_ROOTS: LazyLock<Vec<CertificateDer<'static>>> =
 /// A request as it is sent.
 pub(super) type Question = Request<Full<Bytes>>;
 
-/// A connection that can be asked one thing at a time. It ends when this is dropped,
-/// whatever the other side does.
+/// A connection for one request at a time. Closes on drop, whatever the host does.
 #[derive(Debug)]
 pub(super) struct Connection {
     /// For plain HTTP, the proxy that forwards each request.
@@ -56,7 +55,7 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    /// Asks. The body that comes is read through this connection, so it has to be kept.
+    /// Sends a request. The connection must outlive the response body.
     pub(super) async fn ask(
         &mut self,
         mut question: Question,
@@ -74,7 +73,7 @@ impl Connection {
         self.sender.send_request(question).await
     }
 
-    /// Whether it can be asked once more.
+    /// Whether the connection can be reused.
     pub(super) fn is_open(&self) -> bool {
         !self.sender.is_closed()
     }
@@ -86,7 +85,7 @@ impl Drop for Connection {
     }
 }
 
-/// What connections are made with.
+/// Opens connections.
 #[derive(Clone)]
 pub(super) struct Connector {
     net: Arc<dyn Net>,
@@ -136,7 +135,6 @@ impl Connector {
         Ok(self.tls.get_or_init(|| Arc::new(config).into()))
     }
 
-    /// Connects.
     pub(super) async fn connect(&self, to: &Origin) -> Result<Connection, HttpError> {
         let host = to.bare_host();
         let failed = |source: io::Error| match source.kind() {

@@ -1,4 +1,4 @@
-//! Unpacking bodies, a little at a time and never more than was allowed.
+//! Incremental body decompression with an output limit.
 
 use std::{
     fmt,
@@ -8,22 +8,20 @@ use std::{
 use flate2::write::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 use hyper::body::Bytes;
 
-/// Packed bytes that are unpacked at once: not more than about 4 MB can come of them
-/// before the limit is looked at.
+/// Compressed bytes per step. They expand to at most about 4 MB before the limit is checked.
 const STEP: usize = 4096;
 
-/// Why a body could not be unpacked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DecodeError {
-    /// More came out than was allowed.
+    /// The output exceeds the limit.
     TooLarge,
-    /// It is not packed as it says, or is cut off.
+    /// The data is truncated or does not match its declared encoding.
     Broken,
-    /// It is packed in a way that nobody asked for.
+    /// The encoding is not one that was requested.
     Unknown,
 }
 
-/// Holds what was unpacked, up to a limit.
+/// A size-limited output buffer.
 #[derive(Debug)]
 struct Basin {
     bytes: Vec<u8>,
@@ -59,19 +57,19 @@ impl Write for Basin {
     }
 }
 
-/// How a body is packed.
+/// Decoder state for each content encoding.
 enum Packing {
     None(u64),
     Gzip(MultiGzDecoder<Basin>),
-    /// "deflate" means zlib (RFC 9110, 8.4.1.2), and bare deflate with some servers: the
-    /// first two bytes tell.
+    /// "deflate" means zlib (RFC 9110, 8.4.1.2), but some servers send raw deflate. The first two
+    /// bytes distinguish them.
     Unsure(Vec<u8>, Basin),
     Zlib(ZlibDecoder<Basin>),
     Bare(DeflateDecoder<Basin>),
     Over,
 }
 
-/// Unpacks one body.
+/// Decompresses one body.
 pub(crate) struct Decoder {
     packing: Packing,
     begun: bool,
@@ -84,7 +82,7 @@ impl fmt::Debug for Decoder {
 }
 
 impl Decoder {
-    /// For a body with this `Content-Encoding`, of which at most `limit` bytes may come.
+    /// Creates a decoder for a `Content-Encoding`, with at most `limit` bytes of output.
     pub(crate) fn new(encoding: &str, limit: u64) -> Result<Self, DecodeError> {
         let packing = match encoding.trim().to_ascii_lowercase().as_str() {
             "" | "identity" => Packing::None(limit),
@@ -98,7 +96,7 @@ impl Decoder {
         })
     }
 
-    /// What comes out of the next bytes; perhaps nothing yet.
+    /// Decodes more input. The output may be empty.
     pub(crate) fn push(&mut self, input: Bytes) -> Result<Bytes, DecodeError> {
         if let Packing::None(left) = &mut self.packing {
             let len = input.len() as u64;
@@ -115,9 +113,9 @@ impl Decoder {
         Ok(out.into())
     }
 
-    /// What comes out at the end of the body.
+    /// Returns the remaining output at the end of the body.
     pub(crate) fn finish(&mut self) -> Result<Bytes, DecodeError> {
-        // No body at all is no broken one: answers like 304 have none.
+        // An empty body is valid: responses such as 304 have none.
         let finished = match std::mem::replace(&mut self.packing, Packing::Over) {
             _ if !self.begun => return Ok(Bytes::new()),
             Packing::None(_) | Packing::Over => return Ok(Bytes::new()),
@@ -126,8 +124,8 @@ impl Decoder {
             Packing::Zlib(decoder) => decoder.finish(),
             Packing::Bare(decoder) => decoder.finish(),
         };
-        // A basin that was too small went with the decoder: what is left of a body after
-        // its last byte is small, so it was no matter of size.
+        // The buffer's overflow flag is lost with the decoder. Little output remains after the last
+        // input byte, so assume that size was not the cause.
         finished
             .map(|basin| basin.bytes.into())
             .map_err(|_| DecodeError::Broken)

@@ -1,4 +1,4 @@
-//! What the head of an answer says.
+//! Response header parsing.
 
 use std::time::Duration;
 
@@ -11,42 +11,41 @@ use url::Url;
 
 use super::ask::Validators;
 
-/// Bytes of a header's value that is kept.
+/// Longest accepted header value, in bytes.
 const VALUE_BYTES: usize = 1024;
 
-/// What a host said before the body.
+/// The status and parsed headers of a response.
 #[derive(Clone, Debug)]
 pub struct Head {
-    /// The status, which may be any.
+    /// The status code, successful or not.
     pub status: u16,
-    /// The address that answered, after redirects.
+    /// The final URL, after redirects.
     pub url: Url,
-    /// Where the address that was asked for has moved to for ever, if every step of the
-    /// way was permanent (301, 308).
+    /// The new permanent URL, if every redirect was permanent (301, 308).
     pub moved: Option<Url>,
-    /// What to recognise this answer by next time.
+    /// Validators for the next conditional request.
     pub validators: Validators,
-    /// The kind of content, as the host calls it.
+    /// The `Content-Type` value.
     pub content_type: Option<String>,
-    /// Bytes of the body as it is sent.
+    /// Body length on the wire, in bytes.
     pub length: Option<u64>,
-    /// First and last byte of a part of something (206), and how long the whole is.
+    /// First byte, last byte and total length of a partial response (206).
     pub range: Option<(u64, u64, Option<u64>)>,
-    /// For how long the answer holds (`Cache-Control: max-age`, else `Expires`).
+    /// Freshness lifetime (`Cache-Control: max-age`, else `Expires`).
     pub fresh_for: Option<Duration>,
-    /// For how long the host wants to be left alone.
+    /// The `Retry-After` delay.
     pub retry_after: Option<Duration>,
 }
 
 impl Head {
-    /// Whether this is what was asked for, whole or in part.
+    /// Whether the status is 2xx, including partial content.
     #[must_use]
     pub const fn is_success(&self) -> bool {
         matches!(self.status, 200..=299)
     }
 }
 
-/// Reads the head of an answer from `url`.
+/// Parses the headers of a response from `url`.
 pub(super) fn read(status: u16, url: Url, headers: &HeaderMap, now: Timestamp) -> Head {
     Head {
         status,
@@ -64,7 +63,7 @@ pub(super) fn read(status: u16, url: Url, headers: &HeaderMap, now: Timestamp) -
     }
 }
 
-/// How the body is packed, all codings in the order in which they were applied.
+/// All content codings, in the order they were applied.
 pub(super) fn encoding(headers: &HeaderMap) -> String {
     let all = headers.get_all(header::CONTENT_ENCODING);
     let texts: Vec<_> = all
@@ -74,7 +73,7 @@ pub(super) fn encoding(headers: &HeaderMap) -> String {
     texts.join(",")
 }
 
-/// A header that is there once, is text, and not longer than anybody needs.
+/// A header's first value, if it is non-empty text of at most `VALUE_BYTES`.
 fn text(headers: &HeaderMap, name: &HeaderName) -> Option<String> {
     let text = headers.get(name)?.to_str().ok()?.trim();
     (!text.is_empty() && text.len() <= VALUE_BYTES).then(|| text.to_owned())
@@ -124,7 +123,7 @@ fn retry_after(text: &str, now: Timestamp) -> Option<Duration> {
     Some(Duration::from_secs(u64::try_from(wait).unwrap_or(0)))
 }
 
-/// A date of HTTP. Its zone is always GMT, which RFC 2822 knows too.
+/// Parses an HTTP date. Its zone is always GMT, which RFC 2822 also accepts.
 fn date(text: &str) -> Option<Timestamp> {
     DateTimeParser::new().parse_timestamp(text).ok()
 }

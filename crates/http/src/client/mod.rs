@@ -44,16 +44,15 @@ use crate::error::HttpError;
 
 /// Redirects that are followed, as in browsers. Podcast episodes pass through long chains of trackers.
 const REDIRECTS: usize = 20;
-/// Connections to one host at once.
+/// Maximum concurrent connections per host.
 const CONNECTIONS: usize = 4;
 
 /// Extra time for a response through Tor, which builds circuits first.
 const TOR_TIMEOUT: Duration = Duration::from_secs(45);
 
-/// How this program shows itself.
 const USER_AGENT: &str = concat!("OurSpace/", env!("CARGO_PKG_VERSION"));
 
-/// Asks web hosts. Cheap to clone; clones share their connections.
+/// An HTTP client. Cheap to clone; clones share a connection pool.
 #[derive(Clone, Debug)]
 pub struct Client {
     connector: Connector,
@@ -62,21 +61,20 @@ pub struct Client {
     tor_only: bool,
 }
 
-/// An answer: its head is here, its body comes.
+/// A response whose headers have arrived.
 #[derive(Debug)]
 pub struct Answer {
-    /// What the host said first.
+    /// Status and headers.
     pub head: Head,
-    /// What it goes on to say.
+    /// The streaming body.
     pub body: Body,
 }
 
 impl Client {
-    /// A client that talks through `net` and believes the certificates of public
-    /// authorities, and of `more`.
+    /// Creates a client that dials through `net` and trusts the public CAs plus those in `more`.
     ///
     /// # Errors
-    /// When one of `more` cannot be used.
+    /// If a certificate in `more` is unusable.
     pub fn new(net: Arc<dyn Net>, more: &[CertificateDer<'_>]) -> io::Result<Self> {
         Ok(Self {
             connector: Connector::new(net, more)?,
@@ -106,20 +104,19 @@ impl Client {
         self
     }
 
-    /// Asks (GET). Any status is an answer, but for the redirects that were followed. A user name
-    /// and password in the URL are sent to its origin alone.
+    /// Sends a GET request and follows redirects. Any other status is returned as a response.
+    /// Credentials in the URL are sent only to its origin.
     ///
     /// # Errors
-    /// [`HttpError`] when there was no answer, or when it may not be followed to where it
-    /// leads.
+    /// [`HttpError`] if there is no response or a redirect is not allowed.
     pub async fn get(&self, ask: Ask<'_>) -> Result<Answer, HttpError> {
         let mut url = login::without_login(ask.url);
         url.set_fragment(None);
         let mut moved = None;
         let mut for_ever = true;
         for _ in 0..=REDIRECTS {
-            // What a person allowed holds for the host that they named, not for where it
-            // sends them.
+            // Private network access applies only to the host that the user named, not to hosts it
+            // redirects to.
             let private = ask.private && url.host_str() == ask.url.host_str();
             let origin = Origin::of(&url, private)?;
             let (response, lease) = self.one(&ask, None, &url, &origin).await?;
@@ -171,7 +168,7 @@ impl Client {
         Ok(Answer { head, body })
     }
 
-    /// Asks one host once.
+    /// Sends a single request, without following redirects.
     async fn one(
         &self,
         ask: &Ask<'_>,
@@ -185,7 +182,7 @@ impl Client {
         let Ok(seat) = seats.acquire_owned().await else {
             return Err(HttpError::Slow(host()));
         };
-        // The host may have asked to be left alone while we stood in the line.
+        // A backoff may have started while we waited for a permit.
         self.pool.seats(origin, Instant::now()).map_err(later)?;
         let limit = match self.tor_only || is_onion_host(&origin.host) {
             true => ask.limits.head + TOR_TIMEOUT,
@@ -217,8 +214,8 @@ impl Client {
         origin: &Origin,
     ) -> Result<(Response<Incoming>, connect::Connection), HttpError> {
         let question = || question(ask, json, url, origin);
-        // The host may close an idle connection at the very moment when it is used again:
-        // that is no answer, so a new connection is asked (RFC 9112, 9.3.1).
+        // The host may close an idle connection just as it is reused, so retry on a new one (RFC
+        // 9112, 9.3.1).
         if let Some(mut idle) = self.pool.idle(origin)
             && let Ok(response) = idle.ask(question()?).await
         {
@@ -237,7 +234,7 @@ impl Client {
         let deed = match head.status {
             429 => Deed::Refused(head.retry_after),
             503 if head.retry_after.is_some() => Deed::Refused(head.retry_after),
-            // A gateway says so of what it did not find in time.
+            // Gateways return 504 for content that they did not find in time.
             504 => return,
             500..=599 => Deed::Failed,
             _ => Deed::Answered,
@@ -246,7 +243,7 @@ impl Client {
     }
 }
 
-/// The question as it is sent: no cookie, no referrer, nothing about whoever asks.
+/// Builds the request, without cookies, a referrer or other information about the user.
 fn question(
     ask: &Ask<'_>,
     json: Option<&[u8]>,
@@ -258,7 +255,7 @@ fn question(
         .header(header::USER_AGENT, USER_AGENT)
         .header(header::ACCEPT, ask.accept);
     request = match ask.range {
-        // A part of what is packed is of no use.
+        // A range of compressed data is useless.
         Some((first, last)) => {
             let last = last.map_or_else(String::new, |last| last.to_string());
             request

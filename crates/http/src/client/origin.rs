@@ -1,4 +1,4 @@
-//! Which addresses are asked, and of whom.
+//! URL validation and origins.
 
 use url::{Position, Url};
 
@@ -9,8 +9,7 @@ const LOCATION_BYTES: usize = 8 * 1024;
 /// Bytes of a requested URL: a relative `Location` adds to the URL that it came from.
 const URL_BYTES: usize = 2 * LOCATION_BYTES;
 
-/// Ports where other things than web servers listen, which a link must not make us talk to
-/// (WHATWG Fetch, "bad port").
+/// Ports of non-HTTP services, which a link must not make us connect to (WHATWG Fetch, "bad port").
 const BAD_PORTS: [u16; 81] = [
     0, 1, 7, 9, 11, 13, 15, 17, 19, 20, 21, 22, 23, 25, 37, 42, 43, 53, 69, 77, 79, 87, 95, 101,
     102, 103, 104, 109, 110, 111, 113, 115, 117, 119, 123, 135, 137, 139, 143, 161, 179, 389, 427,
@@ -19,19 +18,19 @@ const BAD_PORTS: [u16; 81] = [
     6668, 6669, 6697,
 ];
 
-/// Whom a connection is to. Connections into private networks are kept apart, so that no
-/// stranger's link uses one that a person allowed.
+/// The connection pool key. Private network connections are pooled separately, so an untrusted link
+/// cannot reuse one that the user allowed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Origin {
     pub(super) secure: bool,
-    /// As it stands in addresses: IPv6 in brackets.
+    /// In URL form, with IPv6 addresses in brackets.
     pub(super) host: String,
     pub(super) port: u16,
     pub(super) private: bool,
 }
 
 impl Origin {
-    /// Of an address that can be asked.
+    /// Validates `url` and returns its origin.
     pub(super) fn of(url: &Url, private: bool) -> Result<Self, HttpError> {
         let refused = |why| HttpError::Url {
             url: url.as_str().chars().take(200).collect(),
@@ -62,14 +61,14 @@ impl Origin {
         })
     }
 
-    /// The host as a dialer and a certificate know it.
+    /// The host without IPv6 brackets, for dialing and certificate checks.
     pub(super) fn bare_host(&self) -> &str {
         let host = self.host.strip_prefix('[');
         host.and_then(|host| host.strip_suffix(']'))
             .unwrap_or(&self.host)
     }
 
-    /// What is sent as `Host`.
+    /// The `Host` header value.
     pub(super) fn authority(&self) -> String {
         match (self.secure, self.port) {
             (true, 443) | (false, 80) => self.host.clone(),
@@ -78,13 +77,13 @@ impl Origin {
     }
 }
 
-/// What is asked for at the host.
+/// The request target: path and query.
 pub(super) fn target(url: &Url) -> &str {
     &url[Position::BeforePath..Position::AfterQuery]
 }
 
-/// Where a redirect leads: resolved, and not from https to http, where anybody on the way
-/// could read and change what was safe before.
+/// Resolves a redirect's location. Rejects a downgrade from HTTPS to HTTP, which would let an
+/// on-path attacker read and modify the traffic.
 pub(super) fn redirected(from: &Url, to: Option<&[u8]>) -> Result<Url, &'static str> {
     let to = to.map(<[u8]>::trim_ascii).filter(|to| !to.is_empty());
     let to = to.ok_or("the redirect has no location")?;

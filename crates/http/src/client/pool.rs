@@ -1,4 +1,4 @@
-//! What is known of each host: its seats, its idle connections, its failures.
+//! Per-host state: connection permits, idle connections and backoff.
 
 use std::{
     collections::HashMap,
@@ -14,17 +14,17 @@ use tokio::{
 
 use super::{backoff::Backoff, connect::Connection, origin::Origin};
 
-/// How long a connection is kept that nothing is asked of.
+/// Idle connection timeout.
 const IDLE: Duration = Duration::from_secs(30);
-/// Hosts that are remembered.
+/// Maximum number of tracked hosts.
 const HOSTS: usize = 1024;
 
-/// What a host did with a question.
+/// The outcome of a request.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Deed {
     Answered,
     Failed,
-    /// It asked to be left alone, perhaps for so long.
+    /// The host asked us to back off, with an optional delay.
     Refused(Option<Duration>),
 }
 
@@ -42,7 +42,6 @@ struct Hosts {
     swept: bool,
 }
 
-/// All hosts.
 #[derive(Debug)]
 pub(super) struct Pool {
     seats: usize,
@@ -52,7 +51,7 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    /// With so many connections to a host at once.
+    /// Creates a pool that allows `seats` concurrent connections per host.
     pub(super) fn new(seats: usize, backs_off: bool) -> Arc<Self> {
         Arc::new(Self {
             seats: seats.max(1),
@@ -61,14 +60,12 @@ impl Pool {
         })
     }
 
-    /// Nothing in here panics while it holds the lock, and if it did the worst would be a
-    /// connection less.
+    /// Ignores poisoning: nothing panics under the lock, and at worst a connection would be lost.
     fn hosts(&self) -> MutexGuard<'_, Hosts> {
         self.hosts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The seats of a host, one of which has to be taken; or how long it is to be left
-    /// alone.
+    /// The semaphore from which a request must acquire a permit, or the host's remaining backoff.
     pub(super) fn seats(&self, origin: &Origin, now: Instant) -> Result<Arc<Semaphore>, Duration> {
         let mut hosts = self.hosts();
         if hosts.known.len() >= HOSTS && !hosts.known.contains_key(origin) {
@@ -88,7 +85,7 @@ impl Pool {
         }
     }
 
-    /// A connection that is open and idle.
+    /// Takes an open idle connection.
     pub(super) fn idle(&self, origin: &Origin) -> Option<Connection> {
         let mut hosts = self.hosts();
         let host = hosts.known.get_mut(origin)?;
@@ -100,7 +97,7 @@ impl Pool {
         None
     }
 
-    /// Remembers what a host did.
+    /// Updates the host's backoff with a request's outcome.
     pub(super) fn note(&self, origin: &Origin, deed: Deed, now: Instant) {
         if let Some(host) = self.hosts().known.get_mut(origin) {
             match deed {
@@ -112,7 +109,7 @@ impl Pool {
         }
     }
 
-    /// Keeps a connection for the next question, for a while.
+    /// Keeps a connection for reuse until the idle timeout.
     fn keep(self: &Arc<Self>, origin: &Origin, connection: Connection) {
         let mut hosts = self.hosts();
         let Some(host) = hosts.known.get_mut(origin) else {
@@ -136,7 +133,7 @@ impl Pool {
 }
 
 impl Hosts {
-    /// Closes what has been idle for too long; says whether anything idle is left.
+    /// Closes expired idle connections. Returns whether any idle ones remain.
     fn sweep(&mut self, now: Instant) -> bool {
         for host in self.known.values_mut() {
             host.idle
@@ -146,8 +143,8 @@ impl Hosts {
         self.swept
     }
 
-    /// Forgets the host that was not asked for longest. One that is being asked stays, or
-    /// it would get more connections than it should.
+    /// Evicts the least recently used host. Hosts with active requests stay, or they could exceed
+    /// their connection limit.
     fn forget_one(&mut self, seats: usize) {
         let at_rest = |host: &Host| host.seats.available_permits() == seats;
         let oldest = self.known.iter().filter(|(_, host)| at_rest(host));
@@ -158,7 +155,7 @@ impl Hosts {
     }
 }
 
-/// A connection in use, and the seat that it takes.
+/// A connection in use and its permit.
 pub(super) struct Lease {
     pub(super) pool: Arc<Pool>,
     pub(super) origin: Origin,
@@ -167,7 +164,7 @@ pub(super) struct Lease {
 }
 
 impl Lease {
-    /// The answer has come to its end, so the connection may serve again.
+    /// Returns the connection to the pool after a complete response.
     pub(super) fn end(self) {
         if self.connection.is_open() {
             self.pool.keep(&self.origin, self.connection);

@@ -1,17 +1,17 @@
-//! What came, and what went wrong, since the program began.
+//! Download and failure counters since startup.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-/// What came from web hosts so far.
+/// Statistics of downloads from web hosts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Blocks that came.
+    /// Blocks received.
     pub blocks: u64,
-    /// Their bytes.
+    /// Total size of the received blocks.
     pub bytes: u64,
     /// Blocks that no host had.
     pub missing: u64,
-    /// How often a host was dropped because it gave other bytes than were signed.
+    /// Times a host served bytes that differ from the signed ones.
     pub altered: u64,
 }
 

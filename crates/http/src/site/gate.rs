@@ -4,7 +4,6 @@ use url::Url;
 
 use crate::client::{Ask, Client, Limits};
 
-/// A client, and whether it may be led into private networks.
 #[derive(Clone, Debug)]
 pub(super) struct Gate {
     pub(super) client: Client,
@@ -12,7 +11,7 @@ pub(super) struct Gate {
 }
 
 impl Gate {
-    /// A question that a location leads to.
+    /// Builds a request under this gate's policy.
     pub(super) fn ask<'u>(&self, url: &'u Url, limits: Limits) -> Ask<'u> {
         Ask {
             private: self.private,

@@ -1,7 +1,7 @@
-//! A file that is being read from some place on, and the pieces of it that are waited for.
+//! Streams a file from an offset and extracts the wanted chunks.
 //!
-//! Pieces that are wanted while the file comes are taken out of the same answer as long as
-//! they lie ahead: so a large file is read in one go, also from hosts that know no ranges.
+//! Chunks wanted during the download are taken from the same response if they are still ahead. A
+//! large file therefore takes one request, even from hosts without range support.
 
 use std::{
     collections::BTreeMap,
@@ -22,23 +22,23 @@ use crate::{
     client::{Answer, Body, Limits},
 };
 
-/// How long a file is held open for pieces that are wanted a little later.
+/// How long a response stays open for further wants.
 const LINGER: Duration = Duration::from_secs(2);
-/// How long may be waited for all of a file; it has to be fast enough too.
+/// Timeout for a whole file. The minimum throughput also applies.
 const WHOLE_FILE: Duration = Duration::from_secs(24 * 3600);
 
-/// What came of a piece.
+/// The result of fetching a chunk.
 pub(super) type Piece = Result<Block, Fate>;
 
 #[derive(Debug)]
 struct State {
-    /// Byte of the file up to which all has been given out.
+    /// File offset up to which the stream is consumed.
     at: u64,
     wanted: BTreeMap<u64, Cid>,
     over: bool,
 }
 
-/// A file that is being read.
+/// A file download in progress.
 #[derive(Debug)]
 pub(super) struct Line {
     state: Mutex<State>,
@@ -46,7 +46,7 @@ pub(super) struct Line {
 }
 
 impl Line {
-    /// From a first piece on.
+    /// Starts at the first wanted chunk.
     pub(super) fn new(offset: u64, cid: Cid) -> Self {
         Self {
             state: Mutex::new(State {
@@ -62,7 +62,7 @@ impl Line {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits for one more piece; false when it does not lie ahead any more.
+    /// Adds a wanted chunk. Returns false if it is no longer ahead of the stream.
     pub(super) fn add(&self, offset: u64, cid: Cid) -> bool {
         let mut state = self.state();
         if state.over || offset < state.at || state.wanted.contains_key(&offset) {
@@ -73,18 +73,17 @@ impl Line {
         true
     }
 
-    /// No longer waits for a piece.
+    /// Cancels a wanted chunk.
     pub(super) fn forget(&self, offset: u64) {
         self.state().wanted.remove(&offset);
     }
 
-    /// Whether nothing more comes of it.
     pub(super) fn is_over(&self) -> bool {
         self.state().over
     }
 
-    /// The next piece that is wanted, and where it ends at the latest; waits a little when
-    /// there is none and the file goes `on`. None when it need not be read further.
+    /// The next wanted chunk's offset and maximum end, or `None` to stop reading. If nothing is
+    /// wanted and the file has more data (`on`), waits briefly.
     async fn next(&self, on: bool) -> Option<(u64, u64)> {
         let timeout = if on { LINGER } else { Duration::ZERO };
         loop {
@@ -100,26 +99,25 @@ impl Line {
         }
     }
 
-    /// From then on nothing before it can be added: the stream is on its way there.
+    /// Commits the stream to the first wanted chunk. Earlier offsets can no longer be added.
     fn first(&self) -> Option<(u64, u64)> {
         let mut state = self.state();
         let first = *state.wanted.keys().next()?;
         state.at = state.at.max(first);
         let mut ahead = state.wanted.keys().skip(1);
-        // Files made by the profile have pieces of this size; of smaller ones, the next
-        // piece says where this one ends.
+        // The UnixFS profile uses this chunk size. A smaller chunk ends where the next begins.
         let end = first.saturating_add(CHUNK_BYTES as u64);
         Some((first, ahead.next().map_or(end, |next| end.min(*next))))
     }
 
-    /// Takes what was wanted at a place, and moves on behind it.
+    /// Removes the want at `offset` and advances to `end`.
     fn take(&self, offset: u64, end: u64) -> Option<Cid> {
         let mut state = self.state();
         state.at = end;
         state.wanted.remove(&offset)
     }
 
-    /// Ends; gives what is still waited for.
+    /// Ends the download and returns the outstanding wants.
     fn end(&self) -> Vec<Cid> {
         let mut state = self.state();
         state.over = true;
@@ -127,7 +125,7 @@ impl Line {
     }
 }
 
-/// Reads a file for as long as pieces of it are wanted; `tell` is told of each piece.
+/// Reads a file while chunks of it are wanted, calling `tell` for each.
 pub(super) async fn read(gate: &Gate, url: &Url, line: &Line, tell: impl Fn(Cid, Piece)) {
     let rest = match pieces(gate, url, line, &tell).await {
         Ok(fate) => fate,
@@ -141,7 +139,7 @@ pub(super) async fn read(gate: &Gate, url: &Url, line: &Line, tell: impl Fn(Cid,
     }
 }
 
-/// Gives out pieces as they come; then what became of the others.
+/// Delivers chunks as they arrive. Returns the outcome for the remaining ones.
 async fn pieces(
     gate: &Gate,
     url: &Url,
@@ -161,7 +159,7 @@ async fn pieces(
     let goes_on = |stream: &Bytes| !stream.ended && length.is_none_or(|end| stream.at < end);
     while let Some((offset, end)) = line.next(goes_on(&stream)).await {
         if !stream.skip_to(offset).await? {
-            // The file is shorter than the one that is signed.
+            // The file is shorter than the signed one.
             return Ok(Fate::Wrong);
         }
         let bytes = stream.take_to(end).await?;
@@ -173,13 +171,13 @@ async fn pieces(
     Ok(Fate::Failed)
 }
 
-/// At which byte of the file an answer begins.
+/// The file offset at which a response starts.
 fn start(answer: &Answer, begin: u64) -> Result<u64, Fate> {
     match (answer.head.status, answer.head.range) {
         (206, Some((first, ..))) if first <= begin => Ok(first),
         (200, _) => Ok(0),
         (206, _) => Err(Fate::Wrong),
-        // The file is shorter than the one that is signed.
+        // The file is shorter than the signed one.
         (416, _) => Err(Fate::Wrong),
         (status, _) => Err(fate_of_status(status)),
     }
@@ -192,7 +190,7 @@ const fn file_limits() -> Limits {
     }
 }
 
-/// Reads a block by its name.
+/// Fetches a block by CID.
 pub(super) async fn block(gate: &Gate, url: &Url, accept: &str, cid: Cid) -> Piece {
     let mut ask = gate.ask(url, Limits::bytes(BLOCK_BYTES as u64));
     ask.accept = accept;
@@ -216,7 +214,7 @@ pub(super) async fn block(gate: &Gate, url: &Url, accept: &str, cid: Cid) -> Pie
 const fn fate_of_status(status: u16) -> Fate {
     match status {
         429 => Fate::Refused,
-        // A gateway that found nothing in time says 504.
+        // Gateways return 504 for content that they did not find in time.
         400..=499 | 504 => Fate::Absent,
         500..=599 => Fate::Failed,
         _ => Fate::Absent,
@@ -232,11 +230,11 @@ const fn fate_of(error: &HttpError) -> Fate {
     }
 }
 
-/// A body by the places of its bytes.
+/// A body reader that tracks the file offset.
 struct Bytes {
     body: Body,
     ended: bool,
-    /// Bytes that have come and are not given out, and where they begin.
+    /// Buffered bytes, starting at offset `at`.
     ahead: Vec<u8>,
     at: u64,
 }
@@ -251,7 +249,7 @@ impl Bytes {
         }
     }
 
-    /// Passes over all before `offset`; false when the body ends before it.
+    /// Skips to `offset`. Returns false if the body ends first.
     async fn skip_to(&mut self, offset: u64) -> Result<bool, HttpError> {
         while self.at < offset {
             let more = usize::try_from(offset - self.at).unwrap_or(usize::MAX);
@@ -276,7 +274,7 @@ impl Bytes {
         Ok(())
     }
 
-    /// All up to `end`, or to where the body ends.
+    /// Reads up to `end` or the end of the body.
     async fn take_to(&mut self, end: u64) -> Result<Vec<u8>, HttpError> {
         let length = usize::try_from(end.saturating_sub(self.at)).unwrap_or(usize::MAX);
         while self.ahead.len() < length && !self.ended {

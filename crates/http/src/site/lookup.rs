@@ -1,4 +1,4 @@
-//! The newest record, from beside the feed.
+//! Fetches the newest record from a feed's web hosts.
 
 use ourspace_protocol::{
     limits::RECORD_BYTES,
@@ -10,10 +10,10 @@ use url::Url;
 use super::gate::Gate;
 use crate::client::Limits;
 
-/// A record, or why none came.
+/// A record or an error message.
 type Asked = Result<Candidate, String>;
 
-/// Asking some places at once.
+/// A concurrent lookup at several locations.
 pub(super) struct WebLookup {
     asked: JoinSet<Asked>,
     trouble: Option<String>,

@@ -23,10 +23,10 @@ pub use self::counts::Counts;
 use self::{counts::Counters, gate::Gate, lookup::WebLookup, session::WebSession, source::Source};
 use crate::client::Client;
 
-/// Places of one feed that are asked.
+/// Maximum sources queried per feed.
 const PLACES: usize = 12;
 
-/// Finds and fetches feeds at web hosts.
+/// Resolves and fetches feeds from web hosts.
 #[derive(Clone, Debug)]
 pub struct Sites {
     gate: Gate,
@@ -35,9 +35,8 @@ pub struct Sites {
 }
 
 impl Sites {
-    /// Asks through `client`. `gateways` are trustless gateways of IPFS (`https://…/ipfs/`)
-    /// that are asked for every block too, after the feed's own places; what is no such
-    /// address is left out.
+    /// Fetches through `client`. `gateways` are IPFS trustless gateways (`https://…/ipfs/`) to try
+    /// for every block, after the feed's own locations. Other URLs in the list are ignored.
     #[must_use]
     pub fn new(client: Client, gateways: &[String]) -> Self {
         let gateways = gateways.iter().filter_map(|text| Source::of_location(text));
@@ -53,15 +52,15 @@ impl Sites {
         }
     }
 
-    /// Lets locations lead into private networks and to this machine: for networks of one's
-    /// own alone, since records of strangers name locations, too.
+    /// Allows locations on private networks and this machine. Use only on networks you control,
+    /// since untrusted records also list locations.
     #[must_use]
     pub fn in_private_networks(mut self) -> Self {
         self.gate.private = true;
         self
     }
 
-    /// What came so far, of all trees.
+    /// Statistics across all sessions.
     #[must_use]
     pub fn counts(&self) -> Counts {
         self.counters.counts()

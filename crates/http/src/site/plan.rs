@@ -1,5 +1,5 @@
-//! Which block is asked for where, and what becomes of places that fail. No clock, no
-//! network: [`session`](super::session) does what is decided here.
+//! Schedules block requests across sources and drops failing sources. Uses no clock or network:
+//! [`session`](super::session) carries out the decisions.
 
 use std::{
     collections::{HashMap, HashSet, VecDeque},
@@ -8,79 +8,79 @@ use std::{
 
 use ourspace_protocol::{dag::Cid, seams::Want};
 
-/// Blocks that are asked for at one place at once.
+/// Maximum in-flight requests per source.
 const AT_ONCE: usize = 16;
-/// Failures in a row after which a place is not asked any more.
+/// Consecutive failures after which a source is dropped.
 const FAILURES: u32 = 3;
-/// Blocks with other bytes than were signed, after which a place is not asked any more.
+/// Corrupt blocks after which a source is dropped.
 const ALTERED: u32 = 3;
-/// What a late answer counts for, in answers.
+/// Extra load that an overdue request adds, in requests.
 const SLOW: usize = 4;
-/// How often one block is asked for in one way that fails.
+/// Attempts per block, source and method.
 const ATTEMPTS: u32 = 2;
 
-/// How a block is asked for.
+/// The method of requesting a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Way {
-    /// As a piece of its file.
+    /// As a chunk of its file.
     Piece,
-    /// By its name.
+    /// By CID.
     Block,
 }
 
-/// What to do next.
+/// An action for the session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// Ask this place for this block, in this way.
+    /// Request a block from this source by this method.
     Ask(usize, Want, Way),
-    /// Nobody has it.
+    /// No source has the block.
     Missing(Cid),
 }
 
-/// What became of asking.
+/// The outcome of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fate {
-    /// It came.
+    /// The block arrived.
     Came,
-    /// The place does not have it.
+    /// The source does not have the block.
     Absent,
-    /// Something else came.
+    /// The source sent the wrong bytes.
     Wrong,
-    /// The place did not answer, or could not.
+    /// No response, or a server error.
     Failed,
-    /// The place wants to be left alone.
+    /// The source asked us to back off.
     Refused,
 }
 
-/// What a fate meant for the place.
+/// The effect of an outcome on its source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     Stays,
-    /// It failed too often and is not asked any more.
+    /// Dropped after too many failures.
     Retired,
-    /// It gives other bytes than the block's; where it goes on so, it is not asked any more.
+    /// Served the wrong bytes; dropped if that continues.
     Altered,
 }
 
 #[derive(Debug, Default)]
 struct Place {
     flying: usize,
-    /// How many of those are late.
+    /// In-flight requests that are overdue.
     late: usize,
     failures: u32,
-    /// Blocks of which it gave other bytes than were signed.
+    /// Corrupt blocks served.
     altered: u32,
     gone: bool,
 }
 
 impl Place {
-    /// How much there is to do for it, as far as can be told.
+    /// Estimated load.
     const fn busy(&self) -> usize {
         self.flying + SLOW * self.late
     }
 }
 
-/// A way that is still open for a block at a place.
+/// A source and method that can still be tried for a block.
 #[derive(Debug)]
 struct Open {
     place: usize,
@@ -92,22 +92,22 @@ struct Open {
 struct Wanted {
     want: Want,
     ways: Vec<Open>,
-    /// Where and how it is being asked for.
+    /// Source and method of the in-flight request.
     flying: Option<(usize, Way)>,
-    /// Places whose file held other bytes here. That alone is no lie: the site may be in
-    /// the middle of a change, and then has the block by its name (spec, 7.2).
+    /// Sources whose file had different bytes at this offset. That alone is not tampering: a site
+    /// in mid-update serves the block by CID instead (spec, 7.2).
     odd: Vec<usize>,
 }
 
-/// What is wanted, and what is known of the places.
+/// The wanted blocks and the state of each source.
 #[derive(Debug)]
 pub(super) struct Plan {
-    /// Of each place whether it has files, or blocks alone.
+    /// Whether each source serves files, or only blocks.
     files: Vec<bool>,
     places: Vec<Place>,
     wanted: HashMap<Cid, Wanted>,
     queue: VecDeque<Cid>,
-    /// What was asked for so long ago that it is asked for elsewhere as well.
+    /// Overdue requests, which are hedged with another source.
     overdue: HashSet<(Cid, usize, Way)>,
 }
 
@@ -122,7 +122,7 @@ impl Plan {
         }
     }
 
-    /// Wants these after all others.
+    /// Adds wants to the back of the queue.
     pub(super) fn want(&mut self, wants: Vec<Want>) {
         for want in wants {
             if !self.wanted.contains_key(&want.cid) {
@@ -132,14 +132,14 @@ impl Plan {
         }
     }
 
-    /// Wants these before all others.
+    /// Adds wants to the front of the queue.
     pub(super) fn hurry(&mut self, wants: Vec<Want>) {
         for want in wants.into_iter().rev() {
             let known = self.wanted.get(&want.cid);
             if known.is_some_and(|known| known.flying.is_some()) {
                 continue;
             }
-            // It may stand in the queue further back, too: there it is passed over.
+            // A duplicate further back in the queue is skipped later.
             self.queue.push_front(want.cid);
             if known.is_none() {
                 self.add(&want);
@@ -168,7 +168,7 @@ impl Plan {
         self.wanted.insert(want.cid, wanted);
     }
 
-    /// Where a block is being asked for as a piece of a file, and which piece of which.
+    /// The source, offset and path of a block's in-flight chunk request.
     pub(super) fn piece_under_way(&self, cid: &Cid) -> Option<(usize, u64, Arc<str>)> {
         let wanted = self.wanted.get(cid)?;
         let (place, Way::Piece) = wanted.flying? else {
@@ -178,7 +178,6 @@ impl Plan {
         Some((place, *offset, Arc::clone(path)))
     }
 
-    /// No longer wants a block.
     pub(super) fn cancel(&mut self, cid: &Cid) {
         if let Some(wanted) = self.wanted.remove(cid)
             && let Some((place, _)) = wanted.flying
@@ -193,7 +192,7 @@ impl Plan {
         }
     }
 
-    /// What to do next; none when there is nothing to do now.
+    /// The next action, or `None` if there is nothing to do now.
     pub(super) fn step(&mut self) -> Option<Step> {
         let mut waiting = Vec::new();
         let step = loop {
@@ -207,8 +206,8 @@ impl Plan {
                 continue;
             }
             wanted.ways.retain(|open| !self.places[open.place].gone);
-            // Places are asked in turns, those with less to do first, and slow ones seldom;
-            // at each one the file comes before the block.
+            // Pick the least loaded source, so that slow ones are rarely used. At each source, try
+            // the file before the block.
             let places = &self.places;
             let free = wanted
                 .ways
@@ -242,13 +241,13 @@ impl Plan {
         step
     }
 
-    /// Whether a block is wanted, wherever it is asked for.
+    /// Whether a block is still wanted from any source.
     pub(super) fn wants(&self, cid: &Cid) -> bool {
         self.wanted.contains_key(cid)
     }
 
-    /// A place takes long: the block is asked for elsewhere too, if there is another place
-    /// left. The slow one goes on, and counts as busy until it is done.
+    /// Hedges a slow request with another source, if one remains. The slow request continues and
+    /// counts as load until it ends.
     pub(super) fn late(&mut self, (place, way): (usize, Way), cid: &Cid) {
         let asked = self.wanted.get_mut(cid);
         let Some(wanted) = asked.filter(|wanted| wanted.flying == Some((place, way))) else {
@@ -267,7 +266,7 @@ impl Plan {
         }
     }
 
-    /// Takes in what became of asking a place that was late.
+    /// Records the outcome of an overdue request.
     fn fate_of_late(&mut self, (place, way): (usize, Way), cid: &Cid, fate: Fate) -> Verdict {
         self.land(place);
         if let Some(place) = self.places.get_mut(place) {
@@ -279,8 +278,8 @@ impl Plan {
         self.judge((place, way), fate, false)
     }
 
-    /// Takes in what became of asking a place for a block in some way. Nothing changes for
-    /// a block that is no longer wanted, or asked for elsewhere by now.
+    /// Records the outcome of a request. Ignored if the block is no longer wanted or has since been
+    /// requested elsewhere.
     pub(super) fn fate(&mut self, (place, way): (usize, Way), cid: &Cid, fate: Fate) -> Verdict {
         if self.overdue.remove(&(*cid, place, way)) {
             return self.fate_of_late((place, way), cid, fate);
@@ -323,12 +322,12 @@ impl Plan {
         };
         let altered = match (way, fate) {
             (Way::Block, Fate::Wrong) => true,
-            // Its file is not the signed one, and the signed one is not there.
+            // The file differs from the signed one, and the signed block is missing.
             (Way::Block, Fate::Absent) => odd,
             _ => false,
         };
         if altered {
-            // One file that is damaged keeps no other from coming.
+            // One corrupt file must not block the others.
             place.altered += 1;
             place.gone |= place.altered >= ALTERED;
             return Verdict::Altered;
@@ -345,7 +344,7 @@ impl Plan {
     }
 }
 
-/// A want of a piece of a file; tests of several rooms use it.
+/// A want for a file chunk, shared by the tests of several modules.
 #[cfg(test)]
 pub(super) fn piece(cid: Cid, path: &str, offset: u64) -> Want {
     Want {

@@ -9,8 +9,7 @@ fn file(n: usize) -> Want {
     piece(cid(n), &format!("file {n}"), 0)
 }
 
-/// Asks and answers until nothing is left to do; gives what was asked for where, and what
-/// is missing.
+/// Runs the plan to completion. Returns the requests made and the missing blocks.
 fn run(
     plan: &mut Plan,
     answer: impl Fn(usize, Way, Cid) -> Fate,
@@ -65,7 +64,7 @@ fn places_share_the_work_and_have_a_limit() {
         asked[place] += 1;
     }
     assert_eq!(asked, [AT_ONCE; 2]);
-    // One that was cancelled makes room.
+    // Canceling frees a slot.
     plan.cancel(&cid(0));
     assert!(matches!(plan.step(), Some(Step::Ask(..))));
     assert_eq!(plan.step(), None);
@@ -103,7 +102,7 @@ fn who_alters_files_is_not_asked_again() {
             _ => Fate::Came,
         });
         let at_first: Vec<_> = asked.iter().filter(|(place, ..)| *place == 0).collect();
-        // Two questions for each of three files; some were under way.
+        // Two requests for each of three files, plus those already in flight.
         assert!(at_first.len() <= 2 * 3 + 16, "{asked:?}");
         assert!(missing.is_empty());
     }
@@ -139,7 +138,7 @@ fn one_altered_file_keeps_no_other_away() {
 fn failures_in_a_row_retire_a_place_and_single_ones_do_not() {
     let mut plan = Plan::new(vec![false]);
     plan.want((0..50).map(|n| Want::block(cid(n))).collect());
-    // Every fifth block fails always: it is given up after two attempts, the place is not.
+    // Every fifth block always fails. It is abandoned after two attempts, but the source stays.
     let (asked, missing) = run(&mut plan, |_, _, asked| {
         match (0..50).find(|n| cid(*n) == asked) {
             Some(n) if n % 5 == 0 => Fate::Failed,
@@ -169,7 +168,7 @@ fn what_takes_long_is_asked_for_elsewhere_as_well() {
     let mut plan = Plan::new(vec![false, false]);
     let wants: Vec<Want> = (0..40).map(|n| Want::block(cid(n))).collect();
     plan.want(wants);
-    // The first place never answers, the second one does.
+    // Only the second source responds.
     let (mut stuck, mut came) = (Vec::new(), 0);
     while stuck.len() + came < 40 {
         let mut busy = Vec::new();
@@ -189,7 +188,7 @@ fn what_takes_long_is_asked_for_elsewhere_as_well() {
     for (cid, way) in &stuck {
         plan.late((0, *way), cid);
     }
-    // One of them comes after all, before anybody else was asked; one while somebody is.
+    // One overdue block arrives before its hedged request is sent, another while it is in flight.
     let at = (0, Way::Block);
     assert!(plan.wants(&stuck[0].0));
     assert_eq!(plan.fate(at, &stuck[0].0, Fate::Came), Verdict::Stays);
@@ -202,7 +201,7 @@ fn what_takes_long_is_asked_for_elsewhere_as_well() {
         plan.fate((1, Way::Block), &want.cid, Fate::Absent),
         Verdict::Stays
     );
-    // The others come from the second; what the first says of them later changes nothing.
+    // The rest come from the second source. Late responses from the first change nothing.
     let (asked, missing) = run(&mut plan, |place, _, _| {
         assert_eq!(place, 1);
         Fate::Came

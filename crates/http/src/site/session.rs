@@ -1,4 +1,4 @@
-//! Fetching the blocks of one tree: does what the [`plan`](super::plan) decides.
+//! Fetches the blocks of one tree as scheduled by the [`plan`](super::plan).
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -29,7 +29,7 @@ use super::{
 /// How long to wait for a source before sending a hedged request to another one.
 const HEDGE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What a task tells when a block came, or did not.
+/// A task's result for one block.
 struct News {
     place: usize,
     way: Way,
@@ -37,10 +37,10 @@ struct News {
     piece: Piece,
 }
 
-/// A file that is read, by place and path.
+/// File downloads in progress, by source and path.
 type Lines = HashMap<(usize, Arc<str>), Arc<Line>>;
 
-/// Fetching the blocks of one tree from web hosts.
+/// The download of one tree from web hosts.
 pub(super) struct WebSession {
     gate: Gate,
     sources: Vec<Source>,
@@ -50,7 +50,7 @@ pub(super) struct WebSession {
     told: UnboundedReceiver<News>,
     tell: UnboundedSender<News>,
     counters: Arc<Counters>,
-    /// What was asked for, oldest first, where more than one place could be asked.
+    /// Requests to hedge, oldest first. Only used with multiple sources.
     begun: VecDeque<(Instant, Cid, (usize, Way))>,
     report: Report,
 }
@@ -83,7 +83,7 @@ impl WebSession {
         }
     }
 
-    /// Asks one place for one block.
+    /// Requests a block from a source.
     fn ask(&mut self, place: usize, want: &Want, way: Way) {
         while self.tasks.try_join_next().is_some() {}
         if self.sources.len() > 1 {
@@ -153,7 +153,7 @@ impl WebSession {
         });
     }
 
-    /// Waits until something that was asked for is late; for ever when nothing can be.
+    /// Waits until the oldest request is overdue, or forever if there is none.
     async fn late(begun: &VecDeque<(Instant, Cid, (usize, Way))>) {
         match begun.front() {
             Some((since, ..)) => time::sleep_until(*since + HEDGE_TIMEOUT).await,
@@ -161,7 +161,7 @@ impl WebSession {
         }
     }
 
-    /// Asks elsewhere as well for what is late.
+    /// Hedges overdue requests.
     fn hasten(&mut self) {
         let now = Instant::now();
         while let Some((since, cid, asked)) = self.begun.front().copied()
@@ -172,7 +172,7 @@ impl WebSession {
         }
     }
 
-    /// Takes in what a task tells; a block, if that is news.
+    /// Handles a task's result. Returns the block if it is still wanted.
     fn hear(&mut self, news: News) -> Option<Block> {
         let wanted = self.plan.wants(&news.cid);
         let fate = news
@@ -245,7 +245,7 @@ impl Session for WebSession {
                         Step::Ask(place, want, way) => self.ask(place, &want, way),
                     }
                 }
-                // We hold a sender ourselves, so this waits for as long as nothing comes.
+                // We hold a sender, so the channel never closes.
                 let news = tokio::select! {
                     news = self.told.recv() => news,
                     () = Self::late(&self.begun) => None,

@@ -1,24 +1,24 @@
-//! Where a feed's files and blocks lie at a web host.
+//! URLs of a feed's files and blocks on a web host.
 
 use ourspace_protocol::dag::Cid;
 use url::Url;
 
-/// Bytes of a path in a tree that is asked for.
+/// Longest tree path to request, in bytes.
 const PATH_BYTES: usize = 2048;
-/// What a gateway is to give: the block, and nothing that it makes of it.
+/// The media type that makes a gateway return the raw block.
 pub(super) const RAW: &str = "application/vnd.ipld.raw";
 
-/// A place in the web that has blocks.
+/// An HTTP source of blocks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Source {
     /// An exported feed (spec, chapter 7) at this base, which ends with a slash.
     Site(Url),
-    /// A trustless gateway of IPFS; the address ends with `/ipfs/`.
+    /// An IPFS trustless gateway. The URL ends with `/ipfs/`.
     Gateway(Url),
 }
 
 impl Source {
-    /// What a location means; none when it is none of the web, or no place for files.
+    /// Parses a location. Returns `None` unless it is an HTTP(S) URL usable as a base.
     pub(super) fn of_location(location: &str) -> Option<Self> {
         let mut url = Url::parse(location).ok()?;
         let web = matches!(url.scheme(), "http" | "https") && url.has_host();
@@ -38,14 +38,14 @@ impl Source {
         Some(Self::Site(url))
     }
 
-    /// The address for people to read.
+    /// The base URL, for display.
     pub(super) fn url(&self) -> &Url {
         match self {
             Self::Site(url) | Self::Gateway(url) => url,
         }
     }
 
-    /// Where the newest record is.
+    /// The URL of the newest record.
     pub(super) fn record(&self) -> Option<Url> {
         match self {
             Self::Site(base) => base.join(".well-known/ourspace/record.cbor").ok(),
@@ -53,7 +53,7 @@ impl Source {
         }
     }
 
-    /// Where a block is, by its name.
+    /// The URL of a block.
     pub(super) fn block(&self, cid: Cid) -> Option<Url> {
         match self {
             Self::Site(base) => base
@@ -63,10 +63,10 @@ impl Source {
         }
     }
 
-    /// Where a file of the tree is, by its path. It lies below the base, whatever the path.
+    /// The URL of a file in the tree. No path can escape the base.
     pub(super) fn file(&self, path: &str) -> Option<Url> {
         let Self::Site(base) = self else { return None };
-        // Of a name like these an address would make something else.
+        // URL normalization would change these segments.
         let odd = |name: &str| {
             matches!(name, "" | "." | "..") || name.contains(|c: char| c.is_ascii_control())
         };

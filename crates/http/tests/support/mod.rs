@@ -1,4 +1,4 @@
-//! Real servers on this machine, and a network in which they have names.
+//! Local test servers and a network that maps hostnames to them.
 
 #![expect(clippy::panic, reason = "test helpers fail by panicking")]
 
@@ -30,8 +30,8 @@ use tokio_rustls::{
 };
 use tokio_util::compat::TokioAsyncReadCompatExt as _;
 
-/// A network in which some names lead to servers of this machine, as if they stood in the
-/// open internet. Everything else is dialled as it is, if that is allowed.
+/// A network that maps some hostnames to local servers and treats them as public. Other hosts are
+/// dialed normally, if allowed.
 #[derive(Default)]
 pub(crate) struct Village {
     houses: Mutex<HashMap<String, SocketAddr>>,
@@ -55,7 +55,7 @@ impl Village {
         self.dialled.load(Ordering::SeqCst)
     }
 
-    /// Serves pages under a name.
+    /// Serves `router` under a hostname.
     pub(crate) async fn serve(&self, name: &str, router: Router) -> SocketAddr {
         let listener = listener().await;
         let at = listener.local_addr().unwrap();
@@ -64,8 +64,7 @@ impl Village {
         at
     }
 
-    /// A server that reads a question's head and then says these bytes, whatever was
-    /// asked, and hangs up.
+    /// Starts a server that reads the request headers, always sends `answer`, and disconnects.
     pub(crate) async fn say(&self, name: &str, answer: impl Into<Vec<u8>>) -> SocketAddr {
         let answer = answer.into();
         self.act(name, move |mut stream| {
@@ -78,7 +77,7 @@ impl Village {
         .await
     }
 
-    /// A server that does as it likes with each connection.
+    /// Starts a server with a custom connection handler.
     pub(crate) async fn act<F, D>(&self, name: &str, deed: F) -> SocketAddr
     where
         F: Fn(TcpStream) -> D + Send + 'static,
@@ -101,7 +100,7 @@ pub(crate) async fn listener() -> TcpListener {
     TcpListener::bind("127.0.0.1:0").await.unwrap()
 }
 
-/// Reads the head of a question.
+/// Reads a request's headers.
 pub(crate) async fn hear(stream: &mut TcpStream) -> String {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
@@ -134,7 +133,7 @@ impl Net for Village {
     }
 }
 
-/// An authority of our own, and a certificate of it for one name.
+/// A test CA and a certificate that it issued for one hostname.
 pub(crate) struct Authority {
     pub(crate) root: CertificateDer<'static>,
     acceptor: TlsAcceptor,
@@ -163,7 +162,7 @@ impl Authority {
         }
     }
 
-    /// Puts TLS before a server, under a name.
+    /// Puts a TLS terminator in front of `server`, under a hostname.
     pub(crate) async fn guard(
         &self,
         village: &Village,

@@ -1,4 +1,4 @@
-//! Sites as chapter 7 of the spec wants them, and a reader that takes all of a tree.
+//! Test sites as in chapter 7 of the spec, and a helper that downloads a whole tree.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -27,7 +27,7 @@ use ourspace_protocol::{
 /// All blocks of a tree.
 pub(crate) type Blocks = HashMap<Cid, Vec<u8>>;
 
-/// Files at a host, by path.
+/// A host's files, by path.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Site {
     pub(crate) files: BTreeMap<String, Vec<u8>>,
@@ -35,14 +35,14 @@ pub(crate) struct Site {
     pub(crate) root: Option<Link>,
 }
 
-/// Bytes that look like nothing else.
+/// Pseudorandom bytes.
 pub(crate) fn sample(length: usize, seed: u64) -> Vec<u8> {
     let mut random = ourspace_testkit::random::Random::new(seed);
     let words = std::iter::repeat_with(|| random.number().to_le_bytes());
     words.flatten().take(length).collect()
 }
 
-/// A feed with small files, deep ones, one of exactly a piece and one of several.
+/// A feed with small files, nested files, a file of exactly one chunk and one of several.
 pub(crate) fn feed() -> Site {
     let mut files = BTreeMap::new();
     for n in 0..60 {
@@ -60,7 +60,7 @@ pub(crate) fn feed() -> Site {
 }
 
 impl Site {
-    /// The site of a tree with these files.
+    /// Builds a site from these files.
     pub(crate) fn of(files: BTreeMap<String, Vec<u8>>) -> Self {
         let mut blocks = Blocks::new();
         let mut changes = Vec::new();
@@ -92,13 +92,12 @@ impl Site {
         site
     }
 
-    /// Puts a block under its name.
+    /// Serves a block under its CID.
     pub(crate) fn put_block(&mut self, cid: Cid, bytes: Vec<u8>) {
         let path = format!(".well-known/ourspace/blocks/{cid}");
         self.files.insert(path, bytes);
     }
 
-    /// The address of the tree.
     pub(crate) fn root(&self) -> Link {
         self.root.unwrap()
     }
@@ -131,7 +130,7 @@ fn file(bytes: &[u8], blocks: &mut Blocks) -> Link {
     }
 }
 
-/// What a server saw.
+/// A server's request log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Seen {
     pub(crate) asked: Arc<Mutex<Vec<String>>>,
@@ -139,14 +138,14 @@ pub(crate) struct Seen {
 }
 
 impl Seen {
-    /// How often a path was asked for.
+    /// Number of requests for `path`.
     pub(crate) fn times(&self, path: &str) -> usize {
         let asked = self.asked.lock().unwrap();
         asked.iter().filter(|asked| asked.as_str() == path).count()
     }
 }
 
-/// A server of files below `/feed/`, with ranges or without.
+/// Serves files under `/feed/`, with optional range support.
 pub(crate) fn server(site: &Site, ranges: bool) -> (Router, Seen) {
     let seen = Seen::default();
     let (files, noted) = (Arc::new(site.files.clone()), seen.clone());
@@ -189,7 +188,7 @@ fn answer(
         .into_response()
 }
 
-/// Takes a whole tree through a session; gives what came and what did not.
+/// Downloads a whole tree. Returns the received blocks and the missing CIDs.
 pub(crate) async fn take(session: &mut dyn Session, root: Link) -> (Blocks, Vec<Cid>) {
     let (mut blocks, mut missing) = (Blocks::new(), Vec::new());
     loop {
@@ -208,7 +207,7 @@ pub(crate) async fn take(session: &mut dyn Session, root: Link) -> (Blocks, Vec<
     }
 }
 
-/// The blocks that lack next.
+/// The next blocks to request.
 fn wants(blocks: &Blocks, root: Link, missing: &[Cid]) -> Vec<Want> {
     let mut wants: Vec<Want> = Vec::new();
     let (mut file, mut offset) = (Arc::<str>::from(""), 0);
