@@ -1,4 +1,4 @@
-//! Cleans one video or sound: `clean IN OUT`.
+//! Strips metadata from a video or audio file: `clean IN OUT`.
 #![expect(clippy::print_stdout, clippy::unwrap_used, reason = "an example")]
 use std::fs::File;
 fn main() {

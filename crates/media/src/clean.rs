@@ -8,16 +8,16 @@ use crate::{
     webm,
 };
 
-/// Copies a video or sound to `out`: the same streams, without metadata.
+/// Copies the streams of a video or audio file to `out`, without metadata.
 ///
-/// Coded samples stay byte for byte what they were. Gone are places, devices, dates, titles,
-/// comments, cover pictures, chapters, subtitles and timed metadata; MP4 and MOV are put into
-/// the order that browsers can play while loading. Memory does not grow with the file: only
-/// its index is held, at most 64 MiB of it. `input` is read from its start.
+/// Coded samples are copied byte for byte. Locations, devices, dates, titles, comments, cover art,
+/// chapters, subtitles and timed metadata are removed. MP4 and MOV are reordered so that browsers
+/// can play while loading. Only the index, at most 64 MiB, is held in memory, whatever the file
+/// size. `input` is read from its start.
 ///
 /// # Errors
-/// [`MediaError`] says what is not taken (pictures among it), damaged or cut off. `out` may
-/// then hold a beginning: the caller throws it away.
+/// [`MediaError`] if the file is unsupported (as images are), damaged or truncated. The caller must
+/// then discard any partial output.
 pub fn clean<R: Read + Seek, W: Write>(input: R, out: &mut W) -> Result<Clean, MediaError> {
     clean_stream(input, out).map(|stream| stream.clean)
 }

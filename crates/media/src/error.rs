@@ -1,26 +1,26 @@
-//! Why a file is refused, in sentences for the person who chose it.
+//! Media errors, with messages written for the user.
 
 use std::io;
 
-/// A file that is not taken, or could not be read or written.
+/// A file was rejected, or could not be read or written.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MediaError {
-    /// A kind of file that is not taken.
+    /// The file type is unsupported.
     #[error("{found} is not supported: {advice}")]
     NotTaken {
-        /// What the file is.
+        /// The detected file type.
         found: &'static str,
         /// What to do instead.
         advice: &'static str,
     },
-    /// The file ends before what it announces.
+    /// The file is truncated.
     #[error("the {what} is truncated; copy or export it again")]
     CutOff {
         /// The kind of file.
         what: &'static str,
     },
-    /// The file contradicts itself or its format.
+    /// The file is inconsistent or malformed.
     #[error("the {what} is damaged ({detail}); open it in another program and export it again")]
     Damaged {
         /// The kind of file.
@@ -28,7 +28,7 @@ pub enum MediaError {
         /// What is wrong with it.
         detail: &'static str,
     },
-    /// More pixels than are decoded.
+    /// The image exceeds the pixel limits.
     #[error(
         "the image is {width} x {height} pixels, over the limit ({} megapixels, {} pixels per \
          side); resize it first",
@@ -41,16 +41,16 @@ pub enum MediaError {
         /// Height in pixels.
         height: u32,
     },
-    /// Decoding would need more memory than is given to one picture.
+    /// Decoding would exceed the per-image memory limit.
     #[error(
         "decoding the image would need {needed} MB of memory, over the {limit} MB limit: {advice}"
     )]
     TooMuchMemory {
-        /// Estimated need in MB.
+        /// Estimated memory use in MB.
         needed: u64,
         /// The limit in MB.
         limit: u64,
-        /// What to do.
+        /// The suggested fix.
         advice: &'static str,
     },
     /// A file, or a part of it that must be held in memory, is too large.
@@ -63,13 +63,13 @@ pub enum MediaError {
         /// The limit in bytes.
         limit: u64,
     },
-    /// The picture could not be decoded.
+    /// The image could not be decoded.
     #[error("could not decode the image ({0}); open it in another program and export it again")]
     Decode(String),
-    /// A variant could not be made.
+    /// A variant could not be encoded.
     #[error("could not convert the image to WebP ({0}); please report this and include the image")]
     Encode(String),
-    /// A text that no QR code holds.
+    /// The text is too long for a QR code.
     #[error("the text is too long for a QR code")]
     LongCode,
     /// The file could not be read.

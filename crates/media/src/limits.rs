@@ -1,8 +1,8 @@
-//! What is taken at most.
+//! Input limits.
 
-/// The largest picture file that is taken, in bytes.
+/// Maximum image file size in bytes.
 pub const PICTURE_BYTES: u64 = 96 * 1024 * 1024;
 /// The most pixels that are decoded. Sensors sold as 200 megapixels have slightly more.
 pub const PICTURE_PIXELS: u64 = 202_000_000;
-/// The longest side that is decoded, in pixels.
+/// Maximum image width or height in pixels.
 pub(crate) const PICTURE_SIDE: u32 = 65_535;

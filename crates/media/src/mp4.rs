@@ -24,17 +24,17 @@ use crate::{
     source::{Sink, Source, be32, be64},
 };
 
-/// The largest index (`moov`, and all `moof` together) that is held in memory, in bytes:
-/// some days of video.
+/// Maximum size in bytes of the in-memory index (`moov` plus all `moof` boxes). Enough for several
+/// days of video.
 const INDEX: u64 = 64 * 1024 * 1024;
 
-/// The most fragments.
+/// Maximum number of fragments.
 const FRAGMENTS: usize = 1_000_000;
 
-/// So many bytes longer than the file its copy may be.
+/// Bytes by which the output may exceed the input.
 const GROWTH: u64 = 4096;
 
-/// Copies the file.
+/// Remuxes the file without metadata.
 pub(crate) fn clean<R: Read + Seek, W: Write>(
     source: &mut Source<R>,
     out: &mut Sink<'_, W>,
@@ -48,7 +48,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
     let movie = Movie::parse(&index, &fragments)?;
     let layout = Layout::new(&movie.tracks, source.len())?;
     let quick_time = media == Type::MOV;
-    // What is fragmented names brands that its copy is none of.
+    // A fragmented file's brands do not apply to its unfragmented copy.
     let brands = if fragments.is_empty() {
         &brands
     } else {
@@ -70,8 +70,8 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
     }
     moov = movie.write(&layout, start, wide, quick_time);
     header.append(&mut moov);
-    // Fragments leave out what is the same for all samples; tables cannot, so a few bytes
-    // could ask for millions of entries.
+    // Fragments omit values shared by all samples, but tables cannot, so a few input bytes could
+    // expand to millions of entries.
     let len = header.len() as u64 + layout.size;
     if !fragments.is_empty() && len > source.len() + GROWTH {
         return Err(source.damaged("its fragments list more samples than it contains"));
@@ -106,7 +106,7 @@ fn describe(movie: &Movie<'_>, media: Type, size: u64) -> Stream {
     Stream { clean, unplayable }
 }
 
-/// Writes the header of `mdat`, in as many bytes as were counted for it.
+/// Writes the `mdat` header in the `header` bytes reserved for it.
 fn begin_data<W: Write>(size: u64, header: u64, out: &mut Sink<'_, W>) -> Result<(), MediaError> {
     match u32::try_from(size) {
         Ok(size) if header == 8 => {
@@ -120,7 +120,7 @@ fn begin_data<W: Write>(size: u64, header: u64, out: &mut Sink<'_, W>) -> Result
     }
 }
 
-/// What of the outermost boxes is looked at.
+/// The relevant top-level boxes.
 struct Found {
     /// The contents of `ftyp`.
     brands: Vec<u8>,
@@ -129,7 +129,7 @@ struct Found {
     fragments: Vec<Fragment>,
 }
 
-/// Steps over the outermost boxes.
+/// Scans the top-level boxes.
 fn walk<R: Read + Seek>(source: &mut Source<R>) -> Result<Found, MediaError> {
     let mut brands = Vec::new();
     let mut index: Option<Vec<u8>> = None;

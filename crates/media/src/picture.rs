@@ -27,8 +27,8 @@ const WIDE: u32 = 1600;
 const SMALL: u32 = 480;
 /// The side of a podcast's cover, in pixels.
 const COVER: u32 = 1400;
-/// Memory that one picture may take while it is decoded, its file included, in bytes.
-/// Resizing and encoding come on top; together they stay below 1 GB.
+/// Memory limit in bytes for decoding one image, including its file. With resizing and encoding,
+/// the total stays below 1 GB.
 const MEMORY: u64 = 830_000_000;
 /// The same for a picture that the user did not choose.
 const REMOTE_MEMORY: u64 = 330_000_000;
@@ -45,18 +45,18 @@ const WEBP_SIDE: u64 = 16_383;
 /// Decoders need most of the memory that a node uses, so only one runs at a time.
 static DECODER: Mutex<()> = Mutex::new(());
 
-/// Makes what a feed shows of a picture.
+/// Generates the variants of an image that a feed displays.
 ///
 /// `bytes` is a JPEG, PNG, GIF or WebP of at most [`PICTURE_BYTES`] and [`PICTURE_PIXELS`].
-/// Variants are upright (EXIF orientation applied), converted to sRGB, lossy WebP with
-/// alpha, without any metadata. An animation stays one in `wide` as long as it is small
-/// enough, else its first frame is shown; `small` is always still.
+/// Variants are upright (EXIF orientation applied), sRGB, lossy WebP with alpha and no metadata.
+/// `wide` stays animated if the animation is small enough, and otherwise shows the first frame.
+/// `small` is always still.
 ///
-/// With `keep_original`, the file's own coded pixels are kept as well, without metadata but
-/// for the orientation and an anonymous colour profile.
+/// `keep_original` also keeps the original coded pixels, with no metadata except the orientation
+/// and an anonymized color profile.
 ///
 /// # Errors
-/// [`MediaError`] names what is not taken, damaged, cut off or too large.
+/// [`MediaError`] if the file is unsupported, damaged, truncated or too large.
 pub fn picture(bytes: &[u8], keep_original: bool) -> Result<Picture, MediaError> {
     variants(bytes, keep_original, MEMORY, longest_side)
 }
@@ -165,7 +165,7 @@ pub fn avatar(bytes: &[u8]) -> Result<Picture, MediaError> {
     })
 }
 
-/// The text of a QR code in a photo; none where no code can be read.
+/// Decodes a QR code in a photo. Returns `None` if there is no readable code.
 ///
 /// # Errors
 /// As [`picture`].
@@ -173,17 +173,17 @@ pub fn read_code(bytes: &[u8]) -> Result<Option<String>, MediaError> {
     let _one_at_a_time = DECODER.lock().unwrap_or_else(PoisonError::into_inner);
     let stripped = open(bytes)?;
     let photo = decode::still(&stripped)?.fit(WIDE)?.finish(&stripped)?;
-    // A module of three pixels is read only where it is made larger, and a blurred one where all is black or white.
+    // Three-pixel modules need upscaling, and blurred ones need a fixed threshold.
     let photo = photo.scale(WIDE)?;
     let mut ways = [None, Some(110), Some(140)].into_iter();
     Ok(match ways.find_map(|white| find_code(&photo, white)) {
         Some(text) => Some(text),
-        // What is taken from a screen is read better where it is smaller.
+        // Codes captured from a screen decode better when downscaled.
         None => find_code(&photo.fit(WIDE / 2)?, None),
     })
 }
 
-/// From `white` on a grey counts as white, and below it as black; without, what is around it decides.
+/// Gray levels from `white` up count as white, the rest as black. `None` thresholds adaptively.
 fn find_code(photo: &Pixels, white: Option<u8>) -> Option<String> {
     let (width, height) = (photo.width as usize, photo.height as usize);
     let channels = usize::from(photo.channels);
@@ -196,15 +196,15 @@ fn find_code(photo: &Pixels, white: Option<u8>) -> Option<String> {
     })
 }
 
-/// The colours of a thumbhash, as a small PNG.
+/// Renders a thumbhash as a small PNG.
 ///
 /// # Errors
-/// [`MediaError::Decode`] of bytes that are no thumbhash.
+/// [`MediaError::Decode`] if `hash` is invalid.
 pub fn preview(hash: &[u8]) -> Result<Vec<u8>, MediaError> {
     encode::preview(hash)
 }
 
-/// Everything that can be known without decoding, refused where it must be.
+/// Parses and validates an image without decoding it.
 fn open(bytes: &[u8]) -> Result<Stripped, MediaError> {
     open_within(bytes, MEMORY)
 }

@@ -1,4 +1,4 @@
-//! QR codes: drawn in the terminal, as SVG and as PNG, and read in photos.
+//! Renders QR codes for the terminal, as SVG and as PNG, and decodes them from photos.
 
 use std::{fmt::Write as _, io::Cursor};
 
@@ -8,11 +8,11 @@ use rqrr::PreparedImage;
 
 use crate::MediaError;
 
-/// Light modules around the code that readers need (ISO/IEC 18004).
+/// Width of the quiet zone that scanners need, in modules (ISO/IEC 18004).
 const QUIET: i32 = 4;
-/// Pixels of a module's side in a PNG.
+/// Module size in a PNG, in pixels.
 const PIXELS: u32 = 8;
-/// Black on white in 256 colours, whatever the terminal's own colours are.
+/// Black on white from the 256-color palette, regardless of the terminal's theme.
 const COLOURS: &str = "\x1b[38;5;16;48;5;231m";
 const PLAIN: &str = "\x1b[0m";
 
@@ -27,7 +27,7 @@ impl std::fmt::Debug for Qr {
 }
 
 impl Qr {
-    /// The code of a text of at most some 2,300 bytes.
+    /// Encodes up to about 2,300 bytes of text.
     ///
     /// # Errors
     /// [`MediaError::LongCode`].
@@ -37,7 +37,7 @@ impl Qr {
             .map_err(|_| MediaError::LongCode)
     }
 
-    /// Modules of a side.
+    /// Side length in modules.
     fn side(&self) -> i32 {
         self.0.size() + 2 * QUIET
     }
@@ -46,7 +46,7 @@ impl Qr {
         self.0.get_module(x - QUIET, y - QUIET)
     }
 
-    /// Lines of half blocks, black on white, for a terminal of 256 colours.
+    /// Renders black-on-white half blocks for a 256-color terminal.
     #[must_use]
     pub fn terminal(&self) -> String {
         let mut text = String::new();
@@ -59,7 +59,7 @@ impl Qr {
         text
     }
 
-    /// Each line two rows of modules.
+    /// Renders two rows of modules per line.
     fn half_blocks(&self) -> Vec<String> {
         let block = |x, y| match (self.dark(x, y), self.dark(x, y + 1)) {
             (true, true) => '█',
@@ -72,7 +72,7 @@ impl Qr {
             .collect()
     }
 
-    /// An SVG picture, as large as one likes.
+    /// Renders a scalable SVG image.
     #[must_use]
     pub fn svg(&self) -> String {
         let side = self.side();
@@ -96,7 +96,7 @@ impl Qr {
         )
     }
 
-    /// A PNG picture, eight pixels a module.
+    /// Renders a PNG at eight pixels per module.
     ///
     /// # Errors
     /// [`MediaError::Encode`].
@@ -113,7 +113,7 @@ impl Qr {
     }
 }
 
-/// The text of the first code that is found in a picture, of which `grey` gives the pixels.
+/// Decodes the first code found in an image. `grey` returns each pixel's brightness.
 pub(crate) fn read(
     (width, height): (usize, usize),
     grey: impl Fn(usize, usize) -> u8,
@@ -131,9 +131,9 @@ mod tests {
 
     const TEXT: &str = "ethereum:0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266@1";
 
-    /// What another program reads in a picture.
+    /// Decodes an image with an independent decoder.
     fn read(picture: &GrayImage) -> String {
-        // A module of one pixel is too little for a camera's program.
+        // One pixel per module is too small for the decoder.
         let (width, height) = (picture.width() * 4, picture.height() * 4);
         let larger = GrayImage::from_fn(width, height, |x, y| *picture.get_pixel(x / 4, y / 4));
         let mut picture = PreparedImage::prepare(larger);

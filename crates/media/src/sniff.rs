@@ -1,8 +1,8 @@
-//! What a file is, by its first bytes. Names are never looked at.
+//! Detects a file's type from its first bytes, never from its name.
 //!
-//! Only the signature at the very start counts, and only of formats that are then parsed
-//! strictly by the rest of this crate: a page of HTML that begins with `GIF89a` is taken
-//! for a GIF here and refused there.
+//! Only a signature at the very start counts, and only for formats that this crate then parses
+//! strictly: an HTML page that begins with `GIF89a` is detected as a GIF, and the parser rejects
+//! it.
 
 use crate::{
     MediaError, Type,
@@ -21,12 +21,12 @@ const EXPORT_JPEG: &str = "export it as JPEG (on a phone: share it as \"most com
 const EXPORT_PNG: &str = "export it as PNG, which cannot contain scripts";
 const EXPORT_MP4: &str = "export it as MP4 (H.264) or WebM, which browsers can play";
 
-/// Looks at the head of a file and says what it is.
+/// Detects the file type from the start of a file.
 ///
-/// The first 8 KiB are enough (fewer for a shorter file).
+/// The first 8 KiB are enough, or all of a shorter file.
 ///
 /// # Errors
-/// [`MediaError::NotTaken`] with a sentence that says what to do.
+/// [`MediaError::NotTaken`], with advice for the user.
 pub fn sniff(head: &[u8]) -> Result<Type, MediaError> {
     if head.is_empty() {
         return refuse("an empty file", TAKEN);
@@ -78,7 +78,7 @@ fn riff(head: &[u8]) -> Result<Type, MediaError> {
     }
 }
 
-/// The document type lies in the EBML header, which is some 40 bytes long.
+/// Reads the document type from the EBML header, which is about 40 bytes long.
 fn ebml(head: &[u8]) -> Result<Type, MediaError> {
     let first = &head[..head.len().min(4096)];
     let doctype = first.windows(3).enumerate().find_map(|(at, window)| {
@@ -112,7 +112,7 @@ fn ogg(head: &[u8]) -> Result<Type, MediaError> {
     }
 }
 
-/// ISO base media and QuickTime: the brands say which of the many it is.
+/// Distinguishes ISO base media and QuickTime formats by their brands.
 fn iso(head: &[u8]) -> Option<Result<Type, MediaError>> {
     let kind = head.get(4..8)?;
     if kind != b"ftyp" {
@@ -166,7 +166,7 @@ fn iso(head: &[u8]) -> Option<Result<Type, MediaError>> {
     )
 }
 
-/// MP3 and AAC have no signature of their own: an ID3 tag, or two frames in a row.
+/// MP3 and AAC have no signature, so this looks for an ID3 tag or two consecutive frames.
 fn framed(head: &[u8]) -> Option<Type> {
     if head.starts_with(b"ID3") {
         let len = id3::length(head)?;
@@ -174,8 +174,8 @@ fn framed(head: &[u8]) -> Option<Type> {
             .get(usize::try_from(len).ok()?..)
             .filter(|rest| rest.len() >= 4)
         else {
-            // The tag is longer than the head (a cover picture): nearly always an MP3. What
-            // it really is, copying it will find out.
+            // The tag extends past `head` (cover art), which nearly always means MP3. Copying the
+            // file determines the real type.
             return Some(Type::MP3);
         };
         if after.starts_with(b"fLaC") {
@@ -208,7 +208,7 @@ fn recording(bytes: &[u8]) -> Option<Type> {
     aac.or_else(|| has_frames(mpeg::parse).map(|_| Type::MP3))
 }
 
-/// Signatures of files that people do try, and what to do with them.
+/// Signatures of common unsupported formats, with advice for each.
 const KNOWN: [(&[u8], &str, &str); 18] = [
     (b"\x1F\x8B", "a gzip file", TAKEN),
     (
@@ -246,7 +246,7 @@ const KNOWN: [(&[u8], &str, &str); 18] = [
     (b"MThd", "a MIDI file", "export it as MP3 or FLAC"),
 ];
 
-/// Says what to do for files that people do try.
+/// Rejects an unsupported file, with specific advice for common formats.
 fn unknown(head: &[u8]) -> Result<Type, MediaError> {
     let text = head.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(head);
     let text = text.trim_ascii_start();

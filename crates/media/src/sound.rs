@@ -22,7 +22,7 @@ use crate::{
     source::{Sink, Source},
 };
 
-/// Copies a sound file; `media` is what its head promised.
+/// Copies an audio file without metadata. `media` is its sniffed type.
 pub(crate) fn clean<R: Read + Seek, W: Write>(
     source: &mut Source<R>,
     out: &mut Sink<'_, W>,

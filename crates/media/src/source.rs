@@ -1,16 +1,16 @@
-//! Reading strangers' files at checked places, and writing while counting.
+//! Bounds-checked reads of untrusted files, and a counting writer.
 //!
-//! A [`Source`] knows the file's length and refuses every range outside of it before
-//! anything is allocated for it. A small window makes many small reads cheap.
+//! A [`Source`] rejects any range outside the file before allocating for it. A small buffer makes
+//! many small reads cheap.
 
 use std::io::{Read, Seek, SeekFrom, Write};
 
 use crate::MediaError;
 
-/// Bytes kept in memory around the last read.
+/// Read buffer size in bytes.
 const WINDOW: usize = 64 * 1024;
 
-/// A file to read from, at any place.
+/// A random-access input file.
 pub(crate) struct Source<R> {
     input: R,
     len: u64,
@@ -53,7 +53,7 @@ impl<R: Read + Seek> Source<R> {
         }
     }
 
-    /// Refuses a range that does not lie in the file.
+    /// Rejects a range that extends past the end of the file.
     pub(crate) fn check(&self, at: u64, len: u64) -> Result<(), MediaError> {
         match at.checked_add(len) {
             Some(end) if end <= self.len => Ok(()),
@@ -61,7 +61,7 @@ impl<R: Read + Seek> Source<R> {
         }
     }
 
-    /// Fills `to` from the place `at`.
+    /// Fills `to` from offset `at`.
     pub(crate) fn read(&mut self, at: u64, to: &mut [u8]) -> Result<(), MediaError> {
         self.check(at, to.len() as u64)?;
         if to.len() > WINDOW {
@@ -100,7 +100,7 @@ impl<R: Read + Seek> Source<R> {
         Ok(bytes)
     }
 
-    /// Up to `len` bytes at `at`: fewer where the file ends.
+    /// Reads `len` bytes at `at`, or fewer at the end of the file.
     pub(crate) fn head(&mut self, at: u64, len: u64) -> Result<Vec<u8>, MediaError> {
         let len = len.min(self.len.saturating_sub(at));
         let mut bytes = vec![0; len as usize];
@@ -108,7 +108,7 @@ impl<R: Read + Seek> Source<R> {
         Ok(bytes)
     }
 
-    /// Reads a part into memory, at most `limit` bytes of it.
+    /// Reads a range into memory. Fails if it exceeds `limit` bytes.
     pub(crate) fn part(&mut self, at: u64, len: u64, limit: u64) -> Result<Vec<u8>, MediaError> {
         self.check(at, len)?;
         if len > limit {
@@ -144,7 +144,7 @@ impl<R: Read + Seek> Source<R> {
     }
 }
 
-/// Where a copy goes; counts what was written.
+/// A writer that counts bytes.
 pub(crate) struct Sink<'a, W> {
     out: &'a mut W,
     written: u64,
@@ -161,13 +161,12 @@ impl<'a, W: Write> Sink<'a, W> {
         Ok(())
     }
 
-    /// Bytes written so far.
     pub(crate) fn written(&self) -> u64 {
         self.written
     }
 }
 
-/// Reads big-endian numbers out of a slice, `None` where it ends.
+/// Reads a big-endian integer from a slice; `None` if out of bounds.
 pub(crate) fn be16(bytes: &[u8], at: usize) -> Option<u16> {
     let part = bytes.get(at..at.checked_add(2)?)?;
     Some(u16::from_be_bytes(part.try_into().ok()?))
@@ -185,7 +184,7 @@ pub(crate) fn be64(bytes: &[u8], at: usize) -> Option<u64> {
     Some(u64::from_be_bytes(part.try_into().ok()?))
 }
 
-/// Reads a little-endian number out of a slice.
+/// Reads a little-endian integer from a slice.
 pub(crate) fn le16(bytes: &[u8], at: usize) -> Option<u16> {
     be16(bytes, at).map(u16::swap_bytes)
 }

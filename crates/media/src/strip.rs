@@ -17,7 +17,7 @@ mod webp;
 pub(crate) use self::parts::{Stripped, only_orientation};
 use crate::{MediaError, Type};
 
-/// Strips a picture whose kind is known.
+/// Strips an image of a known type.
 pub(crate) fn strip(bytes: &[u8], media: Type) -> Result<Stripped, MediaError> {
     if media == Type::JPEG {
         jpeg::strip(bytes)

@@ -1,9 +1,9 @@
-//! Titles that files carry, made fit for a line of text.
+//! Sanitizes embedded titles into a single line of text.
 
-/// The most characters of a title.
+/// Maximum title length.
 const CHARACTERS: usize = 300;
 
-/// A title without control characters and outer space; `None` when nothing is left.
+/// Replaces control characters and trims whitespace. Returns `None` if nothing is left.
 pub(crate) fn tidy(text: &str) -> Option<String> {
     let printed = text
         .chars()

@@ -1,24 +1,24 @@
-//! The nouns of this crate: what a file is, and what came of it.
+//! File types and processing results.
 
-/// What a file is, decided by its content.
+/// A file's category, detected from its content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Kind {
-    /// A still or moving picture without sound: JPEG, PNG, GIF, WebP.
+    /// A still or animated image: JPEG, PNG, GIF, WebP.
     Picture,
-    /// Moving pictures, mostly with sound: MP4, MOV, WebM.
+    /// Video, usually with audio: MP4, MOV, WebM.
     Video,
-    /// Sound alone: MP3, M4A, AAC, OGG, Opus, FLAC, WAV, WebM.
+    /// Audio only: MP3, M4A, AAC, OGG, Opus, FLAC, WAV, WebM.
     Audio,
 }
 
-/// A kind of file that is taken.
+/// A supported file type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Type {
-    /// What it is.
+    /// Its category.
     pub kind: Kind,
     /// Its media type as browsers expect it, such as `video/mp4`.
     pub mime: &'static str,
-    /// The usual ending of its name, without a dot.
+    /// The usual file extension, without a dot.
     pub extension: &'static str,
 }
 
@@ -48,14 +48,14 @@ impl Type {
     }
 }
 
-/// A picture file that was made here.
+/// An output image file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Encoded {
     /// The whole file.
     pub bytes: Vec<u8>,
     /// Its media type.
     pub mime: &'static str,
-    /// The usual ending of its name, without a dot.
+    /// The usual file extension, without a dot.
     pub extension: &'static str,
     /// Width in pixels as shown (for an original: after its orientation is applied).
     pub width: u32,
@@ -63,7 +63,7 @@ pub struct Encoded {
     pub height: u32,
 }
 
-/// What a picture becomes.
+/// The variants of a processed image.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Picture {
     /// Lossy WebP, upright, sRGB, at most 1600 px on its longer side. A long picture has at most
@@ -71,25 +71,24 @@ pub struct Picture {
     pub wide: Encoded,
     /// The same at 480 px; `None` when `wide` is not larger than that.
     pub small: Option<Encoded>,
-    /// The thumbhash (about 25 bytes): colours and shape to show while the picture loads.
+    /// The thumbhash (about 25 bytes), a placeholder to show while the image loads.
     pub thumbhash: Vec<u8>,
-    /// The file as it was taken, without metadata, its pixels untouched; only on demand.
+    /// The original with unchanged pixels and no metadata, if requested.
     pub original: Option<Encoded>,
 }
 
-/// What is known of a video or sound after it was copied.
+/// Properties of a cleaned video or audio file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Clean {
-    /// What it is: an MP4 or WebM without pictures is sound.
+    /// The file type. An MP4 or WebM without a video track counts as audio.
     pub media: Type,
     /// Bytes written.
     pub size: u64,
-    /// Length in milliseconds, when the file tells.
+    /// Duration in milliseconds, if known.
     pub duration: Option<u64>,
-    /// Width and height as shown, of the first picture stream.
+    /// Display width and height of the first video stream.
     pub pixels: Option<(u32, u32)>,
-    /// The title that the file carried. It is not in the copy; ask the author before it is
-    /// published.
+    /// The embedded title, which the copy omits. Ask the author before publishing it.
     pub title: Option<String>,
 }
 

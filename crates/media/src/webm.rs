@@ -36,7 +36,7 @@ const SIMPLE_BLOCK: u32 = 0xA3;
 const BLOCK_GROUP: u32 = 0xA0;
 const BLOCK: u32 = 0xA1;
 
-/// The largest description of tracks, in bytes.
+/// Maximum size of the track descriptions, in bytes.
 const DESCRIPTION: u64 = 4 * 1024 * 1024;
 
 struct Copy<'s, 'o, R, W> {
@@ -47,7 +47,7 @@ struct Copy<'s, 'o, R, W> {
     last: i64,
 }
 
-/// Copies the file.
+/// Copies the file without metadata.
 pub(crate) fn clean<R: Read + Seek, W: Write>(
     source: &mut Source<R>,
     out: &mut Sink<'_, W>,
@@ -162,7 +162,7 @@ impl<R: Read + Seek, W: Write> Copy<'_, '_, R, W> {
         Ok(end)
     }
 
-    /// A cluster of unknown size ends where the next part of the segment begins.
+    /// A cluster of unknown size ends at the next top-level element.
     fn cluster(&mut self, cluster: &Element, limit: u64) -> Result<u64, MediaError> {
         self.source
             .copy(cluster.at, cluster.data - cluster.at, self.out)?;

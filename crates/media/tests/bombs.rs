@@ -1,5 +1,5 @@
-//! Pictures made to fill a machine's memory, each decoded in a process of its own whose
-//! peak is read from the system: never more than 1 GB.
+//! Decompression bombs. Each is decoded in a separate process, whose peak memory must not exceed 1
+//! GB as reported by the OS.
 
 #![expect(
     clippy::panic,
@@ -15,10 +15,10 @@ use flate2::{Compression, write::ZlibEncoder};
 use ourspace_media::picture;
 
 const FILE: &str = "OURSPACE_TEST_BOMB";
-/// The bound, in kB as the system counts them.
+/// The limit, in the kernel's 1,024-byte kB.
 const PEAK: u64 = 1_000_000_000 / 1024;
 
-/// Does the work when the tests below start it, and nothing otherwise.
+/// Entry point of the child process. Does nothing unless another test spawned it.
 #[test]
 fn child() {
     let Some(path) = std::env::var_os(FILE) else {
@@ -40,7 +40,7 @@ fn child() {
     );
 }
 
-/// Runs one file through a child; gives its verdict.
+/// Processes a file in a child process and returns the outcome.
 fn verdict(name: &str, bytes: &[u8]) -> String {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join(name);
@@ -102,7 +102,7 @@ fn png(width: u32, height: u32, depth: u8, colours: u8) -> Vec<u8> {
     [b"\x89PNG\r\n\x1a\n".to_vec(), parts.concat()].concat()
 }
 
-/// A small JPEG whose header promises more; progressive ones hold all coefficients.
+/// A small JPEG whose header claims a larger size. Progressive decoding holds all coefficients.
 fn promising(side: u16, progressive: bool) -> Vec<u8> {
     let mut bytes = jpeg(&quarters(16, 16));
     let frame = bytes
@@ -170,7 +170,7 @@ fn jpegs_at_the_limit_stay_below_it() {
 
 #[test]
 fn gifs_at_the_limit_stay_below_it() {
-    // A frame of four pixels on a screen of 41 million, and one of 41 million on one of four.
+    // A 4-pixel frame on a 41-megapixel canvas, then a huge frame on a 4-pixel canvas.
     let mut screen = gif(2, 2, 1);
     screen[6..10].copy_from_slice(&[0x00, 0x19, 0x00, 0x19]);
     assert!(verdict("screen.gif", &screen).starts_with("taken"));
@@ -202,7 +202,7 @@ fn gifs_at_the_limit_stay_below_it() {
     assert!(verdict("animated.gif", &many(290)).starts_with("taken"));
 }
 
-/// A WebP of one colour.
+/// A solid-color WebP.
 fn webp(width: u32, height: u32, alpha: u8, lossless: i32) -> Vec<u8> {
     let pixels = [120, 130, 140, alpha].repeat(width as usize * height as usize);
     let mut config = webp::WebPConfig::new().unwrap();

@@ -1,5 +1,5 @@
-//! MP4 files made box by box, for what no program here writes: tracks of places beside the
-//! pictures, bytes hidden between samples, tables that lie.
+//! MP4 files built box by box, for cases that no available tool writes: location tracks, bytes
+//! hidden between samples, and inconsistent tables.
 
 use std::io::{Cursor, Read, Seek, SeekFrom, Write};
 
@@ -79,7 +79,7 @@ impl Track<'_> {
 
 const FTYP: &[u8] = b"\0\0\0\x18ftypisom\0\0\0\0isommp41";
 
-/// Places are counted from the start of the file; `data` begins at 32.
+/// Builds an MP4. Offsets are from the start of the file; `data` begins at 32.
 fn film(data: &[u8], tracks: &[Track<'_>]) -> Vec<u8> {
     let mut header = vec![0; 100];
     header[4..12].fill(0x77);
@@ -132,7 +132,7 @@ fn tracks_of_places_and_hidden_bytes_are_left_behind() {
         chunks: vec![(48, 6)],
         reference: 1,
     };
-    // AAAA, Secret (places), BBBBBB, Secret (flight), Secret (nobody's), CC
+    // AAAA, Secret (locations), BBBBBB, Secret (flight log), Secret (unreferenced), CC
     let data = b"AAAASecretBBBBBBSecretSecretCC";
     let file = film(
         data,
@@ -192,8 +192,8 @@ fn full(kind: &[u8; 4], flags: u32, words: &[u32]) -> Vec<u8> {
     part(kind, &[table(&[flags]), table(words)].concat())
 }
 
-/// A film whose samples are named by fragments: `runs` are the words of its `trun`, with
-/// these flags. Its samples begin at `data`, which its fragment says from the file's start.
+/// Builds a fragmented MP4 whose `trun` has these `flags` and the words in `runs`. The fragment
+/// points to `data` by absolute offset.
 fn fragmented(data: &[u8], flags: u32, runs: &[u32]) -> Vec<u8> {
     let mut header = vec![0; 100];
     header[12..16].copy_from_slice(&1000_u32.to_be_bytes());
@@ -220,7 +220,7 @@ fn fragmented(data: &[u8], flags: u32, runs: &[u32]) -> Vec<u8> {
 
 #[test]
 fn fragments_become_one_index() {
-    // Two samples of four bytes, the second after two bytes that are nobody's.
+    // Two four-byte samples, followed by unreferenced bytes.
     let one = fragmented(b"AAAABBBBSecret", 0, &[2]);
     let (out, clean) = done(&one).unwrap();
     assert!(out.ends_with(b"mdatAAAABBBB"));
@@ -242,8 +242,7 @@ fn fragments_that_lie_are_refused() {
         let error = done(&fragmented(b"AAAABBBB", flags, runs)).unwrap_err();
         assert!(error.to_string().contains(says), "{runs:?}: {error}");
     }
-    // A fragment of a track that nothing describes, one beside an ordinary index, and one
-    // without anything that announces it.
+    // A fragment of an unknown track, one mixed with regular samples, and one without `mvex`.
     let mut unknown = fragmented(b"AAAABBBB", 0, &[2]);
     let at = find(&unknown, b"tfhd").unwrap() + 8;
     unknown[at + 3] = 7;
@@ -313,7 +312,7 @@ impl Seek for Sparse {
     }
 }
 
-/// Keeps the beginning, counts the rest.
+/// A writer that stores the first bytes and only counts the rest.
 #[derive(Default)]
 struct Beginning {
     bytes: Vec<u8>,

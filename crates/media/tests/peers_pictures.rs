@@ -1,5 +1,5 @@
-//! Pictures that exiftool filled with places, makers and serial numbers: nothing of it is
-//! in a variant or in the original, and another decoder sees the same pixels.
+//! Checks that locations, manufacturers and serial numbers written by exiftool are removed from all
+//! variants and the original, and that an independent decoder sees the same pixels.
 
 use std::path::Path;
 
@@ -25,7 +25,7 @@ const WRITTEN: [&str; 14] = [
     "-Orientation#=6",
 ];
 
-/// A hash of the pixels as ffmpeg decodes them, unturned.
+/// A hash of the pixels as ffmpeg decodes them, without rotation.
 fn pixels(path: &Path) -> String {
     let path = path.to_str().unwrap();
     run(&["-noautorotate", "-i", path, "-f", "framemd5", "-"])
@@ -87,8 +87,8 @@ fn nothing_that_exiftool_writes_is_left() {
     }
 }
 
-/// What cameras of seven makers wrote, with their own notes (the pixels are few: somebody
-/// made them small and left the rest as it was).
+/// Photos from seven camera manufacturers, with maker notes. They were downscaled upstream with
+/// their metadata intact.
 #[test]
 fn nothing_that_real_cameras_wrote_is_left() {
     let peers = std::env::var_os("OURSPACE_PEERS").unwrap();

@@ -1,5 +1,5 @@
-//! Video and sound that ffmpeg made, with every metadata it can write: the streams stay
-//! what they are, the rest is gone, and what comes out still plays.
+//! Cleans video and audio that ffmpeg created with all the metadata it can write. The streams must
+//! be unchanged, the metadata gone and the output playable.
 
 use std::{
     fs::File,
@@ -94,7 +94,7 @@ const SAMPLES: [(&str, &str, &str); 26] = [
         "-c:a aac -movflags empty_moov -frag_duration 300000",
     ),
 ];
-/// Strings that stand in every sample's metadata.
+/// Metadata written to every sample.
 const SECRETS: [&str; 7] = [
     "title=Secret Holiday",
     "artist=Secret Person",
@@ -128,7 +128,7 @@ fn make(folder: &Path, name: &str, inputs: &str, options: &str) -> PathBuf {
     path
 }
 
-/// A hash of every stream's coded packets; `map` says which streams.
+/// A hash of the coded packets of each video and audio stream.
 fn packets(path: &Path) -> String {
     let path = path.to_str().unwrap();
     run(&[
@@ -175,7 +175,7 @@ fn streams_stay_and_secrets_go() {
         for secret in ["Secret", "48.2082", "2024-05-01"] {
             assert!(!contains(&bytes, secret), "{name} still tells {secret}");
         }
-        // exiftool does not know bare AAC; there is nothing but frames in it.
+        // exiftool does not support raw AAC, which contains only frames.
         if name != "sound.aac" {
             nothing_told(name, &told(&to));
         }
@@ -191,14 +191,14 @@ fn streams_stay_and_secrets_go() {
             "-",
         ]);
         described(name, inputs, &clean);
-        // Cleaning what is clean changes nothing.
+        // Cleaning is idempotent.
         let mut again = Vec::new();
         ourspace_media::clean(Cursor::new(&bytes), &mut again).unwrap();
         assert!(again == bytes, "{name} is not the same when cleaned twice");
     }
 }
 
-/// What exiftool calls by these names must be absent, or zero.
+/// Asserts that identifying exiftool tags are absent or zero.
 fn nothing_told(name: &str, told: &str) {
     for line in told.lines() {
         let (tag, value) = line.split_once(": ").unwrap_or((line, ""));
@@ -239,15 +239,14 @@ fn described(name: &str, inputs: &str, clean: &Clean) {
     let expected = if name == "av1.mp4" { 400 } else { 2000 };
     let duration = clean.duration.unwrap();
     assert!(duration.abs_diff(expected) < 100, "{name}: {duration} ms");
-    // AAC has no title of its own but for an ID3 tag, which ffmpeg leaves out of `aac`.
     if !matches!(name, "keys.mp4") {
         assert_eq!(clean.title.as_deref(), Some("Secret Holiday"), "{name}");
     }
 }
 
-/// When each packet is decoded and shown, for how long, its size and its hash. What comes
-/// behind these columns is what ffmpeg concludes from an ordinary index only: how much of
-/// the last sound it need not play, which the packet's length says already.
+/// Each packet's decode time, presentation time, duration, size and hash. Drops the later columns,
+/// which ffmpeg derives only from a regular index: the trailing audio to skip, which the packet's
+/// duration already implies.
 fn times(path: &Path) -> Vec<Vec<String>> {
     let path = path.to_str().unwrap();
     let map = ["-map", "0:v?", "-map", "0:a?"];
@@ -274,7 +273,7 @@ fn what_was_in_fragments_keeps_its_times() {
         }
         let (mut before, mut after) = (times(&from), times(&to));
         if *name == "old-parts.mp4" {
-            // A fragment a sample: what lasts until the next one says so only in that one.
+            // With one sample per fragment, a sample's duration is only known from the next.
             for columns in before.iter_mut().chain(&mut after) {
                 if let Some(duration) = columns.get_mut(3) {
                     duration.clear();
@@ -353,7 +352,7 @@ fn what_is_not_taken_is_refused_with_advice() {
     assert!(locked.to_string().contains("encrypted"), "{locked}");
 }
 
-/// A small generator of numbers (xorshift), so that a failure can be repeated.
+/// A xorshift generator, for reproducible failures.
 struct Numbers(u64);
 
 impl Numbers {
@@ -374,7 +373,7 @@ fn damaged_files_never_panic_and_cut_ones_are_refused() {
             continue; // nothing here looks into the codec
         }
         let bytes = std::fs::read(make(folder.path(), name, inputs, options)).unwrap();
-        // Neither MP3 without a count nor AAC can be told from a shorter file.
+        // Truncation is undetectable in AAC, and in MP3 without a frame count.
         let endless = name.ends_with(".aac");
         for _ in 0..40 {
             let cut = bytes.len() / 3 + numbers.below(bytes.len() / 3);
@@ -408,7 +407,7 @@ fn damaged_files_never_panic_and_cut_ones_are_refused() {
     }
 }
 
-/// OGG and live WebM files may end after any page or cluster, MP4 after any fragment.
+/// Whether a truncated file can be valid: live WebM may end after any cluster.
 fn whole_pages(name: &str) -> bool {
     matches!(name, "live.webm")
 }

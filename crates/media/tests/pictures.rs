@@ -1,4 +1,4 @@
-//! What becomes of pictures: upright, small, in sRGB, without metadata; and what is refused.
+//! Tests image orientation, resizing, sRGB conversion, metadata removal and rejection.
 
 use crate::made::{exif, file, gif, jpeg, quarters, with_chunk, with_segment};
 use image::{DynamicImage, ImageFormat, Luma, Rgb, RgbImage, Rgba, RgbaImage, load_from_memory};
@@ -18,7 +18,7 @@ const GREEN: [u8; 3] = [20, 200, 20];
 const BLUE: [u8; 3] = [20, 20, 220];
 const WHITE: [u8; 3] = [240, 240, 240];
 
-/// What the four quarters become: the picture as stored is red, green above blue, white.
+/// Expected quadrants for each EXIF orientation. The stored image is red, green above blue, white.
 const TURNS: [[[u8; 3]; 4]; 8] = [
     [RED, GREEN, BLUE, WHITE],
     [GREEN, RED, WHITE, BLUE],
@@ -166,7 +166,7 @@ fn colours_are_converted_to_srgb() {
             .0
     };
     let shown = pixel(&picture(&tagged, false).unwrap().wide.bytes);
-    // By the matrices of both spaces: (100, 180, 60) in P3 is (65, 182, 27) in sRGB.
+    // By the color space matrices, (100, 180, 60) in P3 is (65, 182, 27) in sRGB.
     assert!(near(&shown, &[65, 182, 27], 8), "{shown:?}");
     let untagged = pixel(&picture(&plain, false).unwrap().wide.bytes);
     assert!(near(&untagged, &[100, 180, 60], 6), "{untagged:?}");
@@ -218,7 +218,7 @@ fn animations_stay_animations_within_limits() {
     let small = load_from_memory(&made.small.unwrap().bytes).unwrap();
     assert_eq!((small.width(), small.height()), (480, 160));
     assert_eq!(made.original.unwrap().bytes, bytes);
-    // The animated WebP is taken as well.
+    // The animated WebP is accepted as input too.
     let again = picture(&made.wide.bytes, true).unwrap();
     assert_eq!(again.original.unwrap().bytes, made.wide.bytes);
     assert!(holds(&again.wide.bytes, b"ANIM"));
@@ -229,7 +229,7 @@ fn animations_stay_animations_within_limits() {
     assert!(!holds(&many.wide.bytes, b"ANIM"));
 }
 
-/// A GIF whose frames are one frame again and again.
+/// A GIF that repeats one frame.
 fn long_gif(frames: usize) -> Vec<u8> {
     let one = gif(4, 4, 1);
     let start = one
@@ -329,7 +329,7 @@ fn damaged_pictures_never_panic() {
                 let at = below(broken.len());
                 broken[at] = below(256) as u8;
             }
-            // A size that was changed to a large one is decoded at length, or refused.
+            // A corrupted, larger size either decodes slowly or is rejected.
             drop(picture(&broken, true));
         }
     }

@@ -1,4 +1,4 @@
-//! Kinds of files, decided by content alone.
+//! Tests file type detection from content alone.
 
 use ourspace_media::{Kind, clean, picture, sniff};
 

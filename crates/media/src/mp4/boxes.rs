@@ -5,13 +5,13 @@ use crate::{
     source::{be32, be64},
 };
 
-/// A file of which only the rest is in fragments.
+/// The error for a file with both regular and fragmented samples.
 pub(crate) const MIXED: MediaError = MediaError::NotTaken {
     found: "a partly fragmented MP4",
     advice: "export it as a regular MP4 (\"ffmpeg -i in.mp4 -c copy out.mp4\") or as WebM",
 };
 
-/// The most boxes side by side. Real files have a few dozen.
+/// Maximum number of sibling boxes. Real files have a few dozen.
 const PARTS: usize = 10_000;
 
 /// A box's kind and contents.
@@ -21,7 +21,7 @@ pub(crate) struct Part<'a> {
     pub(crate) data: &'a [u8],
 }
 
-/// What is said of an index that contradicts itself.
+/// The error for an inconsistent index.
 pub(crate) fn damaged(detail: &'static str) -> MediaError {
     MediaError::Damaged {
         what: "MP4 file",
@@ -29,7 +29,7 @@ pub(crate) fn damaged(detail: &'static str) -> MediaError {
     }
 }
 
-/// The boxes in `data`, one after the other. QuickTime ends some lists with a zero.
+/// Parses the boxes in `data`. QuickTime terminates some lists with a zero.
 pub(crate) fn children(data: &[u8]) -> Result<Vec<Part<'_>>, MediaError> {
     let mut parts = Vec::new();
     let mut rest = data;
@@ -67,7 +67,7 @@ pub(crate) fn find<'a>(parts: &[Part<'a>], kind: &[u8; 4]) -> Option<&'a [u8]> {
         .map(|part| part.data)
 }
 
-/// The contents of a box that must be there.
+/// The contents of a required box.
 pub(crate) fn need<'a>(parts: &[Part<'a>], kind: &[u8; 4]) -> Result<&'a [u8], MediaError> {
     find(parts, kind).ok_or_else(|| damaged("its index is missing a required box"))
 }
@@ -82,7 +82,7 @@ pub(crate) fn put(out: &mut Vec<u8>, kind: [u8; 4], fill: impl FnOnce(&mut Vec<u
     out[start..start + 4].copy_from_slice(&size.to_be_bytes());
 }
 
-/// A table: its version, the number of its entries, their words.
+/// Encodes a table: version, entry count and 32-bit words.
 pub(crate) fn table(version: u8, words: &[u32], entries: usize) -> Vec<u8> {
     let mut data = vec![version, 0, 0, 0];
     data.extend((entries as u32).to_be_bytes()); // an index is at most some 64 MiB

@@ -1,4 +1,4 @@
-//! What a track's samples are coded with (`stsd`), without names of devices and programs.
+//! Strips device and encoder names from sample descriptions (`stsd`).
 
 use super::boxes::{children, damaged, put};
 use crate::{
@@ -11,7 +11,7 @@ const ENCRYPTED: MediaError = MediaError::NotTaken {
     advice: "use an unencrypted copy",
 };
 
-/// Boxes in a sample's description that a decoder or a screen needs.
+/// Sample entry boxes needed for decoding or display.
 const KEPT: [&[u8; 4]; 40] = [
     b"avcC", b"hvcC", b"lhvC", b"vvcC", b"av1C", b"vpcC", b"esds", b"wave", b"dOps", b"dfLa",
     b"alac", b"dac3", b"dec3", b"dac4", b"pcmC", b"chan", b"chnl", b"srat", b"colr", b"pasp",
@@ -24,11 +24,11 @@ const KEPT: [&[u8; 4]; 40] = [
 pub(crate) struct Entries {
     /// The contents of `stsd`.
     pub(crate) data: Vec<u8>,
-    /// Bytes of one frame of raw sound.
+    /// Bytes per frame of uncompressed audio.
     pub(crate) frame: Option<u64>,
-    /// Width and height of a picture as coded.
+    /// Coded width and height.
     pub(crate) pixels: Option<(u32, u32)>,
-    /// The highest reference to where the data lies.
+    /// The highest data reference index.
     pub(crate) references: u16,
     /// The name of the codec, if some browsers do not play it.
     pub(crate) unplayable: Option<&'static str>,
@@ -89,7 +89,7 @@ pub(crate) fn clean(data: &[u8], picture: bool) -> Result<Entries, MediaError> {
     Ok(clean)
 }
 
-/// QuickTime knows three versions of the fixed part for sound, MP4 one.
+/// Length of an audio entry's fixed fields. QuickTime has three versions, MP4 one.
 fn sound_header(data: &[u8], quick_time: bool) -> Result<usize, MediaError> {
     match be16(data, 8) {
         Some(0) => Ok(28),
@@ -100,7 +100,7 @@ fn sound_header(data: &[u8], quick_time: bool) -> Result<usize, MediaError> {
     }
 }
 
-/// Bytes of one frame of all channels, for sound that is not compressed.
+/// Bytes per frame, across all channels, if the audio is uncompressed.
 fn raw_frame(kind: &[u8; 4], header: &[u8]) -> Option<u64> {
     let raw = matches!(
         kind,

@@ -1,6 +1,5 @@
-//! Fragments (`moof`), as live streams and recorders that may lose power write them: each
-//! has a part of the index. They are read into what one index of the whole would say, so
-//! the copy is an ordinary file.
+//! Fragments (`moof`), as written by live streams and by recorders that may lose power. Each holds
+//! part of the index. They are merged into one index, so the copy is unfragmented.
 
 use std::collections::BTreeMap;
 
@@ -14,19 +13,19 @@ use crate::{
     source::{be32, be64},
 };
 
-/// The most samples of all tracks: half a day of pictures and sound.
+/// Maximum samples across all tracks: half a day of video and audio.
 const SAMPLES: usize = 4_000_000;
-/// The flag of a sample that cannot be decoded by itself.
+/// Flags a sample that is not independently decodable.
 const NOT_SYNC: u32 = 0x1_0000;
 
-/// A `moof`: where it begins, and its contents.
+/// The offset and contents of a `moof`.
 #[derive(Debug)]
 pub(crate) struct Fragment {
     pub(crate) at: u64,
     pub(crate) data: Vec<u8>,
 }
 
-/// What a sample is where its fragment does not say it (`trex`, `tfhd`).
+/// Defaults for sample fields that a fragment omits (`trex`, `tfhd`).
 #[derive(Debug, Default, Clone, Copy)]
 struct Defaults {
     description: u32,
@@ -35,21 +34,21 @@ struct Defaults {
     flags: u32,
 }
 
-/// All samples of one track, in their order.
+/// All samples of one track, in order.
 #[derive(Debug, Default)]
 pub(crate) struct Samples {
-    /// Where they lie.
+    /// Their positions in the file.
     pub(crate) chunks: Vec<Chunk>,
-    /// Of each chunk: how many samples, and which description they have.
+    /// Sample count and description index of each chunk.
     pub(crate) runs: Vec<(u32, u32)>,
     pub(crate) sizes: Vec<u32>,
-    /// Numbers, from 1, of those that can be decoded by themselves.
+    /// One-based indexes of the sync samples (keyframes).
     pub(crate) sync: Vec<u32>,
     pub(crate) times: Times,
     defaults: Defaults,
 }
 
-/// The samples of every track that `mvex` announces, by the track's number.
+/// Reads the samples of every track declared in `mvex`, keyed by track ID.
 ///
 /// # Errors
 /// [`MediaError::Damaged`].
@@ -73,7 +72,7 @@ pub(crate) fn read(
     }
     let mut left = SAMPLES;
     for fragment in fragments {
-        // Where the data of a track begins if its fragment does not say it.
+        // The default data offset for a track fragment that specifies none.
         let mut next = fragment.at;
         for part in children(&fragment.data)? {
             if &part.kind == b"traf" {
@@ -88,7 +87,7 @@ fn short() -> MediaError {
     damaged("a fragment is too short")
 }
 
-/// The samples of one track in one fragment; gives where they end.
+/// Reads a track fragment and returns the end offset of its samples.
 fn of_track(
     data: &[u8],
     (moof, next): (u64, u64),
@@ -134,7 +133,7 @@ fn of_track(
     Ok(end)
 }
 
-/// One run of samples that lie together; gives where they end.
+/// Reads a run of contiguous samples and returns its end offset.
 fn run(
     data: &[u8],
     (base, next): (u64, u64),
@@ -183,7 +182,7 @@ fn run(
     at.checked_add(len).ok_or_else(short)
 }
 
-/// Fields one after the other.
+/// A sequential field reader.
 struct Fields<'f> {
     data: &'f [u8],
     at: usize,
@@ -208,7 +207,7 @@ impl Fields<'_> {
 }
 
 impl Samples {
-    /// The tables of an ordinary index that say the same.
+    /// The equivalent sample tables for an unfragmented file.
     pub(crate) fn tables(&self) -> Vec<([u8; 4], Vec<u8>)> {
         let mut tables = self.times.tables();
         let mut runs: Vec<[u32; 3]> = Vec::new();

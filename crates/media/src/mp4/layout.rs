@@ -1,11 +1,11 @@
-//! Where samples lie in the file and where they come to lie in the copy.
+//! Maps sample offsets from the input to the output.
 
 use std::ops::Range;
 
 use super::{boxes::damaged, track::Track};
 use crate::MediaError;
 
-/// The most chunks of all tracks.
+/// Maximum chunks across all tracks.
 const CHUNKS: usize = 4_000_000;
 
 #[derive(Debug, Clone, Copy)]
@@ -16,18 +16,18 @@ struct Place {
     index: u32,
 }
 
-/// The order of all kept chunks, which is that of the file.
+/// All retained chunks, in input order.
 #[derive(Debug)]
 pub(crate) struct Layout {
-    /// Bytes of all samples.
+    /// Total sample size in bytes.
     pub(crate) size: u64,
     places: Vec<Place>,
     counts: Vec<usize>,
 }
 
 impl Layout {
-    /// Checks that chunks lie in the file of `len` bytes and do not overlap, which also
-    /// keeps the copy from being larger than the file.
+    /// Checks that chunks are within the `len`-byte file and do not overlap, which also keeps the
+    /// copy from outgrowing the file.
     pub(crate) fn new(tracks: &[Track<'_>], len: u64) -> Result<Self, MediaError> {
         let counts: Vec<usize> = tracks.iter().map(|track| track.chunks.len()).collect();
         if counts.iter().sum::<usize>() > CHUNKS {
@@ -62,7 +62,7 @@ impl Layout {
         })
     }
 
-    /// Each track's chunks' places in a copy whose samples begin at `start`.
+    /// Each track's chunk offsets in a copy whose samples begin at `start`.
     pub(crate) fn offsets(&self, start: u64) -> Vec<Vec<u64>> {
         let mut offsets: Vec<Vec<u64>> = self.counts.iter().map(|count| vec![0; *count]).collect();
         let mut at = start;
@@ -73,7 +73,7 @@ impl Layout {
         offsets
     }
 
-    /// The file's ranges to copy, neighbours joined.
+    /// The input ranges to copy, with adjacent ones merged.
     pub(crate) fn runs(&self) -> impl Iterator<Item = Range<u64>> {
         let mut places = self.places.iter().peekable();
         std::iter::from_fn(move || {

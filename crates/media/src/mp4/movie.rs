@@ -1,4 +1,4 @@
-//! The index (`moov`): read, and written anew.
+//! Parses and rewrites the index (`moov`).
 
 use super::{
     boxes::{MIXED, Part, children, damaged, find, need, put},
@@ -12,22 +12,22 @@ use crate::{
     title,
 };
 
-/// The most tracks that are looked at.
+/// Maximum number of tracks parsed.
 const TRACKS: usize = 256;
 
-/// What of the index is kept.
+/// The retained parts of the index.
 #[derive(Debug)]
 pub(crate) struct Movie<'a> {
-    /// Its tracks of pictures and sound.
+    /// Video and audio tracks.
     pub(crate) tracks: Vec<Track<'a>>,
-    /// Its title; not kept.
+    /// The title, which is not written to the copy.
     pub(crate) title: Option<String>,
     header: Vec<u8>,
     units: u32,
 }
 
 impl<'a> Movie<'a> {
-    /// Reads the contents of `moov`, and the fragments that it announces.
+    /// Parses the contents of `moov` and its fragments.
     pub(crate) fn parse(index: &'a [u8], fragments: &[Fragment]) -> Result<Self, MediaError> {
         let parts = children(index)?;
         if find(&parts, b"cmov").is_some() {
@@ -65,7 +65,7 @@ impl<'a> Movie<'a> {
         })
     }
 
-    /// Length in milliseconds.
+    /// Duration in milliseconds.
     pub(crate) fn duration(&self) -> Option<u64> {
         let longest = self
             .tracks
@@ -77,7 +77,7 @@ impl<'a> Movie<'a> {
         u64::try_from(milliseconds).ok()
     }
 
-    /// Width and height of the first track of pictures.
+    /// Width and height of the first video track.
     pub(crate) fn pixels(&self) -> Option<(u32, u32)> {
         self.tracks
             .iter()
@@ -85,7 +85,7 @@ impl<'a> Movie<'a> {
             .map(Track::pixels)
     }
 
-    /// The box `moov` for samples that begin at `start`.
+    /// Encodes `moov` for samples that begin at `start`.
     pub(crate) fn write(
         &self,
         layout: &Layout,
@@ -105,8 +105,8 @@ impl<'a> Movie<'a> {
     }
 }
 
-/// Gives the tracks the samples that fragments name. All begin together, as the first of
-/// them does, but for what one is later than another.
+/// Fills the tracks with the fragments' samples. The earliest track starts at zero, and the others
+/// keep their relative delay.
 fn fill(
     tracks: &mut [Track<'_>],
     parts: &[Part<'_>],
@@ -131,7 +131,7 @@ fn fill(
     Ok(())
 }
 
-/// The title, as iTunes writes it or QuickTime did.
+/// The title, in iTunes or legacy QuickTime format.
 fn name(parts: &[Part<'_>]) -> Option<String> {
     const NAME: &[u8; 4] = b"\xA9nam";
     let user = children(find(parts, b"udta")?).ok()?;

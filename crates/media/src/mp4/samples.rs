@@ -1,4 +1,4 @@
-//! Where a track's samples lie: its tables of chunks and sizes.
+//! Locates a track's samples from its chunk and size tables.
 
 use super::boxes::{Part, damaged, find, need};
 use crate::{
@@ -6,14 +6,14 @@ use crate::{
     source::{be16, be32, be64},
 };
 
-/// A run of samples that lie together.
+/// A run of contiguous samples.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Chunk {
     pub(crate) at: u64,
     pub(crate) len: u64,
 }
 
-/// The most chunks of one track: fifty days of one a second.
+/// Maximum chunks per track: about fifty days at one per second.
 const CHUNKS: usize = 4_000_000;
 
 enum Sizes<'a> {
@@ -30,7 +30,7 @@ enum Sizes<'a> {
 }
 
 impl Sizes<'_> {
-    /// Bytes of the next `samples` samples, or of what is left of them.
+    /// Total size of the next `samples` samples, or of all that remain.
     fn take(&mut self, samples: u64) -> Result<u64, MediaError> {
         match self {
             Self::Same { size, left } => {
@@ -62,8 +62,8 @@ impl Sizes<'_> {
     }
 }
 
-/// The chunks of a track. `frame` is the size of a frame of raw sound, whose sizes
-/// QuickTime tells as 1.
+/// The chunks of a track. `frame` is the frame size of uncompressed audio, for which QuickTime
+/// reports a sample size of 1.
 pub(crate) fn chunks(table: &[Part<'_>], frame: Option<u64>) -> Result<Vec<Chunk>, MediaError> {
     let mut sizes = sizes(table, frame)?;
     let (offsets, wide) = match find(table, b"stco") {

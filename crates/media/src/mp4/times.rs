@@ -1,4 +1,4 @@
-//! When the samples of a fragmented track are decoded and shown, and where its time begins.
+//! Decode times, presentation times and start offset of a fragmented track.
 
 use super::boxes::{damaged, table};
 use crate::{
@@ -6,21 +6,21 @@ use crate::{
     source::{be32, be64},
 };
 
-/// Times of samples, as runs of equal ones.
+/// Run-length encoded sample times.
 #[derive(Debug, Default)]
 pub(crate) struct Times {
-    /// How many samples last how long.
+    /// Sample count and duration of each run.
     durations: Vec<[u32; 2]>,
-    /// How many are shown how long after they are decoded.
+    /// Sample count and composition offset of each run.
     shifts: Vec<(u32, i32)>,
-    /// When the first is decoded.
+    /// Decode time of the first sample.
     start: Option<u64>,
-    /// When the last one ends.
+    /// End time of the last sample.
     end: u64,
 }
 
 impl Times {
-    /// The next sample is decoded at this time: the one before it lasts until then.
+    /// Sets the next sample's decode time by adjusting the previous sample's duration.
     pub(crate) fn jump(&mut self, at: u64) -> Result<(), MediaError> {
         let wrong = || damaged("its fragments have inconsistent timestamps");
         let Some([count, duration]) = self.durations.last_mut() else {
@@ -42,7 +42,7 @@ impl Times {
         Ok(())
     }
 
-    /// One more sample.
+    /// Appends a sample.
     pub(crate) fn push(&mut self, duration: u32, shift: i32) {
         self.start.get_or_insert(0);
         self.end += u64::from(duration);
@@ -56,17 +56,17 @@ impl Times {
         }
     }
 
-    /// When the first sample is decoded, in the track's units.
+    /// Decode time of the first sample, in the track timescale.
     pub(crate) fn start(&self) -> u64 {
         self.start.unwrap_or(0)
     }
 
-    /// How long all last, in the track's units.
+    /// Total duration, in the track timescale.
     pub(crate) fn duration(&self) -> u64 {
         self.end - self.start()
     }
 
-    /// `stts`, and `ctts` where it says anything.
+    /// `stts`, plus `ctts` if any composition offset is nonzero.
     pub(crate) fn tables(&self) -> Vec<([u8; 4], Vec<u8>)> {
         let durations = self.durations.as_flattened();
         let mut tables = vec![(*b"stts", table(0, durations, self.durations.len()))];
@@ -84,11 +84,11 @@ impl Times {
     }
 }
 
-/// What of a track is shown when (`elst`), in a fragmented file: an edit of no length lasts
-/// to the track's end. `late` is how much later than the others the track begins, `whole`
-/// its length, both in the movie's units; `skip` turns the track's units into the movie's.
+/// Rewrites a fragmented track's edit list (`elst`), where a zero-length edit runs to the end.
+/// `late` is the track's start delay and `whole` its duration, both in the movie timescale. `skip`
+/// converts from the track timescale to the movie's.
 ///
-/// Gives the new list, if one is needed, and how long all of it is shown.
+/// Returns the new list, if one is needed, and the presented duration.
 pub(crate) fn edits(
     old: Option<&[u8]>,
     (late, whole): (u64, u64),
@@ -122,7 +122,7 @@ pub(crate) fn edits(
     Ok((Some(data), lengths.fold(0, u64::saturating_add)))
 }
 
-/// Length, beginning and rate of each edit.
+/// Duration, start time and rate of each edit.
 fn entries(data: &[u8]) -> Result<Vec<(u64, i64, u32)>, MediaError> {
     let short = || damaged("its edit list is too short");
     let wide = data.first() == Some(&1);

@@ -1,4 +1,4 @@
-//! One track of pictures or sound: what of it is kept.
+//! Parses and rewrites a video or audio track.
 
 use std::borrow::Cow;
 
@@ -14,18 +14,18 @@ use crate::{
     source::{be32, be64},
 };
 
-/// Tables that are copied as they are: times, order and kinds of samples.
+/// Tables copied verbatim: sample timing, order and types.
 const TABLES: [&[u8; 4]; 12] = [
     b"stts", b"ctts", b"cslg", b"stsc", b"stsz", b"stz2", b"stss", b"stps", b"sdtp", b"sbgp",
     b"sgpd", b"stsh",
 ];
 
-/// A track that is kept.
+/// The retained parts of a track.
 #[derive(Debug)]
 pub(crate) struct Track<'a> {
-    /// Pictures, else sound.
+    /// True for video, false for audio.
     pub(crate) picture: bool,
-    /// Where its samples lie.
+    /// Sample positions in the input.
     pub(crate) chunks: Vec<Chunk>,
     header: Vec<u8>,
     edits: Option<Cow<'a, [u8]>>,
@@ -34,7 +34,7 @@ pub(crate) struct Track<'a> {
     tables: Vec<([u8; 4], Cow<'a, [u8]>)>,
 }
 
-/// Sets the two times that begin a header box to zero.
+/// Zeroes a header box's creation and modification times.
 pub(crate) fn timeless(data: &[u8], least: usize) -> Result<Vec<u8>, MediaError> {
     let mut data = data.to_vec();
     let (wide, more) = if data.first() == Some(&1) {
@@ -50,7 +50,7 @@ pub(crate) fn timeless(data: &[u8], least: usize) -> Result<Vec<u8>, MediaError>
 }
 
 impl<'a> Track<'a> {
-    /// Reads a `trak`; `None` for tracks that are neither pictures nor sound.
+    /// Parses a `trak`. Returns `None` unless it is video or audio.
     pub(crate) fn parse(data: &'a [u8]) -> Result<Option<Self>, MediaError> {
         let parts = children(data)?;
         let media = children(need(&parts, b"mdia")?)?;
@@ -83,20 +83,18 @@ impl<'a> Track<'a> {
         }))
     }
 
-    /// The number by which fragments name it.
+    /// The track ID, which fragments refer to.
     pub(crate) fn number(&self) -> u32 {
         let at = if self.wide_header() { 20 } else { 12 };
         be32(&self.header, at).unwrap_or_default()
     }
 
-    /// When its first sample is decoded, of those that fragments name, in units of which
-    /// there are `units` in a second.
+    /// Decode time of the first fragment sample, at `units` ticks per second.
     pub(crate) fn start(&self, samples: &Samples, units: u32) -> u64 {
         scaled(samples.times.start(), self.units(), units)
     }
 
-    /// Takes the samples that fragments name as those of an ordinary track, which begins
-    /// `late` units of the movie after the others.
+    /// Converts fragment samples into a regular track, delayed by `late` in the movie timescale.
     pub(crate) fn fill(
         &mut self,
         samples: Samples,
@@ -123,7 +121,7 @@ impl<'a> Track<'a> {
         Ok(())
     }
 
-    /// Its units of time in a second.
+    /// The track timescale, in ticks per second.
     fn units(&self) -> u32 {
         let wide = self.media_header.first() == Some(&1);
         be32(&self.media_header, if wide { 20 } else { 12 }).unwrap_or_default()
@@ -133,7 +131,7 @@ impl<'a> Track<'a> {
         self.header[0] == 1
     }
 
-    /// Length in the movie's units.
+    /// Duration in the movie timescale.
     pub(crate) fn duration(&self) -> u64 {
         if self.wide_header() {
             be64(&self.header, 28)
@@ -150,7 +148,7 @@ impl<'a> Track<'a> {
         self.description.unplayable
     }
 
-    /// Width and height as shown: turned when the track's matrix turns it.
+    /// Display width and height, swapped if the track matrix rotates the video.
     pub(crate) fn pixels(&self) -> (u32, u32) {
         let shift = if self.wide_header() { 12 } else { 0 };
         let whole = |at: usize| be32(&self.header, at + shift).unwrap_or_default();
@@ -167,7 +165,7 @@ impl<'a> Track<'a> {
         }
     }
 
-    /// Appends the track; `offsets` are its chunks' new places.
+    /// Appends the track with its new chunk `offsets`.
     pub(crate) fn write(&self, out: &mut Vec<u8>, offsets: &[u64], wide: bool, quick_time: bool) {
         put(out, *b"trak", |out| {
             put(out, *b"tkhd", |out| out.extend_from_slice(&self.header));
@@ -186,7 +184,7 @@ impl<'a> Track<'a> {
         });
     }
 
-    /// The handler's name, where cameras put theirs, is left empty.
+    /// Leaves the handler name empty, since cameras put their own name there.
     fn handler(&self, out: &mut Vec<u8>, quick_time: bool) {
         out.extend_from_slice(&[0; 4]);
         out.extend_from_slice(if quick_time { b"mhlr" } else { &[0; 4] });
@@ -231,22 +229,22 @@ impl<'a> Track<'a> {
     }
 }
 
-/// A time in other units, rounded down.
+/// Converts a time between timescales, rounding down.
 fn scaled(time: u64, from: u32, to: u32) -> u64 {
     let scaled = u128::from(time) * u128::from(to);
     let scaled = scaled.checked_div(u128::from(from)).unwrap_or(0);
     u64::try_from(scaled).unwrap_or(u64::MAX)
 }
 
-/// A length in other units, rounded up: nothing of the track's end may be cut off.
+/// Converts a duration between timescales, rounding up so that the track is not truncated.
 fn length(time: u64, from: u32, to: u32) -> u64 {
     let down = scaled(time, from, to);
     let exact = u128::from(down) * u128::from(from) == u128::from(time) * u128::from(to);
     down.saturating_add(u64::from(!exact))
 }
 
-/// Writes a length where a header has it: at `wide` in 64 bits, or at `narrow` in 32, where
-/// one that does not fit is unknown.
+/// Writes a duration as 64 bits at offset `wide`, or as 32 bits at `narrow`, where overflow is
+/// stored as "unknown".
 fn put_duration(header: &mut [u8], (wide, narrow): (usize, usize), duration: u64) {
     if wide > 0 {
         header[wide..wide + 8].copy_from_slice(&duration.to_be_bytes());
@@ -256,7 +254,7 @@ fn put_duration(header: &mut [u8], (wide, narrow): (usize, usize), duration: u64
     }
 }
 
-/// Refuses samples that lie in another file.
+/// Rejects samples stored in an external file.
 fn inside(information: &[Part<'_>]) -> Result<(), MediaError> {
     let Some(dinf) = find(information, b"dinf") else {
         return Ok(());

@@ -1,9 +1,8 @@
-//! Animations of GIF and WebP as animated WebP.
+//! Converts GIF and WebP animations to animated WebP.
 //!
-//! Every frame is encoded whole, one at a time, so memory does not grow with their number;
-//! a frame equal to the one before only lengthens it. What is longer or larger than the
-//! limits below is shown as its first frame: a feed is not the place for a film in GIF, and
-//! MP4 says the same in a tenth of the bytes.
+//! Frames are encoded whole, one at a time, so memory does not grow with the frame count. A
+//! repeated frame only extends the previous one. An animation over the limits below is reduced to
+//! its first frame: long videos belong in MP4, which needs a tenth of the bytes.
 
 use std::io::Cursor;
 
@@ -17,18 +16,18 @@ use crate::{Encoded, Type, source::le32, strip::Stripped};
 
 /// Longest side of an animation, in pixels.
 const SIDE: u32 = 800;
-/// The most frames.
+/// Maximum number of frames.
 const FRAMES: u32 = 300;
-/// The most pixels in all frames together, as stored.
+/// Maximum input pixels across all frames.
 const PIXELS: u64 = 100_000_000;
-/// The largest file, in bytes.
+/// Maximum file size in bytes.
 const BYTES: usize = 8 * 1024 * 1024;
 const QUALITY: f32 = 70.0;
-/// Where browsers slow down animations that give no time, in milliseconds.
+/// Frame delay, in milliseconds, below which browsers slow an animation down.
 const FASTEST: u32 = 20;
 
-/// The animation, or `None` when there is none or it passes a limit: the caller then shows
-/// the first frame.
+/// Encodes the animation. Returns `None` if the image is still or exceeds a limit; the caller then
+/// uses the first frame.
 pub(crate) fn webp(file: &Stripped) -> Option<Encoded> {
     let pixels = u64::from(file.width) * u64::from(file.height);
     if file.frames < 2 || file.frames > FRAMES || pixels * u64::from(file.frames) > PIXELS {
@@ -46,7 +45,7 @@ pub(crate) fn webp(file: &Stripped) -> Option<Encoded> {
     }
 }
 
-/// One picture of the animation, encoded, and how long it stays.
+/// An encoded frame and its duration.
 struct Shown {
     data: Vec<u8>,
     alpha: bool,
@@ -113,7 +112,7 @@ fn coded(still: &[u8]) -> Option<(Vec<u8>, bool)> {
     Some((data, alpha))
 }
 
-/// An animated WebP file (RFC 9649 section 2.7) that repeats for ever.
+/// Assembles an animated WebP file (RFC 9649 section 2.7) that loops forever.
 fn assembled(canvas: &Pixels, shown: &[Shown]) -> Vec<u8> {
     let three = |value: u32| value.to_le_bytes().into_iter().take(3);
     let sides: Vec<u8> = three(canvas.width - 1)

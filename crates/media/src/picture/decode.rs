@@ -1,4 +1,4 @@
-//! From a stripped file to pixels of 8 bits a channel.
+//! Decodes a stripped file to 8 bits per channel.
 
 use std::io::Cursor;
 
@@ -13,7 +13,7 @@ use crate::{MediaError, Type, strip::Stripped};
 /// The largest buffer that a decoder may ask for beside the pixels, in bytes.
 pub(crate) const ALLOCATION: u64 = 256 * 1024 * 1024;
 
-/// Decodes the picture, or the first frame of an animation.
+/// Decodes the image, or the first frame of an animation.
 pub(crate) fn still(file: &Stripped) -> Result<Pixels, MediaError> {
     let input = Cursor::new(file.bytes.as_slice());
     if file.media == Type::JPEG {
@@ -28,7 +28,7 @@ pub(crate) fn still(file: &Stripped) -> Result<Pixels, MediaError> {
     }
 }
 
-/// What decoders of other crates are held to.
+/// Limits for third-party decoders.
 pub(crate) fn limits() -> Limits {
     let mut limits = Limits::no_limits();
     limits.max_alloc = Some(ALLOCATION);
@@ -77,7 +77,7 @@ fn read(file: &Stripped, mut decoder: impl ImageDecoder) -> Result<Pixels, Media
     })
 }
 
-/// 16 bits a channel become 8, in place.
+/// Converts 16-bit channels to 8 bits in place.
 fn narrow(data: &mut Vec<u8>) {
     for at in 0..data.len() / 2 {
         let wide = u16::from_ne_bytes([data[2 * at], data[2 * at + 1]]);

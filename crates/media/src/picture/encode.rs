@@ -1,4 +1,4 @@
-//! Pixels into lossy WebP and thumbhashes.
+//! Encodes pixels as lossy WebP and thumbhashes.
 
 use webp::{Encoder, WebPMemory};
 
@@ -11,7 +11,7 @@ const TARGET: usize = 350_000;
 /// first; the last is taken whatever its size.
 const QUALITIES: [f32; 5] = [78.0, 62.0, 45.0, 25.0, 8.0];
 
-/// One still picture of a given quality (0 to 100).
+/// Encodes a still image at `quality` (0 to 100).
 pub(crate) fn still(pixels: &Pixels, quality: f32) -> Result<WebPMemory, MediaError> {
     let (width, height) = (pixels.width, pixels.height);
     let encoder = match pixels.channels {
@@ -23,7 +23,7 @@ pub(crate) fn still(pixels: &Pixels, quality: f32) -> Result<WebPMemory, MediaEr
         .map_err(|error| MediaError::Encode(format!("{error:?}")))
 }
 
-/// The picture as lossy WebP of at most [`TARGET`] bytes where a lower quality can do it.
+/// Encodes lossy WebP, lowering the quality to fit [`TARGET`] bytes if possible.
 pub(crate) fn webp(pixels: &Pixels) -> Result<Encoded, MediaError> {
     // A long picture may take as much for each 1600 x 1600 pixels.
     let area = pixels.width as usize * pixels.height as usize;
@@ -54,7 +54,7 @@ pub(crate) fn jpeg(pixels: &Pixels) -> Result<Vec<u8>, MediaError> {
     Ok(bytes)
 }
 
-/// A finished WebP file of these pixels.
+/// Wraps WebP bytes with their type and dimensions.
 pub(crate) fn encoded(bytes: Vec<u8>, pixels: &Pixels) -> Encoded {
     Encoded {
         bytes,
@@ -65,7 +65,7 @@ pub(crate) fn encoded(bytes: Vec<u8>, pixels: &Pixels) -> Encoded {
     }
 }
 
-/// The thumbhash, made from at most 100 px as its format wants.
+/// Computes the thumbhash from at most 100 px per side, as the format requires.
 pub(crate) fn thumbhash(pixels: &Pixels) -> Result<Vec<u8>, MediaError> {
     let tiny = pixels.clone().fit(100)?;
     let rgba: Vec<u8> = match tiny.channels {
@@ -84,7 +84,7 @@ pub(crate) fn thumbhash(pixels: &Pixels) -> Result<Vec<u8>, MediaError> {
     ))
 }
 
-/// The colours of a thumbhash as a PNG of at most 32 pixels a side.
+/// Renders a thumbhash as a PNG of at most 32 px per side.
 pub(crate) fn preview(hash: &[u8]) -> Result<Vec<u8>, MediaError> {
     let wrong = |_| MediaError::Decode("invalid thumbhash".to_owned());
     let (width, height, data) = thumbhash::thumb_hash_to_rgba(hash).map_err(wrong)?;

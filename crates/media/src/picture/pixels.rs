@@ -1,7 +1,7 @@
-//! Decoded pixels: made smaller, converted to sRGB and turned upright.
+//! Resizing, sRGB conversion and orientation of decoded pixels.
 //!
-//! Pixels stay in the layout they were decoded to until they are small, since the large
-//! ones decide how much memory a picture takes.
+//! Pixels keep their decoded layout until they are downscaled, because the full-size buffer
+//! determines peak memory.
 
 use fast_image_resize::{
     FilterType, MulDiv, PixelTrait, ResizeAlg, ResizeOptions, Resizer, images::TypedImage, pixels,
@@ -11,14 +11,12 @@ use moxcms::{ColorProfile, DataColorSpace, Layout, TransformOptions};
 
 use crate::{MediaError, strip::Stripped};
 
-/// Pixels of 8 bits a channel, rows from the top, without padding.
+/// Pixels with 8 bits per channel, in unpadded top-down rows.
 #[derive(Clone)]
 pub(crate) struct Pixels {
-    /// Width in pixels.
     pub(crate) width: u32,
-    /// Height in pixels.
     pub(crate) height: u32,
-    /// Channels: 1 grey, 2 grey and alpha, 3 RGB, 4 RGBA.
+    /// Channels: 1 gray, 2 gray and alpha, 3 RGB, 4 RGBA.
     pub(crate) channels: u8,
     /// `width * height * channels` bytes.
     pub(crate) data: Vec<u8>,
@@ -39,7 +37,7 @@ impl Pixels {
         self.scale(side)
     }
 
-    /// Makes the longer side so long, be that more or less.
+    /// Scales the longer side up or down to `side` pixels.
     pub(crate) fn scale(self, side: u32) -> Result<Self, MediaError> {
         let longer = self.width.max(self.height);
         if longer == side {
@@ -51,7 +49,7 @@ impl Pixels {
         self.resize(width, height, &ResizeOptions::new())
     }
 
-    /// Cuts out the centred square, at most `side` pixels; never enlarges.
+    /// Crops to the centered square, at most `side` pixels; never enlarges.
     pub(crate) fn square(self, side: u32) -> Result<Self, MediaError> {
         let shorter = self.width.min(self.height);
         let side = side.min(shorter);
@@ -75,7 +73,7 @@ impl Pixels {
         }
     }
 
-    /// Alpha is multiplied in place, since the resizer would do it on a copy.
+    /// Premultiplies alpha in place, since the resizer would do it on a copy.
     fn resize_as<P: PixelTrait>(
         mut self,
         width: u32,
@@ -111,7 +109,7 @@ impl Pixels {
         })
     }
 
-    /// Converts to sRGB (RGB or RGBA) and turns upright.
+    /// Converts to sRGB (RGB or RGBA) and applies the orientation.
     pub(crate) fn finish(self, file: &Stripped) -> Result<Self, MediaError> {
         let converted = file.icc.as_deref().and_then(|icc| self.converted(icc));
         converted
@@ -119,7 +117,7 @@ impl Pixels {
             .upright(file.orientation)
     }
 
-    /// Grey becomes RGB.
+    /// Expands grayscale to RGB.
     fn coloured(self) -> Self {
         let data = match self.channels {
             1 => self.data.iter().flat_map(|grey| [*grey; 3]).collect(),
@@ -143,8 +141,8 @@ impl Pixels {
         }
     }
 
-    /// `None` when the profile is unreadable or for another kind of pixels (a CMYK profile
-    /// of a picture that the decoder made RGB): the pixels are then taken for sRGB.
+    /// Converts to sRGB. Returns `None` if the profile is invalid or for another color space (such
+    /// as CMYK, which the decoder turns into RGB). The pixels are then assumed to be sRGB.
     fn converted(&self, icc: &[u8]) -> Option<Self> {
         let profile = ColorProfile::new_from_slice(icc).ok()?;
         let (from, space) = match self.channels {

@@ -1,4 +1,4 @@
-//! Vorbis comments, as OGG and FLAC carry them: the title is read, nothing is kept.
+//! Reads the title from the Vorbis comments of OGG and FLAC files. No comment is copied.
 
 use crate::{source::le32, title};
 

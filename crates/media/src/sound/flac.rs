@@ -14,10 +14,10 @@ const INFO: u8 = 0;
 const SEEK_TABLE: u8 = 3;
 const COMMENT: u8 = 4;
 const LAST: u8 = 0x80;
-/// The largest block of metadata that is read, in bytes.
+/// Maximum size of a metadata block to read, in bytes.
 const BLOCK: u64 = 16 * 1024 * 1024;
 
-/// Copies the file from its signature at `at` on.
+/// Copies the stream whose signature is at offset `at`.
 pub(crate) fn clean<R: Read + Seek, W: Write>(
     source: &mut Source<R>,
     out: &mut Sink<'_, W>,

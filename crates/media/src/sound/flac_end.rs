@@ -1,9 +1,8 @@
-//! Where a FLAC stream ends.
+//! Finds the end of a FLAC stream.
 //!
-//! The format has no end marker, but every frame has a number and a checksum. The last
-//! frame is looked for from behind; a file without a whole one at its end, or whose last
-//! frame does not complete the announced samples, was cut off. Tags after it are stepped
-//! over.
+//! The format has no end marker, but every frame has a number and a checksum. The search for the
+//! last frame runs backward and skips trailing tags. A file is truncated if it does not end in a
+//! whole frame, or has fewer samples than it declares.
 
 use std::io::{Read, Seek};
 
@@ -13,18 +12,17 @@ use crate::{
     source::{Source, be16, le32},
 };
 
-/// The largest frame: 65,535 samples of 8 channels of 32 bits, and a little.
+/// Maximum frame size: 65,535 samples of 8 32-bit channels, plus overhead.
 const FRAME: u64 = 65_536 * 8 * 4 + 64;
 
-/// How many places that look like a frame's header are tried. By chance one byte in eight
-/// million looks like one.
+/// Maximum candidate frame headers to try. One offset in eight million matches by chance.
 const CANDIDATES: usize = 64;
 
 /// The end of the frames.
 pub(crate) struct End {
-    /// Where it is.
+    /// File offset.
     pub(crate) at: u64,
-    /// Samples per channel up to there.
+    /// Total samples per channel.
     pub(crate) samples: u64,
 }
 
@@ -49,7 +47,7 @@ pub(crate) fn find<R: Read + Seek>(
     }
 }
 
-/// Steps back over ID3v1 and APE tags.
+/// Skips backward over ID3v1 and APE tags.
 fn before_tags<R: Read + Seek>(source: &mut Source<R>, start: u64) -> Result<u64, MediaError> {
     let mut end = source.len();
     loop {
@@ -70,7 +68,7 @@ fn before_tags<R: Read + Seek>(source: &mut Source<R>, start: u64) -> Result<u64
     }
 }
 
-/// The number of the sample after the frame whose header begins the bytes.
+/// Parses a frame header and returns the index of the first sample after the frame.
 fn samples(frame: &[u8], info: &Info) -> Option<u64> {
     if be16(frame, 0)? & 0xFFFE != 0xFFF8 {
         return None;
@@ -106,13 +104,13 @@ fn samples(frame: &[u8], info: &Info) -> Option<u64> {
     (crc8(frame.get(..at)?) == *frame.get(at)?).then_some(first + block)
 }
 
-/// True when the bytes end with the checksum of those before.
+/// Whether the frame's trailing CRC-16 is valid.
 fn whole(frame: &[u8]) -> bool {
     let (coded, stored) = frame.split_at(frame.len().saturating_sub(2));
     be16(stored, 0) == Some(crc16(coded))
 }
 
-/// A number coded like a character of UTF-8, up to 36 bits.
+/// Decodes a UTF-8-style integer of up to 36 bits.
 fn coded_number(bytes: &[u8]) -> Option<(u64, usize)> {
     let lead = *bytes.first()?;
     let len = match lead.leading_ones() as usize {

@@ -1,15 +1,14 @@
-//! What a FLAC stream says of itself.
+//! The FLAC STREAMINFO block.
 
 use crate::source::{be32, be64};
 
-/// What STREAMINFO tells.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Info {
-    /// Samples in each block of a stream of fixed blocks.
+    /// Samples per block, if the block size is fixed.
     pub(crate) block: u64,
     /// Samples per second.
     pub(crate) rate: u64,
-    /// All samples per channel; 0 when unknown.
+    /// Total samples per channel; 0 if unknown.
     pub(crate) samples: u64,
 }
 
@@ -24,7 +23,7 @@ impl Info {
         })
     }
 
-    /// Milliseconds of `samples`.
+    /// Duration of `samples` in milliseconds.
     pub(crate) fn duration(&self, samples: u64) -> Option<u64> {
         (samples * 1000).checked_div(self.rate)
     }

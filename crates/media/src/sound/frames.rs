@@ -10,40 +10,39 @@ use crate::{
     source::{Sink, Source},
 };
 
-/// Bytes that a header takes at most.
+/// Maximum header size in bytes.
 pub(crate) const HEADER: usize = 8;
 
-/// One frame of coded sound, as its header tells.
+/// A parsed audio frame header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Frame {
-    /// Bytes, header included.
+    /// Size in bytes, including the header.
     pub(crate) len: usize,
     /// Samples per channel.
     pub(crate) samples: u32,
     /// Samples per second.
     pub(crate) rate: u32,
-    /// What all frames of one stream have in common.
+    /// Header bits shared by all frames of a stream.
     pub(crate) stream: u32,
 }
 
 /// Reads a frame's header.
 pub(crate) type Parse = fn(&[u8]) -> Option<Frame>;
 
-/// What was copied.
+/// A summary of the copied frames.
 #[derive(Debug, Default)]
 pub(crate) struct Copied {
-    /// Whole frames.
+    /// Number of complete frames.
     pub(crate) frames: u64,
-    /// Their samples per channel.
+    /// Total samples per channel.
     pub(crate) samples: u64,
-    /// Where the first began.
+    /// Offset of the first frame.
     pub(crate) start: u64,
-    /// The first.
     pub(crate) first: Option<Frame>,
 }
 
 impl Copied {
-    /// What is known of the stream; `extra` samples are not sound.
+    /// Describes the stream, excluding `extra` non-audio samples from its duration.
     pub(crate) fn clean(&self, media: Type, size: u64, extra: u64) -> Clean {
         let rate = self.first.map_or(0, |frame| u64::from(frame.rate));
         let samples = self.samples.saturating_sub(extra);
@@ -57,7 +56,7 @@ impl Copied {
     }
 }
 
-/// True when a frame begins here and another like it follows, or nothing does.
+/// Parses a frame, if a matching frame or the end of the data follows it.
 pub(crate) fn two(bytes: &[u8], parse: Parse) -> Option<Frame> {
     let frame = parse(bytes)?;
     let next = bytes.get(frame.len..)?;
@@ -107,7 +106,7 @@ pub(crate) fn copy<R: Read + Seek, W: Write>(
     Ok(copied)
 }
 
-/// After a gap, a header alone may be chance: another frame must follow.
+/// After a gap, a single header may be a false match, so another frame must follow.
 fn followed<R: Read + Seek>(
     source: &mut Source<R>,
     at: u64,

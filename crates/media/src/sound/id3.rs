@@ -1,4 +1,4 @@
-//! ID3v2 tags: stepped over, their title read.
+//! Skips ID3v2 tags and reads their title.
 
 use std::io::{Read, Seek};
 
@@ -8,18 +8,18 @@ use crate::{
     title,
 };
 
-/// How much of a tag is looked at for a title.
+/// Bytes of a tag to search for a title.
 const LOOK: u64 = 256 * 1024;
 
-/// What stood before the sound.
+/// The result of skipping the leading tags.
 pub(crate) struct Tag {
-    /// Where the sound begins.
+    /// Offset of the audio data.
     pub(crate) end: u64,
     /// The title, if a tag had one.
     pub(crate) title: Option<String>,
 }
 
-/// The whole length of the tag that begins here: header, frames and footer.
+/// Total length of the tag at the start of `head`: header, frames and footer.
 pub(crate) fn length(head: &[u8]) -> Option<u64> {
     let header = head.get(..10).filter(|header| header.starts_with(b"ID3"))?;
     let size = header[6..10].iter().try_fold(0_u64, |size, byte| {
@@ -29,7 +29,7 @@ pub(crate) fn length(head: &[u8]) -> Option<u64> {
     Some(10 + size + footer)
 }
 
-/// Steps over all tags at the start of the file, and zeros after them.
+/// Skips all leading tags and their zero padding.
 pub(crate) fn skip<R: Read + Seek>(source: &mut Source<R>) -> Result<Tag, MediaError> {
     let mut tag = Tag {
         end: 0,
@@ -77,7 +77,7 @@ fn title(tag: &[u8]) -> Option<String> {
     }
 }
 
-/// Text begins with a byte that says how it is encoded.
+/// Decodes a text frame, whose first byte specifies the encoding.
 fn text(frame: &[u8]) -> Option<String> {
     let (encoding, text) = frame.split_first()?;
     let wide = |big: bool, bytes: &[u8]| {

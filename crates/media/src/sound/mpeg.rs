@@ -14,7 +14,7 @@ const KILOBITS_1: [u32; 15] = [
 const KILOBITS_2: [u32; 15] = [0, 8, 16, 24, 32, 40, 48, 56, 64, 80, 96, 112, 128, 144, 160];
 const RATES: [u32; 3] = [44_100, 48_000, 32_000];
 
-/// Reads the header of a frame of layer III. Free bit rates are not taken.
+/// Parses a layer III frame header. Free-format bit rates are unsupported.
 pub(crate) fn parse(bytes: &[u8]) -> Option<Frame> {
     let head = be32(bytes, 0)?;
     let version = head >> 19 & 3; // 0: 2.5, 2: 2, 3: 1
@@ -59,7 +59,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
     Ok(copied.clean(Type::MP3, out.written(), counting))
 }
 
-/// The number of frames that the first one announces ("Xing" or "Info").
+/// The frame count declared in the first frame's Xing or Info header.
 fn promised<R: Read + Seek>(
     source: &mut Source<R>,
     copied: &Copied,

@@ -1,9 +1,8 @@
-//! OGG with one stream of sound at a time: Vorbis, Opus (RFC 7845) or FLAC.
+//! OGG with one audio stream at a time: Vorbis, Opus (RFC 7845) or FLAC.
 //!
-//! The header packets are read, the comments replaced by empty ones, and all laid out
-//! anew; pages of sound are copied with new numbers and checksums, their packets as they
-//! are. Streams one after the other ("chained") are taken, streams side by side are not. A stream must say where it ends: only so can one that
-//! was cut off between two pages be told.
+//! Header packets are repaginated with empty comments. Audio pages get new sequence numbers and
+//! checksums, but their packets are unchanged. Chained streams are supported; multiplexed ones are
+//! not. The end-of-stream flag is required, since nothing else reveals truncation between pages.
 
 use std::io::{Read, Seek, Write};
 
@@ -17,7 +16,7 @@ use crate::{
     source::{Sink, Source, be16, le16, le32},
 };
 
-/// The largest header packet (cover pictures lie in comments), in bytes.
+/// Maximum header packet size in bytes. Comments can contain cover art.
 const PACKET: usize = 32 * 1024 * 1024;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,12 +29,12 @@ enum Codec {
 struct Stream {
     codec: Codec,
     serial: u32,
-    /// Positions per second, and where sound begins.
+    /// Granule positions per second, and the pre-skip.
     rate: u64,
     skip: u64,
     /// Number of the next page to write.
     number: u32,
-    /// Header packets as they come; `None` once the sound has begun.
+    /// Header packets read so far; `None` once the audio starts.
     headers: Option<Headers>,
     position: u64,
     ended: bool,
@@ -47,7 +46,7 @@ struct Headers {
     partial: Vec<u8>,
 }
 
-/// Copies the file.
+/// Copies the file without metadata.
 pub(crate) fn clean<R: Read + Seek, W: Write>(
     source: &mut Source<R>,
     out: &mut Sink<'_, W>,
@@ -105,7 +104,7 @@ const DAMAGED: MediaError = MediaError::Damaged {
 };
 
 impl Stream {
-    /// The first page holds the first header packet alone; it is returned as it is kept.
+    /// Parses the first page, which holds only the first header packet. Returns the page to write.
     fn begin(mut page: Page) -> Option<(Page, Self)> {
         let head = &page.body;
         let (codec, rate, skip) = if head.starts_with(b"OpusHead") {

@@ -1,4 +1,4 @@
-//! OGG pages (RFC 3533): read with their checksums, written with new ones.
+//! OGG pages (RFC 3533). Checksums are verified on read and recomputed on write.
 
 use std::io::{Read, Seek, Write};
 
@@ -7,30 +7,29 @@ use crate::{
     source::{Sink, Source, le32},
 };
 
-/// A packet goes on from the page before.
+/// The page continues a packet from the previous page.
 pub(crate) const CONTINUED: u8 = 1;
-/// A stream begins.
+/// Beginning of stream.
 pub(crate) const FIRST: u8 = 2;
-/// A stream ends.
+/// End of stream.
 pub(crate) const LAST: u8 = 4;
 
-/// One page.
 #[derive(Debug, Clone)]
 pub(crate) struct Page {
     /// [`CONTINUED`], [`FIRST`], [`LAST`].
     pub(crate) flags: u8,
-    /// The codec's position at the end of the last packet that ends here; all ones for none.
+    /// Granule position after the last packet that ends on this page; all ones if none does.
     pub(crate) position: u64,
-    /// The stream's number.
+    /// Stream serial number.
     pub(crate) serial: u32,
-    /// Lengths of the segments; below 255 a packet ends.
+    /// Segment lengths. A value below 255 ends a packet.
     pub(crate) lacing: Vec<u8>,
     /// The segments.
     pub(crate) body: Vec<u8>,
 }
 
 impl Page {
-    /// Reads the page at `at`, and says where the next begins.
+    /// Reads the page at `at` and returns it with the next page's offset.
     pub(crate) fn read<R: Read + Seek>(
         source: &mut Source<R>,
         at: u64,
@@ -60,7 +59,7 @@ impl Page {
         Ok((page, start + len))
     }
 
-    /// Writes the page under a new number.
+    /// Writes the page with a new sequence number.
     pub(crate) fn write<W: Write>(
         &self,
         out: &mut Sink<'_, W>,
@@ -85,7 +84,7 @@ impl Page {
     }
 }
 
-/// Lays packets out on pages of their own, the last of which ends with the last packet.
+/// Splits packets into new pages. The last page ends with the last packet.
 pub(crate) fn pages(serial: u32, packets: &[Vec<u8>]) -> Vec<Page> {
     let mut segments: Vec<&[u8]> = Vec::new();
     for packet in packets {

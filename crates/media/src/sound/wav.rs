@@ -19,7 +19,7 @@ struct Chunks {
     title: Option<String>,
 }
 
-/// Copies the file.
+/// Copies the file without metadata.
 pub(crate) fn clean<R: Read + Seek, W: Write>(
     source: &mut Source<R>,
     out: &mut Sink<'_, W>,
@@ -58,7 +58,7 @@ pub(crate) fn clean<R: Read + Seek, W: Write>(
     })
 }
 
-/// Bytes of a chunk with its header; none for an absent one. Kept chunks are even.
+/// Chunk size including its header, or 0 if absent. Retained chunks have even lengths.
 fn framed(part: &[u8]) -> u64 {
     if part.is_empty() {
         0
@@ -83,7 +83,7 @@ fn walk<R: Read + Seek>(source: &mut Source<R>) -> Result<Chunks, MediaError> {
                 source.check(start, len)?;
                 chunks.data.get_or_insert((start, len));
             }
-            // PCM's 16 bytes, with an extension at most 40; some codecs have some more.
+            // 16 bytes for PCM, up to 40 with an extension, and slightly more for some codecs.
             b"fmt " if (16..=64).contains(&len) && len % 2 == 0 => {
                 chunks.format = Some(source.part(start, len, 64)?);
             }
@@ -102,7 +102,7 @@ fn walk<R: Read + Seek>(source: &mut Source<R>) -> Result<Chunks, MediaError> {
     Ok(chunks)
 }
 
-/// The INFO list's INAM.
+/// The title (INAM) in an INFO list.
 fn name(list: &[u8]) -> Option<String> {
     let mut rest = list.strip_prefix(b"INFO")?;
     loop {

@@ -1,8 +1,7 @@
-//! GIF89a: a screen, colour tables and blocks, each cut into sub-blocks.
+//! GIF89a: a logical screen, color tables, and blocks made of sub-blocks.
 //!
-//! Kept: pictures, their timing, and the loop count. Dropped: comments,
-//! XMP, other applications' extensions, plain text (which nothing has drawn for decades)
-//! and what follows the trailer.
+//! Kept: frames, their timing, and the loop count. Dropped: comments, XMP, other application
+//! extensions, plain text (which no viewer has rendered for decades) and data after the trailer.
 
 use super::parts::Stripped;
 use crate::{MediaError, Type, source::le16};
@@ -61,7 +60,7 @@ pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
         orientation: 1,
         icc: None,
         frames,
-        // The screen, and a frame that does not fill it.
+        // One buffer for the canvas and one for a partial frame.
         memory: largest * 8,
     })
 }
@@ -70,7 +69,7 @@ fn side(bytes: &[u8], at: usize) -> Result<u32, MediaError> {
     le16(bytes, at).map(u32::from).ok_or(CUT)
 }
 
-/// Bytes of the colour table that a flags byte announces.
+/// Size in bytes of the color table that `flags` declares.
 fn table(flags: u8) -> usize {
     if flags & 0x80 == 0 {
         0
@@ -79,7 +78,7 @@ fn table(flags: u8) -> usize {
     }
 }
 
-/// Steps over sub-blocks, past the empty one that ends them.
+/// Skips sub-blocks, including the empty terminator.
 fn blocks(bytes: &[u8], mut at: usize) -> Result<usize, MediaError> {
     loop {
         let len = usize::from(*bytes.get(at).ok_or(CUT)?);
@@ -96,7 +95,7 @@ fn kept(extension: &[u8]) -> bool {
         0xF9 => true,
         0xFF => {
             let looping = application == b"NETSCAPE2.0" || application == b"ANIMEXTS1.0";
-            // The loop count is five bytes in one sub-block; more would be smuggled.
+            // The loop count is five bytes in one sub-block. Anything more could be hidden data.
             looping && extension.len() <= 19
         }
         _ => false,

@@ -192,7 +192,7 @@ impl Walk<'_> {
         self.put(0xE2, &payload);
     }
 
-    /// Coded pixels last until a marker that is neither a stuffed zero nor a restart.
+    /// Copies scan data up to the first marker that is neither a stuffed zero nor a restart.
     fn scan(&mut self) -> Result<(), MediaError> {
         let start = self.at;
         let mut at = start;
@@ -241,8 +241,7 @@ impl Frame {
         let blocks: u64 = sampling.iter().map(|factor| factor.0 * factor.1).sum();
         let channels = if sampling.len() == 1 { 1 } else { 3 };
         let pixels = u64::from(width) * u64::from(height);
-        // A progressive file's coefficients are all held at once, two bytes each; a file
-        // with four colours is held like that too.
+        // Progressive and four-component files keep all coefficients in memory, two bytes each.
         let held = if marker == 0xC2 || sampling.len() > 3 {
             units * blocks * 128
         } else {

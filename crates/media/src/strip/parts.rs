@@ -1,17 +1,16 @@
-//! What the walks over picture files share: their result, the one EXIF field that is kept,
-//! and colour profiles without their maker's marks.
+//! Code shared by the image parsers: their result type, EXIF orientation (the only field kept), and
+//! color profile anonymization.
 
 use crate::{
     Type,
     source::{be16, be32, le16, le32},
 };
 
-/// A picture file without metadata, and what its walk found out.
+/// An image file without metadata, and its parsed properties.
 #[derive(Debug)]
 pub(crate) struct Stripped {
-    /// The whole file, its pixels as they were.
+    /// The whole file, with unchanged pixel data.
     pub(crate) bytes: Vec<u8>,
-    /// What it is.
     pub(crate) media: Type,
     /// Width in pixels as stored, before orientation.
     pub(crate) width: u32,
@@ -19,16 +18,16 @@ pub(crate) struct Stripped {
     pub(crate) height: u32,
     /// EXIF orientation, 1 (upright) to 8.
     pub(crate) orientation: u8,
-    /// The colour profile.
+    /// The ICC color profile.
     pub(crate) icc: Option<Vec<u8>>,
-    /// Frames of an animation; 1 for a still picture.
+    /// Number of frames; 1 for a still image.
     pub(crate) frames: u32,
-    /// Bytes that decoding needs besides the file: an upper estimate.
+    /// Upper estimate of the bytes needed to decode, excluding the file itself.
     pub(crate) memory: u64,
 }
 
-/// The orientation (1 to 8) in a block of EXIF, with or without its `Exif` preamble.
-/// Whatever is wrong with the block, the answer is 1: upright.
+/// The orientation (1 to 8) in an EXIF block, with or without its `Exif` preamble. Returns 1
+/// (upright) if the block is malformed.
 pub(crate) fn orientation(exif: &[u8]) -> u8 {
     let tiff = exif.strip_prefix(b"Exif\0\0").unwrap_or(exif);
     first_directory(tiff).unwrap_or(1)
@@ -64,9 +63,8 @@ pub(crate) fn only_orientation(value: u8) -> [u8; 26] {
     tiff
 }
 
-/// Blanks what a profile's header tells about when and on what it was made: date,
-/// platform's maker, device maker, model, creator, and the checksum over them (zero means
-/// "not computed"). None of it takes part in the conversion of colours.
+/// Zeroes the identifying fields of an ICC header: date, device manufacturer, model, creator, and
+/// the checksum over them (zero means "not computed"). None affects color conversion.
 pub(crate) fn anonymous(profile: &mut [u8]) {
     for range in [24..36, 48..56, 80..100] {
         if let Some(field) = profile.get_mut(range) {

@@ -1,7 +1,7 @@
-//! PNG (third edition) and its animations: a chain of chunks with checksums.
+//! PNG (third edition) and APNG: a sequence of checksummed chunks.
 //!
-//! Kept: what decides pixels and colours, and an animation's frames. Dropped: text, time,
-//! EXIF (but its orientation), every unknown chunk, and what follows the last.
+//! Kept: chunks that determine pixels and colors, and animation frames. Dropped: text, time, EXIF
+//! (except orientation), unknown chunks and trailing data.
 
 use std::io::{Read as _, Write as _};
 
@@ -12,8 +12,7 @@ use crate::{MediaError, Type, source::be32};
 
 const WHAT: &str = "PNG image";
 const CUT: MediaError = MediaError::CutOff { what: WHAT };
-/// The largest colour profile that is unpacked. Usual ones are below 4 kB, printers' below
-/// 3 MB.
+/// Maximum decompressed color profile size. Typical ones are under 4 kB, printer ones under 3 MB.
 const PROFILE: u64 = 4 * 1024 * 1024;
 
 /// See [`super::strip`].
@@ -102,7 +101,7 @@ fn put(out: &mut Vec<u8>, kind: [u8; 4], data: &[u8]) {
     out.extend_from_slice(&crc.to_be_bytes());
 }
 
-/// EXIF may come before or after the pixels, so it is looked for beforehand.
+/// EXIF may precede or follow the pixel data, so it needs a separate first pass.
 fn find_orientation(bytes: &[u8]) -> u8 {
     let mut at = 8;
     while let Ok(chunk) = chunk_at(bytes, at) {
@@ -121,7 +120,7 @@ fn header(found: &mut Stripped, chunk: &Chunk<'_>) -> Result<(), MediaError> {
     };
     found.width = be32(chunk.data, 0).ok_or(CUT)?;
     found.height = be32(chunk.data, 4).ok_or(CUT)?;
-    // Palettes and transparent colours unfold to at most four bytes a pixel.
+    // Palettes and transparent colors expand to at most four bytes per pixel.
     let channels = if *colours == 0 || *colours == 4 { 2 } else { 4 };
     let depth = if *depth == 16 { 2 } else { 1 };
     found.memory = u64::from(found.width)
@@ -138,8 +137,7 @@ fn header(found: &mut Stripped, chunk: &Chunk<'_>) -> Result<(), MediaError> {
     Ok(())
 }
 
-/// A profile that cannot be unpacked is dropped: the pixels are then taken for sRGB, as
-/// browsers do.
+/// Drops a profile that cannot be decompressed. As in browsers, the pixels then count as sRGB.
 fn profile(found: &mut Stripped, chunk: &Chunk<'_>) {
     let Some(name) = chunk.data.iter().take(80).position(|byte| *byte == 0) else {
         return;

@@ -1,7 +1,7 @@
 //! WebP (RFC 9649): a RIFF file of chunks.
 //!
-//! Kept: coded pixels, alpha, animation, the colour profile. Dropped: EXIF (but its
-//! orientation), XMP, unknown chunks (also inside frames), and what follows.
+//! Kept: coded pixels, alpha, animation and the color profile. Dropped: EXIF (except orientation),
+//! XMP, unknown chunks (also inside frames) and trailing data.
 
 use super::parts::{Stripped, anonymous, only_orientation, orientation};
 use crate::{
@@ -38,7 +38,7 @@ pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
         return Err(damaged("it contains no image"));
     }
     finish(&mut found);
-    // Bytes a pixel that the decoder was measured to take, and the canvas of an animation.
+    // The decoder's measured bytes per pixel, plus the canvas of an animation.
     let alpha = contains_alpha(body);
     let each = if alpha { 11 } else { 6 } + if found.frames > 1 { 4 } else { 0 };
     found.memory = u64::from(found.width) * u64::from(found.height) * each;
@@ -125,7 +125,7 @@ fn take(found: &mut Stripped, kind: [u8; 4], data: &[u8]) -> Result<(), MediaErr
     Ok(())
 }
 
-/// True when alpha is coded apart from lossy colours, alone or in a frame.
+/// Whether the image or any frame has lossy color with a separate alpha chunk.
 fn contains_alpha(body: &[u8]) -> bool {
     let coded = |chunk: Part<'_>| chunk.is_ok_and(|(kind, _)| &kind == b"ALPH");
     chunks(body).flatten().any(|(kind, data)| match &kind {
@@ -134,7 +134,7 @@ fn contains_alpha(body: &[u8]) -> bool {
     })
 }
 
-/// Width and height in the coded picture itself.
+/// Width and height according to the bitstream.
 fn size(kind: &[u8; 4], data: &[u8]) -> Result<(u32, u32), MediaError> {
     if kind == b"VP8L" {
         let bits = le32(data, 1).ok_or(CUT)?;

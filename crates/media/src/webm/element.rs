@@ -9,20 +9,20 @@ use crate::{
 
 const VOID: u8 = 0xEC;
 
-/// Where an element lies.
+/// An element's ID and position.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Element {
     /// Its id, with the marker bits.
     pub(crate) id: u32,
-    /// Where it begins.
+    /// Offset of its header.
     pub(crate) at: u64,
-    /// Where its data begins.
+    /// Offset of its data.
     pub(crate) data: u64,
-    /// Its data's size; `None` when it is not known, as live recorders write it.
+    /// Data size, or `None` for the unknown size that live recorders write.
     pub(crate) size: Option<u64>,
 }
 
-/// A number of variable length, and the bytes it took.
+/// Decodes a variable-length integer and returns it with its encoded length.
 pub(crate) fn number(bytes: &[u8]) -> Option<(u64, usize)> {
     let lead = *bytes.first()?;
     let len = lead.leading_zeros() as usize + 1;
@@ -69,27 +69,27 @@ impl Element {
         Ok(Self { id, at, data, size })
     }
 
-    /// The size, where it must be known.
+    /// The size, or an error if it is unknown.
     pub(crate) fn known<R: Read + Seek>(&self, source: &Source<R>) -> Result<u64, MediaError> {
         self.size
             .ok_or_else(|| source.damaged("an element has no size"))
     }
 
-    /// The element's data as a whole number.
+    /// The element's data as an unsigned integer.
     pub(crate) fn number<R: Read + Seek>(&self, source: &mut Source<R>) -> Result<u64, MediaError> {
         let size = self.known(source)?;
         Ok(unsigned(&source.part(self.data, size, 8)?))
     }
 }
 
-/// A whole number of up to eight bytes.
+/// Decodes an unsigned integer of up to eight bytes.
 pub(crate) fn unsigned(bytes: &[u8]) -> u64 {
     bytes
         .iter()
         .fold(0, |value, byte| value << 8 | u64::from(*byte))
 }
 
-/// The header of a `Void` element of `len` bytes in all (at least two).
+/// The header of a `Void` element whose total size is `len` bytes (at least two).
 pub(crate) fn void_header(len: u64) -> Vec<u8> {
     if len < 129 {
         return vec![VOID, 0x80 | len.saturating_sub(2) as u8];

@@ -1,4 +1,4 @@
-//! What a WebM file tells of itself and its tracks, cleaned in place.
+//! Cleans a WebM file's Info and Tracks elements in place.
 
 use std::ops::Range;
 
@@ -19,25 +19,24 @@ const VIDEO: u32 = 0xE0;
 const ENCODINGS: u32 = 0x6D80;
 const ENCODING: u32 = 0x6240;
 const ENCRYPTION: u32 = 0x5035;
-/// What else of a track is needed to play it: UID, flags (enabled, default, forced, lacing),
-/// caches, default duration, timestamp scale, languages, delay, pre-roll, block additions,
-/// sound.
+/// Other track elements needed for playback: UID, flags (enabled, default, forced, lacing), caches,
+/// default duration, timestamp scale, languages, delay, pre-roll, block additions, audio.
 const KEPT: [u32; 16] = [
     0x73C5, 0xB9, 0x88, 0x55AA, 0x9C, 0x6DE7, 0x6DF8, 0x23_E383, 0x23_314F, 0x22_B59C, 0x22_B59D,
     0x56AA, 0x56BB, 0x55EE, 0x41E4, 0xE1,
 ];
 
-/// What the file tells of itself.
+/// Fields of the Info element.
 #[derive(Debug, Default)]
 pub(crate) struct Info {
-    /// Its title; not kept.
+    /// The title, which is not written to the copy.
     pub(crate) title: Option<String>,
     scale: Option<u64>,
     duration: Option<f64>,
 }
 
 impl Info {
-    /// Milliseconds; `last` is the last block's time, for files that do not tell.
+    /// Duration in milliseconds. Falls back to `last`, the last block's timestamp.
     pub(crate) fn duration(&self, last: i64) -> Option<u64> {
         let units = self
             .duration
@@ -54,7 +53,7 @@ impl Info {
 pub(crate) struct Tracks {
     /// Their numbers.
     pub(crate) kept: Vec<u64>,
-    /// Width and height as shown, of the first track of pictures.
+    /// Display width and height of the first video track.
     pub(crate) pixels: Option<(u32, u32)>,
     /// The name of a codec that some browsers do not play.
     pub(crate) unplayable: Option<&'static str>,
@@ -108,7 +107,7 @@ fn void(bytes: &mut [u8], whole: Range<usize>) {
     room[..header.len()].copy_from_slice(&header);
 }
 
-/// Cleans the contents of Info. The two programs' names must be there, so they are blanked.
+/// Cleans the Info element. The muxing and writing app names are mandatory, so they are blanked.
 pub(crate) fn info(bytes: &mut [u8]) -> Result<Info, MediaError> {
     let mut info = Info::default();
     for part in children(bytes, 0..bytes.len())? {
@@ -153,7 +152,7 @@ pub(crate) fn tracks(bytes: &mut [u8]) -> Result<Tracks, MediaError> {
     Ok(found)
 }
 
-/// Cleans one track; false when it is neither pictures nor sound.
+/// Cleans one track. Returns false unless it is video or audio.
 fn track(bytes: &mut [u8], range: Range<usize>, found: &mut Tracks) -> Result<bool, MediaError> {
     let parts = children(bytes, range)?;
     let data = |id| {
@@ -225,8 +224,8 @@ fn pixels(bytes: &[u8], range: Range<usize>) -> Result<(u32, u32), MediaError> {
     Ok(shown.unwrap_or(stored))
 }
 
-/// Vorbis' three header packets lie here; the middle one holds comments. It becomes an empty
-/// list of them after a maker's name of zeros that fills the room.
+/// Blanks the second of the three Vorbis header packets, which holds the comments. A zero-filled
+/// vendor string pads the empty comment list to the original length.
 fn comments(private: &mut [u8]) -> Result<(), MediaError> {
     let wrong = || damaged("its Vorbis headers are invalid");
     let mut at = 1;

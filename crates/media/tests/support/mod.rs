@@ -1,5 +1,4 @@
-//! Other people's programs: ffmpeg makes and judges video and sound, exiftool looks for
-//! what should be gone.
+//! External tools: ffmpeg creates and validates video and audio; exiftool finds leftover metadata.
 
 #![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
@@ -31,7 +30,7 @@ pub(crate) fn ffmpeg() -> PathBuf {
         .unwrap_or_else(|| panic!("imageio-ffmpeg is absent: `cargo xtask test` installs it"))
 }
 
-/// Runs ffmpeg to its end and gives its standard output.
+/// Runs ffmpeg and returns its stdout.
 pub(crate) fn run(arguments: &[&str]) -> String {
     let output = Command::new(ffmpeg())
         .args(["-hide_banner", "-nostdin", "-y", "-v", "error"])
@@ -55,8 +54,7 @@ pub(crate) fn exiftool(arguments: &[&str], file: &Path) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// Everything exiftool finds in a file, embedded tracks included, but for what the file
-/// system and exiftool itself tell.
+/// All tags that exiftool finds, including in embedded tracks, except file system tags and its own.
 pub(crate) fn told(file: &Path) -> String {
     exiftool(&["-a", "-u", "-G1", "-ee", "-s"], file)
         .lines()

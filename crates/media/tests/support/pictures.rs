@@ -1,4 +1,4 @@
-//! Pictures made in code, in every format that is taken.
+//! Generates test images in every supported format.
 
 use std::io::Cursor;
 
@@ -7,8 +7,7 @@ use image::{
     codecs::{gif::GifEncoder, jpeg::JpegEncoder},
 };
 
-/// Four colours, one in each quarter, so that turns and flips can be told apart: red, green
-/// above blue, white.
+/// An image with a color per quadrant, to detect rotations and flips: red, green above blue, white.
 pub(crate) fn quarters(width: u32, height: u32) -> RgbImage {
     RgbImage::from_fn(width, height, |x, y| {
         match (x < width / 2, y < height / 2) {
@@ -34,7 +33,7 @@ pub(crate) fn file(image: &DynamicImage, format: ImageFormat) -> Vec<u8> {
     bytes.into_inner()
 }
 
-/// An animation of as many frames, each of another colour, 60 ms each.
+/// An animation of `frames` differently colored frames, 60 ms each.
 pub(crate) fn gif(width: u32, height: u32, frames: u8) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut encoder = GifEncoder::new_with_speed(&mut bytes, 30);
@@ -54,7 +53,7 @@ pub(crate) fn with_segment(jpeg: &[u8], marker: u8, payload: &[u8]) -> Vec<u8> {
     [&jpeg[..2], &[0xFF, marker], &len, payload, &jpeg[2..]].concat()
 }
 
-/// EXIF as cameras write it, little-endian: a maker's name, then the orientation.
+/// Little-endian EXIF as cameras write it: the manufacturer, then the orientation.
 pub(crate) fn exif(orientation: u8) -> Vec<u8> {
     let mut tiff = b"Exif\0\0II*\0\x08\0\0\0\x02\0".to_vec();
     tiff.extend_from_slice(b"\x0F\x01\x02\0\x07\0\0\0\x26\0\0\0");
@@ -76,7 +75,7 @@ pub(crate) fn chunk(kind: &[u8; 4], data: &[u8]) -> Vec<u8> {
     .concat()
 }
 
-/// Puts a chunk behind a PNG's header.
+/// Inserts a chunk after a PNG's header.
 pub(crate) fn with_chunk(png: &[u8], kind: &[u8; 4], data: &[u8]) -> Vec<u8> {
     [&png[..33], &chunk(kind, data), &png[33..]].concat()
 }
