@@ -1,9 +1,7 @@
-//! Attaching: from a file of a person's machine to files of the feed and what an item says
-//! of them.
+//! Converts a user's local files into feed files and attachment descriptions.
 //!
-//! What is published is decided by the content, never by the name, and holds nothing of
-//! the file but what it shows or sounds like: that is the work of the media crate. The
-//! files lie in a stage of the store until the item that names them is published.
+//! The media crate detects the type from the content, never the name, and strips everything but the
+//! image or audio data. Files stay staged in the store until their item is published.
 
 mod convert;
 mod warning;
@@ -38,42 +36,42 @@ use ourspace_e2ee::{
 };
 use ourspace_protocol::{carrier, dag::Cid};
 
-/// Bytes by which a file is recognised.
+/// Leading bytes read to detect a file's type.
 pub const HEAD: u64 = 8 * 1024;
 
 /// The longest side of a WebP image, and the shorter side below which text is hard to read.
 const WEBP_SIDE: u32 = 16_383;
 const READABLE_SIDE: u32 = 600;
 
-/// A file cannot be attached; nothing is left of it.
+/// A file could not be attached. Nothing of it is stored.
 #[derive(Debug, thiserror::Error)]
 pub enum AttachError {
     /// There is no such file.
     #[error("file not found: {}", .0.display())]
     Absent(PathBuf),
-    /// A folder, a device, a pipe.
+    /// The path is a directory, device or pipe.
     #[error("{} is {what}, not a file; give the path of a file", path.display())]
     NotAFile {
-        /// What was named.
+        /// The given path.
         path: PathBuf,
-        /// What it is.
+        /// Its actual type.
         what: &'static str,
     },
-    /// It cannot be opened or read.
+    /// The file could not be opened or read.
     #[error("could not read {}: {source}", path.display())]
     Read {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// It is not taken, or damaged.
+    /// The file is unsupported or damaged.
     #[error(transparent)]
     Media(MediaError),
-    /// A description that is too long.
+    /// The alt text is too long.
     #[error("the alt text is too long ({0} bytes, limit {max}); shorten it", max = limits::ALT_BYTES)]
     Alt(usize),
-    /// It cannot be stored.
+    /// The file could not be stored.
     #[error(transparent)]
     Store(#[from] StoreError),
 }
@@ -94,7 +92,7 @@ fn is_full(error: &io::Error) -> bool {
     )
 }
 
-/// Opens a file that is to be attached. Never waits, as opening a pipe would.
+/// Opens a file to attach. Never blocks, as opening a pipe would.
 ///
 /// # Errors
 /// [`AttachError::Absent`], [`AttachError::NotAFile`], [`AttachError::Read`].
@@ -131,13 +129,13 @@ pub fn kind(head: &[u8]) -> Result<Kind, MediaError> {
     }
 }
 
-/// Takes files for one item.
+/// Stages the attachments of one item.
 #[derive(Debug)]
 pub struct Attacher<'h> {
     stage: Stage<'h>,
-    /// Where copies lie while they are made: on the disk of the home, without a name.
+    /// Location of unnamed temporary copies, on the data directory's disk.
     scratch: &'h Path,
-    /// The folder of the tree.
+    /// The target directory in the feed's tree.
     folder: String,
     /// The keys of the files so far, if they are encrypted.
     keys: Option<FileKeys>,
@@ -146,10 +144,10 @@ pub struct Attacher<'h> {
 }
 
 impl<'h> Attacher<'h> {
-    /// Takes files for an item of this date, or for the profile.
+    /// Creates an attacher for an item with this date, or for the profile.
     ///
     /// # Errors
-    /// [`AttachError::Store`] when the home was opened for reading only.
+    /// [`AttachError::Store`] if the data directory was opened read-only.
     pub fn new(home: &'h Home, date: Millis) -> Result<Self, AttachError> {
         let (year, month) = year_month(date);
         Ok(Self {
@@ -175,17 +173,17 @@ impl<'h> Attacher<'h> {
         (self.stage, self.keys.unwrap_or_default())
     }
 
-    /// What is taken from now on is for an item of this date.
+    /// Sets the item date for subsequent files.
     pub fn date(&mut self, date: Millis) {
         let (year, month) = year_month(date);
         self.folder = format!("media/{year:04}/{month:02}");
     }
 
-    /// Takes a picture, sound or video; `original` keeps a picture as it was taken beside
-    /// its smaller sizes, without its metadata.
+    /// Adds an image, audio or video file. With `original`, an image's original is stored without
+    /// metadata alongside its smaller variants.
     ///
     /// # Errors
-    /// [`AttachError`], which says what to do; what was taken before is still there.
+    /// [`AttachError`], with advice for the user. Previously added files stay staged.
     pub fn add(
         &mut self,
         mut input: impl Read + Seek,
@@ -238,25 +236,25 @@ impl<'h> Attacher<'h> {
         self.warning
     }
 
-    /// Takes a picture of a person: cut to a square.
+    /// Adds an avatar, cropped to a square.
     ///
     /// # Errors
-    /// As [`add`](Self::add); sound and video are refused.
+    /// As [`add`](Self::add); audio and video are rejected.
     pub fn add_avatar(&mut self, input: impl Read + Seek) -> Result<Attachment, AttachError> {
         let picture = ourspace_media::avatar(&decodable(whole(input)?)?)?;
         self.picture(&picture)
     }
 
-    /// Takes a picture for the top of the page.
+    /// Adds a profile banner.
     ///
     /// # Errors
-    /// As [`add`](Self::add); sound and video are refused.
+    /// As [`add`](Self::add); audio and video are rejected.
     pub fn add_banner(&mut self, input: impl Read + Seek) -> Result<Attachment, AttachError> {
         let picture = ourspace_media::banner(&decodable(whole(input)?)?)?;
         self.picture(&picture)
     }
 
-    /// What was taken, for [`publish_with`](crate::publish::publish_with).
+    /// Returns the staged files for [`publish_with`](crate::publish::publish_with).
     #[must_use]
     pub fn finish(self) -> Stage<'h> {
         self.stage
@@ -385,7 +383,7 @@ fn head(input: &mut (impl Read + Seek)) -> Result<Vec<u8>, MediaError> {
     Ok(head)
 }
 
-/// All of a picture; one byte more than is taken where it is larger, so that it is refused.
+/// Reads a whole image, stopping one byte past the limit so that an oversized one is rejected.
 fn whole(input: impl Read) -> Result<Vec<u8>, AttachError> {
     let mut bytes = Vec::new();
     let mut limited = input.take(PICTURE_BYTES + 1);

@@ -1,8 +1,7 @@
-//! Whom the home follows: publicly, as the own feed says, or quietly, as only this home
-//! knows.
+//! The user's follows: public ones, listed in the user's feed, and quiet ones, stored only locally.
 //!
-//! A public follow is a row of the own `follows.json` and a row of the store, changed
-//! together. Whoever is followed is mirrored; whoever is no longer followed is forgotten.
+//! A public follow is an entry in `follows.json` and a database row, updated together. Following an
+//! account mirrors its feed, and unfollowing deletes the mirror.
 
 use ourspace_protocol::{
     account::Account,
@@ -22,22 +21,22 @@ use crate::{
     publish::{PublishError, When, publish_as},
 };
 
-/// A follow could not be begun, changed or ended; nothing was changed.
+/// A follow could not be added, updated or removed. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum FollowError {
-    /// The own feed could not be changed.
+    /// The user's feed could not be updated.
     #[error(transparent)]
     Publish(#[from] PublishError),
     /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// The store says no.
+    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The own account.
+    /// The account is the user's own.
     #[error("you cannot follow your own account; your posts are already shown")]
     Own,
-    /// It is on the deny-list.
+    /// The account is on the deny-list.
     #[error("{0} is blocked; run `ourspace purge {0} --undo` to unblock it")]
     Denied(Account),
     /// There is no such follow.
@@ -72,30 +71,30 @@ pub struct AccountOptions<'w> {
     pub title: Option<&'w str>,
 }
 
-/// A follow as it is shown.
+/// A follow, formatted for display.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FollowedView {
-    /// Who is followed.
+    /// The followed account.
     pub account: Account,
-    /// The name that they show; may be empty.
+    /// Its display name; may be empty.
     pub display_name: String,
-    /// What this home's person calls them in the public list.
+    /// The user's title for it in the public follow list.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// Nobody else learns of it.
+    /// Whether the follow is hidden from others.
     pub quiet: bool,
-    /// No media are fetched.
+    /// Whether media downloads are skipped.
     pub text_only: bool,
-    /// Nothing of it is evicted.
+    /// Whether its data is exempt from eviction.
     pub pinned: bool,
-    /// Bytes of media at most; absent where the home's own limit holds.
+    /// Media quota in bytes; absent if the node's default applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quota: Option<u64>,
-    /// Bytes of media that are kept.
+    /// Size of its stored media.
     pub media_bytes: u64,
-    /// Whether a whole version of the feed's text is here.
+    /// Whether a complete version of the feed's text is stored.
     pub mirrored: bool,
-    /// Since when (RFC 3339).
+    /// Start of the follow (RFC 3339).
     pub since: String,
 }
 
@@ -178,20 +177,20 @@ pub fn options_of(
     }))
 }
 
-/// Notes web hosts that have the feed of somebody who is followed: the node looks there now and
-/// then, and begins at once. At most eight of an account.
+/// Records up to eight web hosts that serve a followed account's feed. The node polls them,
+/// starting immediately.
 ///
 /// # Errors
-/// [`FollowError`]; nothing is changed then.
+/// [`FollowError`]; nothing is changed.
 pub fn found_at(home: &Home, account: Account, urls: &[String]) -> Result<(), FollowError> {
     home.store()
         .write(|writer| Ok(writer.put_locations(account, urls)?))
 }
 
-/// Follows an account no longer, and forgets its feed.
+/// Unfollows an account and deletes its mirrored feed.
 ///
 /// # Errors
-/// [`FollowError`]; nothing is changed then.
+/// [`FollowError`]; nothing is changed.
 pub fn unfollow(home: &Home, now: Millis, account: Account) -> Result<(), FollowError> {
     let known = home.store().read()?.follow(account)?.is_some();
     let listed = is_listed(home, account)?;
@@ -210,10 +209,10 @@ pub fn unfollow(home: &Home, now: Millis, account: Account) -> Result<(), Follow
     })
 }
 
-/// Takes an account out of the public list, where it stands there; nothing else changes.
+/// Removes an account from the public follow list, if present, and changes nothing else.
 ///
 /// # Errors
-/// [`FollowError`]; nothing is changed then.
+/// [`FollowError`]; nothing is changed.
 pub fn unlist(home: &Home, now: Millis, account: Account) -> Result<(), FollowError> {
     if !is_listed(home, account)? {
         return Ok(());
@@ -223,11 +222,11 @@ pub fn unlist(home: &Home, now: Millis, account: Account) -> Result<(), FollowEr
         .write(|writer| Ok(list(writer, &identity, now, &[(account, false, None)])?))
 }
 
-/// Notes up to which dates the posts of accounts were read, as a part of a larger change: what was read makes room
-/// for what was not.
+/// Records, in the caller's transaction, the date up to which each account's posts were read. Read
+/// content is evicted in favor of unread content.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn mark_read<'a>(
     writer: &Writer<'_>,
     read: impl IntoIterator<Item = (&'a Account, &'a Millis)>,
@@ -245,10 +244,10 @@ pub fn mark_read<'a>(
     Ok(())
 }
 
-/// Everybody whom the home follows, by address.
+/// All followed accounts, ordered by address.
 ///
 /// # Errors
-/// [`FollowError`] of the store.
+/// [`FollowError`] if the store fails.
 pub fn list_all(home: &Home) -> Result<Vec<FollowedView>, FollowError> {
     let reader = home.store().read()?;
     let follows = reader.follows()?.into_iter();
@@ -272,11 +271,11 @@ pub fn list_all(home: &Home) -> Result<Vec<FollowedView>, FollowError> {
     follows.map(view).collect()
 }
 
-/// Follows what the own feed says is followed, and no longer what it says has ended: after
-/// another device has published, or a backup was restored. Gives whether anything changed.
+/// Applies the follows and unfollows in the user's feed locally, after another device has published
+/// or a backup was restored. Returns whether anything changed.
 ///
 /// # Errors
-/// [`FollowError`]; nothing is changed then.
+/// [`FollowError`]; nothing is changed.
 pub fn reconcile(home: &Home) -> Result<bool, FollowError> {
     let own = home.account()?;
     home.store().write(|writer| {
@@ -301,7 +300,7 @@ pub fn reconcile(home: &Home) -> Result<bool, FollowError> {
     })
 }
 
-/// Whether the own feed says that an account is followed.
+/// Whether an account is in the user's public follow list.
 fn is_listed(home: &Home, account: Account) -> Result<bool, FollowError> {
     let reader = home.store().read()?;
     let follows = reader.feed(home.account()?)?.follows()?;

@@ -1,4 +1,4 @@
-//! Why no account was made.
+//! Account creation errors.
 
 use std::{io, path::PathBuf};
 
@@ -10,23 +10,23 @@ use ourspace_wallet::{
 
 use crate::{home::HomeError, publish::PublishError};
 
-/// Why no account was made.
+/// An error while creating an account.
 #[derive(Debug, thiserror::Error)]
 pub enum InitError {
-    /// There is one already.
+    /// The data directory already has an account.
     #[error("{} already contains the account {account}; run `ourspace whoami` to see it, or use --home DIR to choose another data directory", home.display())]
     Exists {
-        /// The home.
+        /// The data directory.
         home: PathBuf,
         /// Its account.
         account: Account,
     },
-    /// A folder with other things in it, or no folder at all.
+    /// The path is not a directory, or contains unrelated files.
     #[error("{} {what}, so it cannot be used as a data directory; choose an empty or new folder with --home DIR", home.display())]
     NotAHome {
-        /// What was to become the home.
+        /// The intended data directory.
         home: PathBuf,
-        /// Why it cannot.
+        /// The reason it is unusable.
         what: &'static str,
     },
     /// The successor would be the account itself.
@@ -46,21 +46,21 @@ pub enum InitError {
     /// See [`SuccessorError`].
     #[error(transparent)]
     Successor(#[from] SuccessorError),
-    /// A folder could not be made or moved.
+    /// A directory could not be created or moved.
     #[error("could not write {}: {source}", path.display())]
     Folder {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// Nobody would believe the grant.
+    /// The grant is invalid.
     #[error("the device authorization is not valid ({0}); check this computer's clock")]
     Refused(#[from] Refusal),
-    /// The wallet's answer does not fit.
+    /// The external wallet's response is invalid.
     #[error(transparent)]
     Elsewhere(#[from] ElsewhereError),
-    /// A signature came, but nothing waits for one.
+    /// A signature was supplied, but no grant is pending.
     #[error(
         "no device authorization is waiting for a signature; run `ourspace init --wallet ADDRESS` to create one"
     )]

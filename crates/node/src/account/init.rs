@@ -1,16 +1,16 @@
-//! Making a home's account, safe against a crash at any instruction.
+//! Account creation that survives a crash at any point.
 //!
 //! ```text
-//! begin     the home is there, with its database, and held; it has no account
-//! prepare   the device key is on the disk; the grant is signed
-//!           (now the caller shows the words)
-//! finish    successor, then account key on the disk; then, in one transaction, the
+//! begin     the data directory and its database exist and are locked; no account yet
+//! prepare   the device key is on disk; the grant is signed
+//!           (the caller now shows the recovery phrase)
+//! finish    writes the successor, then the account key; then, in one transaction, the
 //!           account, its grant and the first, empty feed
 //! ```
-//! So an account exists only after its words were shown, and an account key that lies
-//! there without an account had its words shown too: it is finished by [`resume`] or moved
-//! aside by [`set_aside`], and never removed. And as the database is there before the first
-//! key, keys beside none are what is left of a damaged home: nothing is made there.
+//! An account or account key therefore exists only after its recovery phrase was shown. A key
+//! without an account is completed by [`resume`] or moved by [`set_aside`], never deleted. The
+//! database precedes the first key, so keys without one indicate a damaged data directory, in which
+//! nothing is created.
 
 use crate::{device_trust, friends::preferences, vault};
 use ourspace_store::{StoreError, Writer};
@@ -43,45 +43,44 @@ use crate::{
     publish::{When, publish_as},
 };
 
-/// What an earlier try has left in a home without an account.
+/// State left by an earlier attempt in a data directory without an account.
 #[derive(Debug)]
 pub enum Leftover {
     /// Nothing.
     Nothing,
-    /// An account key whose words were shown; [`resume`] goes on with it.
+    /// An account key whose recovery phrase was shown. [`resume`] completes the setup.
     Key(Account),
-    /// A grant that waits for the signature of a wallet that is elsewhere.
+    /// A grant awaiting an external wallet's signature.
     Waiting(Box<Grant>),
 }
 
-/// What is needed to make the account, but for the account key itself.
+/// Everything needed to create the account, except the account key.
 #[derive(Debug)]
 pub struct Prepared {
     /// The device key with its grant.
     pub identity: Identity,
-    /// Who may continue the account.
+    /// The successor that may take over the account.
     pub successor: Option<Successor>,
 }
 
-/// A made account.
+/// A newly created account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Made {
     /// The account.
     pub account: Account,
     /// Root of its first feed.
     pub root: Cid,
-    /// When that was signed.
+    /// Timestamp of its first record.
     pub timestamp: Millis,
 }
 
-/// Opens a home, makes it if need be, and holds it. It has no account.
+/// Opens or creates a data directory without an account, and locks it.
 ///
 /// # Errors
-/// Those of [`place()`]; [`InitError::Home`] when it cannot be written or another process
-/// holds it.
+/// As [`place()`], or [`InitError::Home`] if it is not writable or another process has locked it.
 pub fn begin(path: &Path) -> Result<Home, InitError> {
     if place(path)? == Place::Free && path.is_dir() {
-        // An empty folder that was there: from now on it holds what is private.
+        // The empty directory already existed, and will now hold private data.
         let private = fs::set_permissions(path, fs::Permissions::from_mode(0o700));
         private.map_err(|source| InitError::Folder {
             path: path.to_owned(),
@@ -102,12 +101,12 @@ pub fn begin(path: &Path) -> Result<Home, InitError> {
     Ok(home)
 }
 
-/// What an earlier try has left.
+/// Detects state left by an earlier attempt.
 ///
 /// # Errors
-/// [`InitError`] when it cannot be read.
+/// [`InitError`] if it cannot be read.
 pub fn leftover(home: &Home) -> Result<Leftover, InitError> {
-    // Ours always states it.
+    // Keystores that we write always include the address.
     if let Some(account) = keystore::stated_in(&home.keystore_path())? {
         return Ok(Leftover::Key(account));
     }
@@ -120,8 +119,8 @@ pub fn leftover(home: &Home) -> Result<Leftover, InitError> {
     }))
 }
 
-/// Moves all keys of an earlier try into a folder beside them, `keys.NUMBER`, and forgets
-/// what waits for a signature. Gives the folder, when there was something to move.
+/// Moves an earlier attempt's keys to a sibling directory, `keys.NUMBER`, and discards pending
+/// grants. Returns that directory if anything was moved.
 ///
 /// # Errors
 /// [`InitError::Folder`].
@@ -145,7 +144,7 @@ pub fn set_aside(home: &Home) -> Result<Option<PathBuf>, InitError> {
     Ok(Some(aside))
 }
 
-/// Makes the device key and its grant, signed by `wallet`. Nothing is an account yet.
+/// Creates the device key and its grant, signed by `wallet`, but not yet the account.
 ///
 /// # Errors
 /// [`InitError`].
@@ -170,11 +169,11 @@ pub fn prepare(
     })
 }
 
-/// Keeps the keys and makes the account, with its first, empty feed. To be called when the
-/// words of `wallet` were shown.
+/// Stores the keys and creates the account with its first, empty feed. Call this after showing the
+/// recovery phrase of `wallet`.
 ///
 /// # Errors
-/// [`InitError`]; there is no account then, and [`leftover`] says what there is.
+/// [`InitError`]; no account is created, and [`leftover`] reports what remains.
 pub fn finish(
     home: &Home,
     prepared: &Prepared,
@@ -199,10 +198,11 @@ pub fn disposable(home: &Home, wallet: &SecretKey, now: Millis) -> Result<Made, 
     establish(home, &prepared.identity, (Origin::Elsewhere, None), now)
 }
 
-/// Goes on where an earlier try was interrupted after the account key was kept.
+/// Completes an attempt that was interrupted after the account key was stored.
 ///
 /// # Errors
-/// [`InitError`]; a wrong password is [`KeystoreError::WrongPassword`](ourspace_wallet::KeystoreError::WrongPassword).
+/// [`InitError`]; a wrong password is
+/// [`KeystoreError::WrongPassword`](ourspace_wallet::KeystoreError::WrongPassword).
 pub fn resume(home: &Home, password: &str, now: Millis) -> Result<Made, InitError> {
     let wallet = keystore::open(&home.keystore_path(), password)?;
     let successor = match Successor::load(&home.successor_path()) {
@@ -214,7 +214,7 @@ pub fn resume(home: &Home, password: &str, now: Millis) -> Result<Made, InitErro
     establish(home, &prepared.identity, (Origin::Here, Some(&wallet)), now)
 }
 
-/// Makes the device key and the grant that a wallet elsewhere is asked to sign.
+/// Creates the device key and a grant for an external wallet to sign.
 ///
 /// # Errors
 /// [`InitError`].
@@ -230,8 +230,7 @@ pub fn draft_elsewhere(
     Ok(draft_grant(account, device.address(), hash, epoch, now))
 }
 
-/// Keeps a drafted grant until the wallet's signature comes. To be called when the words
-/// of the successor were shown.
+/// Stores a draft grant until the wallet signs it. Call this after showing the successor phrase.
 ///
 /// # Errors
 /// [`InitError`].
@@ -246,10 +245,10 @@ pub fn wait_elsewhere(
     Ok(home.store().write(|writer| remember(writer, grant))?)
 }
 
-/// No grant of this home waits for a wallet any more.
+/// Discards all pending grants.
 ///
 /// # Errors
-/// [`InitError`] when that cannot be written.
+/// [`InitError`] if the write fails.
 pub fn wait_no_more(home: &Home) -> Result<(), InitError> {
     let waiting = super::waiting(&home.store().read()?)?;
     home.store().write(|writer| {
@@ -259,10 +258,10 @@ pub fn wait_no_more(home: &Home) -> Result<(), InitError> {
     Ok(())
 }
 
-/// Takes the wallet's signature of the grant that waits and makes the account.
+/// Applies the wallet's signature to the pending grant and creates the account.
 ///
 /// # Errors
-/// [`InitError`]; the grant goes on waiting then.
+/// [`InitError`]; the grant stays pending.
 pub fn finish_elsewhere(home: &Home, signature: &str, now: Millis) -> Result<Made, InitError> {
     let device = existing_device(home)?.ok_or(InitError::NothingPending)?;
     let waiting = pending(&home.store().read()?, device.address())?;
@@ -272,7 +271,7 @@ pub fn finish_elsewhere(home: &Home, signature: &str, now: Millis) -> Result<Mad
     establish(home, &identity, (Origin::Elsewhere, None), now)
 }
 
-/// What the grants of an account commit to.
+/// The successor commitment for the account's grants.
 fn successor_hash(account: Account, successor: Option<Successor>) -> Result<[u8; 32], InitError> {
     match successor {
         Some(successor) if successor.address == account => Err(InitError::OwnSuccessor),
@@ -289,7 +288,7 @@ pub(super) fn identity(device: SecretKey, grant: Verified<SignedGrant>) -> Ident
     }
 }
 
-/// The one transaction that makes an account of it all.
+/// Creates the account in a single transaction.
 fn establish(
     home: &Home,
     identity: &Identity,
@@ -351,7 +350,7 @@ pub(crate) fn begin_device(writer: &Writer<'_>, grant: &Grant) -> Result<(), Sto
     device_trust::note_joined(writer, grant.issued_at)
 }
 
-/// The device key of this home; a new one if it has none.
+/// Loads the device key, creating it if missing.
 pub(crate) fn device_key(home: &Home) -> Result<SecretKey, InitError> {
     match existing_device(home)? {
         Some(key) => Ok(key),
@@ -371,8 +370,7 @@ fn keys_folder(home: &Home) -> PathBuf {
     home.path().join("keys")
 }
 
-/// Makes the folder of the keys, for its owner only, durably: a key in it must not be lost
-/// with the folder.
+/// Creates the owner-only keys directory and syncs it, so a crash cannot lose it and its keys.
 fn make_keys_folder(home: &Home) -> Result<(), InitError> {
     use std::os::unix::fs::DirBuilderExt as _;
     let path = keys_folder(home);

@@ -39,7 +39,7 @@ pub use view::{GrantView, WalletPlace, Whoami, warnings, whoami};
 /// How long a new grant lasts: 365 days.
 pub const GRANT_LIFE: Millis = 365 * 24 * 60 * 60 * 1000;
 
-/// A grant of a year from now, for `device`, not signed yet.
+/// An unsigned grant for `device`, valid for one year from `now`.
 #[must_use]
 pub fn draft_grant(
     account: Account,
@@ -63,8 +63,7 @@ pub fn draft_grant(
 /// Signs a grant with the account's key.
 ///
 /// # Errors
-/// [`Refusal`] when nobody would believe it: the key is another account's, or the clock is
-/// beyond all bounds.
+/// [`Refusal`] if the result is invalid: the key is another account's, or the time is out of range.
 pub fn sign_grant(grant: Grant, wallet: &SecretKey) -> Result<Verified<SignedGrant>, Refusal> {
     let signature = wallet.sign_digest(&grant.signing_hash(Scheme::TypedData));
     check_grant(&SignedGrant {
@@ -74,15 +73,15 @@ pub fn sign_grant(grant: Grant, wallet: &SecretKey) -> Result<Verified<SignedGra
     })
 }
 
-/// Checks a grant that was put together here.
+/// Verifies a locally built grant.
 pub(crate) fn check_grant(grant: &SignedGrant) -> Result<Verified<SignedGrant>, Refusal> {
     verify_grant(&grant.to_bytes(), &mut KnownGrants::new())
 }
 
-/// The highest epoch of an account that the store has seen; 0 when none.
+/// The account's highest known epoch, or 0.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn epoch(reader: &Reader<'_>, account: Account) -> Result<u64, StoreError> {
     let heads = reader.heads(account)?.epoch();
     let grants = reader.grants(account)?;

@@ -1,5 +1,5 @@
-//! How a home came to its account: that says where the account's key is to be looked for,
-//! and which way of renewing a permission works from here.
+//! Records how the account was set up on this device, which determines where its key is and how to
+//! renew a grant.
 
 use ourspace_protocol::account::Account;
 use ourspace_store::{StoreError, Writer};
@@ -7,39 +7,38 @@ use serde::{Deserialize, Serialize};
 
 use crate::home::Home;
 
-/// The setting that holds it; homes that were made before it have none.
+/// The setting key. Absent in older data directories.
 const ORIGIN: &str = "node.origin";
 
-/// How a home came to its account.
+/// How the account was set up on this device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Origin {
-    /// The key was put into this home.
+    /// The account key was stored in this data directory.
     Here,
-    /// A wallet in another program signed.
+    /// An external wallet signed the grant.
     Elsewhere,
-    /// Another device of the account, or its wallet, answered this one.
+    /// This device was linked by another device or by the account's wallet.
     Joined,
 }
 
-/// Notes it, as a part of the change that makes the account.
+/// Records the origin in the transaction that creates the account.
 pub(crate) fn put_origin(writer: &Writer<'_>, origin: Origin) -> Result<(), StoreError> {
     writer.put_setting(ORIGIN, &origin)
 }
 
-/// How a home came to its account; `None` when an older program made it.
+/// The account's origin, or `None` if an older version created the data directory.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn origin(home: &Home) -> Result<Option<Origin>, StoreError> {
     home.store().read()?.setting(ORIGIN)
 }
 
-/// Which commands renew the permission of `device` from this home, in the words that a
-/// person is told.
+/// User-facing instructions for renewing the grant of `device` from this data directory.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn way_to_renew(home: &Home, device: Account) -> Result<String, StoreError> {
     if home.keystore_path().exists() {
         return Ok("renew it with `ourspace device renew`".to_owned());

@@ -1,7 +1,7 @@
-//! Grants that wait for the signature of a wallet that is elsewhere.
+//! Grants awaiting an external wallet's signature.
 //!
-//! The wallet is shown a grant once and may answer days later; the signature fits that one
-//! grant only, with its instants. So it is kept until then. Nothing in it is secret.
+//! The wallet may respond days later, and its signature matches only the exact grant, timestamps
+//! included, so the grant is stored until then. It contains no secrets.
 
 use data_encoding::HEXLOWER;
 use ourspace_protocol::{
@@ -11,35 +11,35 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Reader, StoreError, Writer};
 
-/// The setting that holds them: encoded grants in hex, with a signature of zeros.
+/// Setting key for the pending grants, hex-encoded with an all-zero signature.
 const PENDING: &str = "node.pending";
 
-/// The setting with the code by which this home asks to join an account.
+/// Setting key for this device's link code.
 pub(crate) const JOINING: &str = "node.joining";
 
-/// Whether a home shows a code and waits for the answer.
+/// Whether this device is waiting for the response to its link code.
 pub(super) fn is_joining(reader: &Reader<'_>) -> Result<bool, StoreError> {
     Ok(reader.setting::<String>(JOINING)?.is_some())
 }
 
-/// All grants that wait, in the order in which they were asked for.
+/// All pending grants, oldest first.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn waiting(reader: &Reader<'_>) -> Result<Vec<Grant>, StoreError> {
     decode(reader.setting(PENDING)?.unwrap_or_default())
 }
 
-/// The grant that waits for this device.
+/// The pending grant for `device`.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn pending(reader: &Reader<'_>, device: Account) -> Result<Option<Grant>, StoreError> {
     let mut grants = waiting(reader)?.into_iter();
     Ok(grants.find(|grant| grant.device == device))
 }
 
-/// Notes a grant that waits, instead of any other of the same device.
+/// Stores a pending grant, replacing any for the same device.
 pub(crate) fn remember(writer: &Writer<'_>, grant: &Grant) -> Result<(), StoreError> {
     let mut grants = decode(writer.setting(PENDING)?.unwrap_or_default())?;
     grants.retain(|old| old.device != grant.device);
@@ -47,7 +47,7 @@ pub(crate) fn remember(writer: &Writer<'_>, grant: &Grant) -> Result<(), StoreEr
     put(writer, &grants)
 }
 
-/// The grant of this device waits no longer.
+/// Removes the pending grant for `device`.
 pub(crate) fn forget(writer: &Writer<'_>, device: Account) -> Result<(), StoreError> {
     let mut grants = decode(writer.setting(PENDING)?.unwrap_or_default())?;
     grants.retain(|old| old.device != device);

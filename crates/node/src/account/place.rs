@@ -1,5 +1,5 @@
-//! Where a home may be made, and where one was begun: looked at without changing anything,
-//! so that a command that is refused leaves the folder as it was.
+//! Inspects a prospective or unfinished data directory. Read-only, so a rejected command leaves the
+//! directory unchanged.
 
 use std::{fmt, fs, io, path::Path};
 
@@ -12,21 +12,21 @@ use super::{
 };
 use crate::home::{DATABASE, Home, HomeError, check_lost};
 
-/// What is where an account shall be made.
+/// The state of the path where an account is to be created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// Nothing, or an empty folder.
+    /// A missing or empty directory.
     Free,
-    /// A home without an account: its making was interrupted, or it waits for a signature
-    /// or for the answer of another device.
+    /// A data directory without an account: setup was interrupted, or awaits a signature or another
+    /// device's confirmation.
     Begun,
 }
 
-/// What is there.
+/// Checks whether an account can be created at `path`.
 ///
 /// # Errors
-/// [`InitError::Exists`] for a home that has an account, [`InitError::NotAHome`] for what
-/// is neither a home nor free, [`HomeError::Lost`] for a home that has lost its database.
+/// [`InitError::Exists`] if it has an account, [`InitError::NotAHome`] if it is neither free nor a
+/// data directory, [`HomeError::Lost`] if its database is missing.
 pub fn place(path: &Path) -> Result<Place, InitError> {
     check_lost(path)?;
     let refused = |what| InitError::NotAHome {
@@ -53,8 +53,8 @@ pub fn place(path: &Path) -> Result<Place, InitError> {
         })?;
         match entry.file_name().to_str() {
             Some(DATABASE) => place = Place::Begun,
-            // All that is there when a home's making was killed before its database; and
-            // what the root of a disk of its own has.
+            // `lock` remains if setup was killed before creating the database. `lost+found` is at
+            // the root of a dedicated file system.
             Some("lock" | "lost+found") => {}
             _ => other = true,
         }
@@ -70,19 +70,19 @@ pub fn place(path: &Path) -> Result<Place, InitError> {
             home: path.to_owned(),
             account: home.account()?,
         }),
-        // What is wrong with it, whoever opens it to write will say.
+        // Opening it for writing will report the error.
         Err(_) => Ok(place),
     }
 }
 
-/// What a home without an account waits for. As a text it says how a command goes on.
+/// The pending step of an unfinished setup. `Display` tells the user how to continue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unfinished {
-    /// The wallet of this account shall sign a grant.
+    /// This account's wallet must sign a grant.
     Wallet(Account),
-    /// Another device shall answer this one.
+    /// Another device must confirm this one.
     Joining,
-    /// An account's key lies there, and nothing else of it.
+    /// Only the account key exists.
     Key,
 }
 
@@ -107,10 +107,10 @@ impl fmt::Display for Unfinished {
     }
 }
 
-/// What a home without an account waits for; `None` when that is nothing.
+/// The pending setup step of a data directory without an account, if any.
 ///
 /// # Errors
-/// [`HomeError`] when it cannot be read.
+/// [`HomeError`] if it cannot be read.
 pub fn unfinished(path: &Path) -> Result<Option<Unfinished>, HomeError> {
     let home = Home::of_store(Store::open_reader(path)?);
     let reader = home.store().read()?;
@@ -124,11 +124,11 @@ pub fn unfinished(path: &Path) -> Result<Option<Unfinished>, HomeError> {
     Ok(key.then_some(Unfinished::Key))
 }
 
-/// Why a home without an account must not be removed: there is more in it than what an
-/// interrupted command made for itself.
+/// The reason not to delete a data directory, if it holds more than an interrupted command's
+/// scratch state.
 ///
 /// # Errors
-/// [`HomeError`] when it cannot be read.
+/// [`HomeError`] if it cannot be read.
 pub(crate) fn worth_keeping(home: &Home) -> Result<Option<&'static str>, HomeError> {
     match home.account() {
         Ok(_) => return Ok(Some("an account")),
@@ -151,7 +151,7 @@ pub(crate) fn worth_keeping(home: &Home) -> Result<Option<&'static str>, HomeErr
     Ok(None)
 }
 
-/// Whether an account's key of an earlier try was moved aside here. That of a device is worth nothing by itself.
+/// Whether an earlier attempt's account key was set aside here. A device key alone is worthless.
 fn kept_keys(home: &Path) -> bool {
     let mut entries = fs::read_dir(home).into_iter().flatten().flatten();
     entries.any(|entry| {

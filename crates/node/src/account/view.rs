@@ -1,4 +1,4 @@
-//! What a person is told about their account.
+//! The account summary and warnings shown to the user.
 
 use crate::{
     device_trust::{self, DeviceApproval, OwnDevices},
@@ -26,27 +26,27 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum WalletPlace {
-    /// In this home's key store, under a password.
+    /// In the local password-protected keystore.
     Here,
-    /// In another program, on another device.
+    /// In an external wallet or on another device.
     Elsewhere,
 }
 
-/// A grant, for people.
+/// A grant, formatted for display.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct GrantView {
-    /// When it begins, RFC 3339.
+    /// Issue time (RFC 3339).
     pub issued: String,
-    /// When it ends, RFC 3339.
+    /// Expiry time (RFC 3339).
     pub expires: String,
     /// The account's epoch.
     pub epoch: u64,
-    /// Whether it ends within 30 days, or has ended.
+    /// Whether it has expired or expires within 30 days.
     pub renew_soon: bool,
 }
 
 impl GrantView {
-    /// The view of a grant at an instant.
+    /// Describes `grant` as of `now`.
     #[must_use]
     pub fn of(grant: &Grant, now: Millis) -> Self {
         Self {
@@ -58,28 +58,28 @@ impl GrantView {
     }
 }
 
-/// Whose home it is.
+/// A summary of the local account and device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Whoami {
     /// The account.
     pub account: Account,
     /// The account as a DID.
     pub did: String,
-    /// The account in six words.
+    /// The address encoded as six words.
     pub fingerprint: String,
     /// This machine's device key.
     pub device: Account,
     /// Where the account's key is.
     pub wallet: WalletPlace,
-    /// This device's permission to publish.
+    /// This device's authorization to publish.
     pub grant: GrantView,
-    /// Root of the newest feed; none before the first one.
+    /// Root of the newest feed version, if any.
     pub root: Option<String>,
-    /// When that was signed.
+    /// Timestamp of the newest record.
     pub timestamp: Option<Millis>,
 }
 
-/// Whose home it is.
+/// Summarizes the local account and device.
 ///
 /// # Errors
 /// [`IdentityError`].
@@ -104,10 +104,10 @@ pub fn whoami(home: &Home, now: Millis) -> Result<Whoami, IdentityError> {
     })
 }
 
-/// What the person should know soon, one sentence each; none mostly.
+/// One-sentence warnings that need the user's attention soon. Usually empty.
 ///
 /// # Errors
-/// [`IdentityError`] when the home cannot be read.
+/// [`IdentityError`] if the data directory cannot be read.
 pub fn warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityError> {
     let account = home.account()?;
     let device = device_key_of(home)?.address();
@@ -229,8 +229,7 @@ pub(crate) fn signed_ahead(heads: &Heads, device: Account, now: Millis) -> Optio
     (last > now.saturating_add(CLOCK_SKEW)).then_some(last)
 }
 
-/// How long something still lasts, for people: in days, on the last of them in hours, in the
-/// last of those in minutes.
+/// Formats a remaining time in its largest whole unit: days, hours or minutes.
 fn left(time: Millis) -> String {
     let minutes = time / 60_000;
     let (number, unit) = match (minutes / (24 * 60), minutes / 60) {

@@ -27,7 +27,7 @@ pub enum Among {
 /// A display name does not identify one account.
 #[derive(Debug, thiserror::Error)]
 pub enum DisplayNameError {
-    /// Nobody has it.
+    /// No candidate has this name.
     #[error("nobody you follow has that display name")]
     Unknown,
     /// These accounts, and perhaps more, have it.

@@ -43,27 +43,27 @@ use crate::{
 pub use automatic::{BackupSchedule, ScheduleError, ScheduleOptions};
 pub use restore::{Restored, restore, restore_from};
 
-/// The only version of the archive.
+/// The only archive format version.
 const VERSION: u32 = 1;
-/// How the folders of unfinished backups begin.
+/// Name prefix of a backup's scratch directory.
 const SCRATCH: &str = ".backup-";
-/// How the names of unfinished backups end.
+/// Name suffix of an unfinished backup.
 const PARTIAL: &str = ".partial";
-/// Entries of an archive, at most.
+/// Maximum number of archive entries.
 const ENTRIES: usize = 1_000_000;
-/// Bytes of the manifest, at most: some 60 for each entry.
+/// Maximum manifest size. Each entry takes about 60 bytes.
 const MANIFEST_BYTES: u64 = 128 << 20;
-/// The keys of a home.
+/// The key files of a data directory.
 const KEYS: [&str; 3] = ["account.json", "device.json", "successor.json"];
 /// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
 const LEFT_OUT: [&str; 3] = [TOKENS, "web.key", automatic::SCHEDULE];
 /// The setting with the API tokens.
 pub(crate) const TOKENS: &str = "web.tokens";
 
-/// Bytes of a file of keys, at most.
+/// Maximum size of a key file.
 const KEY_BYTES: u64 = 64 * 1024;
 
-/// Why a backup was not made or not restored; nothing was left behind.
+/// A backup or restore failed. Nothing was left behind.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     /// See [`HomeError`].
@@ -75,54 +75,54 @@ pub enum BackupError {
     /// A file could not be read or written.
     #[error("could not {doing} {}: {source}", path.display())]
     File {
-        /// What was tried.
+        /// The attempted operation.
         doing: &'static str,
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A backup is never written over another file.
+    /// The target exists. A backup never overwrites a file.
     #[error("{} already exists and was not overwritten; choose another name", .0.display())]
     Exists(PathBuf),
-    /// A home is restored only where there is none.
+    /// The restore target is not empty.
     #[error(
         "{} is not empty; restore into a new folder (--home DIR) so that nothing is overwritten",
         .0.display()
     )]
     NotEmpty(PathBuf),
-    /// There is a home without an account, but with something to lose.
+    /// The restore target has no account, but holds data that would be lost.
     #[error(
         "{} has no account yet, but contains {what}; finish that setup first, move the folder, or restore into another one (--home DIR)",
         home.display()
     )]
     Waits {
-        /// The home.
+        /// The data directory.
         home: PathBuf,
-        /// What would be lost.
+        /// A description of that data.
         what: &'static str,
     },
-    /// A file of the home is not what the database says.
+    /// A stored file is shorter than the database records.
     #[error(
         "the data directory is damaged: {} is shorter than the database says; run `ourspace backup --no-media` to back up without media",
         .0.display()
     )]
     Shortened(PathBuf),
-    /// A backup opens with the password that the account's key has, not with a misspelt one.
+    /// The password does not unlock the account key. This check catches typos.
     #[error(
         "wrong password for this account; backups are encrypted with the password that unlocks {} (nothing was written)",
         .0.display()
     )]
     WrongPassword(PathBuf),
-    /// The account's key cannot be read, and would be as useless in the backup.
+    /// The account key is unreadable, so it would be useless in the backup too.
     #[error(
         "{0}; nothing was written. To back up everything except the account key, move that file away and try again; your recovery phrase can restore the key"
     )]
     Keystore(KeystoreError),
-    /// What was sealed is not such an archive.
+    /// The decrypted data is not a valid backup archive.
     #[error("the backup does not contain a valid data directory ({0})")]
     Archive(String),
-    /// A newer program wrote it.
+    /// A newer version created the backup.
     #[error("the backup was created by a newer version of OurSpace; update OurSpace to restore it")]
     Newer,
 }
@@ -154,33 +154,33 @@ struct Manifest {
     entries: Vec<Entry>,
 }
 
-/// Another entry.
+/// An archive entry, as listed in the manifest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Entry {
     name: String,
     size: u64,
 }
 
-/// A made backup.
+/// A completed backup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BackedUp {
-    /// Whose home it holds.
+    /// The backed-up account.
     pub account: Account,
-    /// Bytes of what was sealed.
+    /// Size in bytes before encryption.
     pub bytes: u64,
-    /// Whether it holds the media.
+    /// Whether media is included.
     pub media: bool,
 }
 
-/// Makes a backup of a home that this process holds.
+/// Backs up a data directory that this process has locked.
 ///
-/// Where the home has the account's key, the backup is sealed by the same password.
+/// If the account key is stored there, the backup is encrypted with the same password.
 ///
-/// `progress` is told how many bytes of how many are done. Some disk must have room for a
-/// copy of the database, and that of `file` for everything.
+/// `progress` receives the completed and total bytes. Some disk needs space for a copy of the
+/// database, and the disk of `file` for the whole backup.
 ///
 /// # Errors
-/// [`BackupError`]; `file` is not there then.
+/// [`BackupError`]; `file` is not created.
 pub fn backup(
     home: &Home,
     file: &Path,
@@ -244,8 +244,7 @@ fn write(
     })
 }
 
-/// Whether the password opens the account's key, if it is here; so it shows, too, whether the
-/// key can be read at all.
+/// Checks that the account key, if present, is readable and that the password unlocks it.
 fn check_password(home: &Home, password: &str) -> Result<(), BackupError> {
     let path = home.keystore_path();
     if !path.exists() {
@@ -258,8 +257,8 @@ fn check_password(home: &Home, password: &str) -> Result<(), BackupError> {
     }
 }
 
-/// The file that gets the backup's name when it is whole. It is removed when that fails; of a
-/// killed try the next one for the same name clears it away.
+/// Creates the temporary file that is renamed once the backup is complete, or deleted on failure.
+/// Also deletes any that a killed attempt left for the same name.
 fn unfinished(file: &Path, above: &Path) -> Result<tempfile::NamedTempFile, BackupError> {
     let failed = || BackupError::file("write to", above);
     let name = file.file_name().unwrap_or_default().to_string_lossy();
@@ -267,7 +266,7 @@ fn unfinished(file: &Path, above: &Path) -> Result<tempfile::NamedTempFile, Back
     for entry in fs::read_dir(above).map_err(failed())?.flatten() {
         let found = entry.file_name().to_string_lossy().into_owned();
         if found.starts_with(&prefix) && found.ends_with(PARTIAL) {
-            // What cannot be removed is rubbish, sealed, and harms nobody.
+            // Best effort: a leftover is encrypted and harmless.
             fs::remove_file(entry.path()).unwrap_or(());
         }
     }
@@ -276,14 +275,14 @@ fn unfinished(file: &Path, above: &Path) -> Result<tempfile::NamedTempFile, Back
     named.tempfile_in(above).map_err(failed())
 }
 
-/// How a backup is made.
+/// Backup options.
 #[derive(Clone, Copy)]
 pub struct Options<'a> {
-    /// What it is sealed with.
+    /// The encryption password.
     pub password: &'a str,
-    /// Whether kept media go into it.
+    /// Whether to include stored media.
     pub media: bool,
-    /// The instant that it bears.
+    /// The backup's timestamp.
     pub now: Millis,
 }
 
@@ -293,7 +292,7 @@ impl std::fmt::Debug for Options<'_> {
     }
 }
 
-/// The files that go into a backup, by their names there.
+/// The files to back up, with their archive names.
 struct Sources {
     /// The copy of the database, which no longer has a name.
     database: File,
@@ -396,7 +395,7 @@ fn append(
     archive.append_data(&mut header, name, content)
 }
 
-/// Tells how much was read.
+/// A reader that reports the number of bytes read.
 struct Counted<R, F> {
     from: R,
     told: F,
@@ -424,7 +423,7 @@ fn size(path: &Path) -> Result<u64, BackupError> {
 fn clear_scratch(home: &Path) {
     for entry in fs::read_dir(home).into_iter().flatten().flatten() {
         if entry.file_name().to_string_lossy().starts_with(SCRATCH) {
-            // What cannot be removed is rubbish and harms nobody.
+            // Best effort: a leftover is harmless.
             fs::remove_dir_all(entry.path()).unwrap_or(());
         }
     }

@@ -1,4 +1,4 @@
-//! Joins what writes and what reads, each in its own pace, with little between them.
+//! Connects a concurrent writer and reader through a small buffer.
 
 use std::{
     io::{self, PipeReader, Write},
@@ -9,10 +9,10 @@ use ourspace_wallet::backup::BackupError as SealError;
 
 use super::BackupError;
 
-/// Runs `write` in a thread of its own; what it writes, `read` reads. Gives what `read`
-/// gives, when both come to their ends.
+/// Runs `write` on its own thread and pipes its output to `read`. Returns the result of `read` once
+/// both finish.
 ///
-/// When both fail, one of them fails only because the other has: the cause is given.
+/// If both fail, one failure caused the other, and the root cause is returned.
 pub(super) fn through<T>(
     write: impl FnOnce(&mut dyn Write) -> Result<(), BackupError> + Send,
     read: impl FnOnce(PipeReader) -> Result<T, BackupError>,
@@ -32,7 +32,7 @@ pub(super) fn through<T>(
     })
 }
 
-/// Whether it only says that the other side reads no more.
+/// Whether the error only means that the reader has closed the pipe.
 fn is_broken_pipe(error: &BackupError) -> bool {
     let (BackupError::Seal(SealError::Write(source)) | BackupError::File { source, .. }) = error
     else {

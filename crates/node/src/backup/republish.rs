@@ -63,8 +63,8 @@ pub(crate) fn begin(
     })?)
 }
 
-/// Makes a device key of its own for a home, where the account's key is here to allow it and there is room among the
-/// account's devices. Says whether it did.
+/// Creates and authorizes a new device key, if the account key is available and the device limit
+/// allows it. Returns whether it did.
 fn allow_anew(home: &Home, password: &str, now: Millis) -> Result<bool, BackupError> {
     let wrong = |what: &dyn std::fmt::Display| BackupError::Archive(what.to_string());
     let path = home.keystore_path();

@@ -21,27 +21,28 @@ use crate::{
     home::{Home, HomeError},
 };
 
-/// A restored home.
+/// A restored data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restored {
-    /// Whose it is.
+    /// The restored account.
     pub account: Account,
     /// When the backup was made, RFC 3339.
     pub created: String,
-    /// Whether the media came with it.
+    /// Whether the backup included media.
     pub media: bool,
 }
 
-/// Restores a backup into `home`, which must not be there, or be an empty folder or a home
-/// whose making was interrupted before anything was in it; that one makes room.
+/// Restores a backup into `home`, which must be missing, empty, or an interrupted setup with
+/// nothing to lose (which is replaced).
 ///
-/// Where the account's key is in the backup, the restored home is a new device of the account; the machine that the
-/// backup is from may go on. Else it has the same device key, and [may not publish](crate::restore_guard) at once.
+/// If the backup has the account key, the restored node becomes a new device, and the original
+/// machine can keep running. Otherwise it reuses the device key and [may not
+/// publish](crate::restore_guard) immediately.
 ///
-/// `progress` is told how many bytes of the file are read.
+/// `progress` receives the number of bytes read from the file.
 ///
 /// # Errors
-/// [`BackupError`]; `home` is then as it was.
+/// [`BackupError`]; `home` is left unchanged.
 pub fn restore(
     home: &Path,
     file: &Path,
@@ -53,7 +54,7 @@ pub fn restore(
     restore_from(home, source, (password, now), progress)
 }
 
-/// As [`restore`], from a backup that is open.
+/// Like [`restore`], from an open reader.
 ///
 /// # Errors
 /// As [`restore`].
@@ -105,8 +106,8 @@ fn suspend_tokens(writer: &Writer<'_>) -> Result<(), StoreError> {
     writer.put_setting(TOKENS, &tokens)
 }
 
-/// The folder in which a home is restored. One that a killed try for the same home has left
-/// goes first: it holds keys.
+/// Creates the staging directory. First deletes any that a killed attempt left for the same target,
+/// since it contains keys.
 fn staging(home: &Path, above: &Path) -> Result<tempfile::TempDir, BackupError> {
     let failed = || BackupError::file("write to", above);
     let name = home.file_name().unwrap_or_default().to_string_lossy();
@@ -120,15 +121,15 @@ fn staging(home: &Path, above: &Path) -> Result<tempfile::TempDir, BackupError> 
     named.prefix(&prefix).tempdir_in(above).map_err(failed())
 }
 
-/// What is where a home shall be put.
+/// The state of the restore target.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Occupant {
     Nobody,
-    /// A home in which there is nothing to lose.
+    /// An unfinished data directory with nothing to lose.
     Begun,
 }
 
-/// Whether a home may be put there.
+/// Checks that a backup may be restored to `home`.
 fn check_free(home: &Path) -> Result<Occupant, BackupError> {
     let taken = || BackupError::NotEmpty(home.to_owned());
     let entries = match fs::read_dir(home) {
@@ -147,7 +148,7 @@ fn check_free(home: &Path) -> Result<Occupant, BackupError> {
         Place::Begun => {
             let store = match Store::open_reader(home) {
                 Ok(store) => store,
-                // A database without anything, as of a home whose making was killed.
+                // An empty database, as left by a killed setup.
                 Err(StoreError::Absent(_)) => return Ok(Occupant::Begun),
                 Err(_) => return Err(taken()),
             };
@@ -162,9 +163,9 @@ fn check_free(home: &Path) -> Result<Occupant, BackupError> {
     }
 }
 
-/// Puts the restored home where it belongs; one that was only begun moves into `aside`.
+/// Moves the restored data directory into place, and any unfinished one into `aside`.
 fn move_in(place: &Path, home: &Path, aside: &Path) -> Result<(), BackupError> {
-    // Held, so that nobody makes an account in it meanwhile.
+    // Hold the lock so that no account is created there meanwhile.
     let old = match check_free(home)? {
         Occupant::Nobody => None,
         Occupant::Begun => Some(Home::open_or_make(home)?),
@@ -181,8 +182,8 @@ fn move_in(place: &Path, home: &Path, aside: &Path) -> Result<(), BackupError> {
     })
 }
 
-/// Writes what is in an archive into the new folder `place`. Nothing in it is believed:
-/// only names that a home has are written, each once, with the size that the manifest says.
+/// Extracts an untrusted archive into the new directory `place`. Writes only allowlisted names,
+/// each once and with the size given in the manifest.
 fn unpack(reader: impl Read, place: &Path) -> Result<Manifest, BackupError> {
     let mut archive = tar::Archive::new(reader);
     let broken = |error: io::Error| BackupError::Archive(error.to_string());
@@ -254,7 +255,7 @@ struct Version {
     version: u32,
 }
 
-/// Whether a home has such a file: nothing else is ever written.
+/// Whether the entry belongs in a data directory. Nothing else is extracted.
 fn is_name(entry: &Entry) -> bool {
     let name = entry.name.as_str();
     if let Some(key) = name.strip_prefix("keys/") {
@@ -286,7 +287,7 @@ fn write(from: &mut impl Read, path: &Path, size: u64) -> Result<(), BackupError
     file.sync_all().map_err(failed())
 }
 
-/// Opens the restored home as any other and looks at all that must be right.
+/// Opens the restored data directory normally and checks its integrity.
 fn check(place: &Path, manifest: &Manifest) -> Result<Home, BackupError> {
     let wrong = |what: &dyn std::fmt::Display| BackupError::Archive(what.to_string());
     let home = Home::open(place)?;
@@ -296,7 +297,7 @@ fn check(place: &Path, manifest: &Manifest) -> Result<Home, BackupError> {
         return Err(wrong(&"the database belongs to another account"));
     }
     let reader = home.store().read().map_err(HomeError::from)?;
-    // Each record and grant is verified on its way out.
+    // Loading verifies each record and grant.
     reader.heads(account)?;
     reader.grants(account)?;
     drop(reader);
@@ -317,7 +318,7 @@ fn check(place: &Path, manifest: &Manifest) -> Result<Home, BackupError> {
     Ok(home)
 }
 
-/// Makes what the check has written durable, and the names of all files.
+/// Makes the check's writes and all directory entries durable.
 fn sync_all(place: &Path) -> Result<(), BackupError> {
     let folders: [PathBuf; 3] = [place.join("keys"), place.join("files"), place.to_owned()];
     folders.iter().try_for_each(|folder| sync_folder(folder))

@@ -1,4 +1,4 @@
-//! Deleting: a tombstone for ever instead of the item.
+//! Deletes items by replacing them with permanent tombstones.
 
 use std::collections::BTreeSet;
 
@@ -18,17 +18,16 @@ use crate::{
     publish::{PublishError, Published, When, publish_as},
 };
 
-/// Deletions that concern others, in one version: a larger delta may be too large for a notice, and whoever was
-/// answered would go on showing the answer.
+/// Maximum deletions per feed version that need a notice. A larger delta might not fit in one, and
+/// its recipient would keep showing the deleted reply.
 const TOLD: usize = 100;
 
-/// Deletes items of the own feed, all of them or none.
+/// Atomically deletes items from the user's feed.
 ///
-/// Whoever keeps the feed drops them when they see the tombstone; nobody can be made to
-/// forget.
+/// Mirrors drop them when they see the tombstone, but cannot be forced to.
 ///
 /// # Errors
-/// [`PublishError`]; nothing is changed then.
+/// [`PublishError`]; nothing is changed.
 pub fn delete(home: &Home, now: Millis, ids: &[ItemId]) -> Result<Published, PublishError> {
     let identity = Identity::load(home)?;
     home.store().write(|writer| {

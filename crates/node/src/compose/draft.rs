@@ -1,4 +1,4 @@
-//! What a person wants to publish, before it is an item.
+//! Drafts and edits, before they become items.
 
 use std::collections::BTreeMap;
 
@@ -12,24 +12,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::publish::Published;
 
-/// What a new item is, and what it is about.
+/// A new item's kind and target.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Relation {
-    /// A post of its own.
+    /// A standalone post.
     #[default]
     Post,
-    /// An answer.
+    /// A reply.
     Reply(Target),
-    /// Passed on with a comment.
+    /// A repost with a comment.
     Quote(Target),
-    /// Passed on without a word.
+    /// A plain repost.
     Repost(Target),
-    /// Approval, perhaps with an emoji.
+    /// A like, optionally with an emoji.
     Like(Target, Option<String>),
 }
 
 impl Relation {
-    /// What it is about.
+    /// The target, unless this is a standalone post.
     #[must_use]
     pub fn target(&self) -> Option<&Target> {
         match self {
@@ -44,36 +44,34 @@ impl Relation {
 
 /// A new item.
 ///
-/// Words with a `#` before them in its text become tags, addresses with an `@` before them
-/// become mentions; both beside those of `labels`.
+/// Each `#word` in its text becomes a tag and each `@address` a mention, in addition to those in
+/// `labels`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Draft {
-    /// What it is.
+    /// Its kind and target.
     pub relation: Relation,
-    /// When it was published, if that is not now; never in the future.
+    /// The publication date, if backdated. Must not be in the future.
     pub date: Option<Millis>,
     /// A headline of at most [`LINE_BYTES`](ourspace_protocol::limits::LINE_BYTES).
     pub title: Option<String>,
     /// Markdown of at most [`TEXT_BYTES`](ourspace_protocol::limits::TEXT_BYTES).
     pub text: String,
-    /// Language (else the profile's), tags, warning, mentions.
+    /// Language (default: the profile's), tags, content warning and mentions.
     pub labels: Labels,
-    /// What is attached, as [`attach`](crate::attach) made it for this date.
+    /// Attachments, as prepared by [`attach`](crate::attach) for this date.
     pub attachments: Vec<Attachment>,
-    /// Texts for programs that know their names; no page shows them.
+    /// Extension fields for programs that recognize them. No page displays them.
     pub more: BTreeMap<String, String>,
-    /// What whoever publishes has chosen so that a repeated call publishes nothing again: the
-    /// item of the first call is given.
+    /// An idempotency key. A repeated call publishes nothing and returns the first call's item.
     pub key: Option<Key>,
 }
 
-/// Under which something is published once, however often it is asked for: half a hash of a name that the caller
-/// has chosen, and half a hash of what is published.
+/// An idempotency key: truncated hashes of a caller-chosen name and of the content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Key([u8; 16], [u8; 16]);
 
 impl Key {
-    /// For what is published under a name.
+    /// Derives the key from a name and the content to publish.
     #[must_use]
     pub fn new(name: &[u8], what: &[u8]) -> Self {
         Self(half(name), half(what))
@@ -92,30 +90,30 @@ fn half(bytes: &[u8]) -> [u8; 16] {
     half
 }
 
-/// What is to be different in an item; what is `None` stays.
+/// Changes to an item. `None` leaves a field unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Edit {
     /// The whole new text.
     pub text: Option<String>,
     /// The headline; empty for none.
     pub title: Option<String>,
-    /// The tags beside those in the text.
+    /// Tags in addition to those in the text.
     pub tags: Option<Vec<String>>,
     /// The language; empty for none.
     pub language: Option<String>,
     /// The content warning; empty for none.
     pub warning: Option<String>,
-    /// Descriptions of attachments, by their place from 1.
+    /// Alt texts, by one-based attachment index.
     pub alts: Vec<(usize, String)>,
 }
 
 /// An item that was published.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Posted {
-    /// In whose feed.
+    /// The author.
     pub account: Account,
     /// The item.
     pub id: ItemId,
-    /// The version of the feed that has it.
+    /// The feed version that contains it.
     pub published: Published,
 }

@@ -21,13 +21,13 @@ use crate::{
     publish::{PublishError, publish},
 };
 
-/// Publishes a new version of an item of the own feed; older ones stay beside it. Where
-/// nothing would be different, nothing is published.
+/// Publishes a new version of one of the user's items and keeps the older ones. Publishes nothing
+/// if the item is unchanged.
 ///
-/// Tags and mentions that stood in the old text go with it, those in the new one come.
+/// Tags and mentions from the old text are replaced by those in the new text.
 ///
 /// # Errors
-/// [`PublishError`]; nothing is changed then.
+/// [`PublishError`]; nothing is changed.
 pub fn edit(home: &Home, now: Millis, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
     edit_mentioning(home, now, (id, edit), &NamedMentions::default())
 }
@@ -77,7 +77,7 @@ pub(crate) fn edited(
     Ok(Some(new))
 }
 
-/// The newest version of an item that is there.
+/// The newest version of an item. Fails if it is unknown or deleted.
 pub(super) fn newest(feed: &dyn FeedState, id: ItemId) -> Result<Item, PublishError> {
     if let Some(item) = feed.versions(id)?.into_iter().next() {
         return Ok(item);
@@ -135,7 +135,7 @@ fn apply(mut item: Item, edit: Edit, named: &NamedMentions) -> Result<Item, Publ
     Ok(item)
 }
 
-/// Whether two lists of tags differ in their order only: no reason for a new version.
+/// Whether two tag lists differ only in order, which does not warrant a new version.
 fn same_set(a: &[String], b: &[String]) -> bool {
     a.len() == b.len() && a.iter().all(|tag| b.contains(tag))
 }

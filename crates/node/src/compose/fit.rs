@@ -1,4 +1,4 @@
-//! Making a person's words fit for a feed, or saying why they do not.
+//! Normalizes and validates user input for a feed.
 
 use ourspace_protocol::{
     feed::{
@@ -15,11 +15,11 @@ pub(super) fn options(text: impl Into<String>) -> PublishError {
     PublishError::AccountOptions(text.into())
 }
 
-/// A text as a feed holds it: without blank lines at its ends.
+/// Normalizes text and trims leading and trailing blank lines.
 pub(super) fn text(text: &str) -> Result<String, PublishError> {
     let text = clean::text(text);
     let text = text.trim_end();
-    // Spaces before the first line's text mean something in Markdown; empty lines do not.
+    // The first line's indentation is significant in Markdown; blank lines are not.
     let from = text
         .find(|c: char| !c.is_whitespace())
         .map_or(text.len(), |at| text[..at].rfind('\n').map_or(0, |n| n + 1));
@@ -34,7 +34,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
     Ok(text.into_owned())
 }
 
-/// A line as a feed holds it; `None` when there is nothing in it.
+/// Normalizes a single-line value. Returns `None` if it is empty.
 pub(super) fn line(what: &str, value: &str) -> Result<Option<String>, PublishError> {
     let line = clean::line(value, usize::MAX);
     match line {
@@ -47,7 +47,7 @@ pub(super) fn line(what: &str, value: &str) -> Result<Option<String>, PublishErr
     }
 }
 
-/// Tags without `#` and without repetitions, whatever their case.
+/// Strips `#` from tags and removes case-insensitive duplicates.
 pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>, PublishError> {
     let mut out: Vec<String> = Vec::new();
     for tag in tags {
@@ -73,7 +73,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
     Ok(out)
 }
 
-/// A date that a person gave for a post.
+/// Rejects a user-supplied date in the future.
 pub(super) fn date(date: Millis, now: Millis) -> Result<Millis, PublishError> {
     if date > now {
         return Err(options(format!(
@@ -84,12 +84,12 @@ pub(super) fn date(date: Millis, now: Millis) -> Result<Millis, PublishError> {
     Ok(date)
 }
 
-/// The instant after `last` that is not before `now`: what makes a change the last word.
+/// The earliest time after `last` and not before `now`, so that the change wins a merge.
 pub(super) fn after(last: Millis, now: Millis) -> Millis {
     now.max(last.saturating_add(1)).min(MAX_MILLIS)
 }
 
-/// Whether there is anything in a post, reply or quote.
+/// Checks that a post, reply or quote is not empty.
 pub(super) fn content(item: &Item) -> Result<(), PublishError> {
     let empty = item.text.is_empty() && item.title.is_none() && item.attachments.is_empty();
     match item.kind {

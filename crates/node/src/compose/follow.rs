@@ -1,4 +1,4 @@
-//! Public follows: a list that everybody may read.
+//! Edits the public follow list.
 
 use ourspace_protocol::{
     feed::{
@@ -16,11 +16,11 @@ use crate::{
     publish::{PublishError, Published, publish},
 };
 
-/// Follows an account or a web feed publicly; `title` is what the follower calls it (kept
-/// as it was when `None`, removed when empty).
+/// Follows an account or web feed publicly. `title` is the user's name for it: `None` keeps the
+/// current one, and an empty string removes it.
 ///
 /// # Errors
-/// [`PublishError`]; nothing is changed then.
+/// [`PublishError`]; nothing is changed.
 pub fn follow(
     home: &Home,
     now: Millis,

@@ -4,10 +4,11 @@ use ourspace_protocol::feed::{model::ItemId, state::FeedState};
 
 use crate::publish::PublishError;
 
-/// An id that no item of the feed has or ever had.
+/// A random ID that the feed has never used.
 ///
 /// # Errors
-/// [`PublishError::Store`] of the feed, [`PublishError::AccountOptions`] without randomness.
+/// [`PublishError::Store`] if reading the feed fails, [`PublishError::AccountOptions`] if no
+/// randomness is available.
 pub fn fresh_id(feed: &dyn FeedState) -> Result<ItemId, PublishError> {
     loop {
         let mut id = ItemId([0; 10]);

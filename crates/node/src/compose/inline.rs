@@ -1,7 +1,6 @@
-//! Tags and mentions that stand in a text: `#word`, `@0x…` and `@example.org`.
+//! Extracts inline tags and mentions: `#word`, `@0x…` and `@example.org`.
 //!
-//! They are looked for in what a reader will see as running text: not in code, not in
-//! links.
+//! Only rendered prose is searched, not code or links.
 
 use ourspace_protocol::{
     account::Account,
@@ -15,10 +14,10 @@ use crate::publish::PublishError;
 
 /// The characters that start a tag.
 pub const HASH_SIGNS: [char; 2] = ['#', '＃'];
-/// Stands where code or a link was.
+/// Placeholder for removed code or links.
 const GAP: char = '\u{fffc}';
 
-/// The tags in a text, in their order, perhaps repeated. A tag has at least one letter.
+/// The tags in a text, in order and including duplicates. A tag has at least one letter.
 pub(super) fn tags(text: &str) -> Vec<String> {
     if !text.contains(HASH_SIGNS) {
         return Vec::new();
@@ -47,10 +46,10 @@ pub fn leading_tag(text: &str) -> Option<&str> {
     (starts && tag.chars().any(char::is_alphabetic)).then_some(tag)
 }
 
-/// The accounts that are mentioned in a text, in their order, each once.
+/// The accounts mentioned in a text, in order and without duplicates.
 ///
 /// # Errors
-/// [`PublishError::AccountOptions`] for an address with a typing error.
+/// [`PublishError::AccountOptions`] for a mistyped address.
 pub(super) fn mentions(text: &str) -> Result<Vec<Account>, PublishError> {
     let mut accounts = Vec::new();
     if !text.contains("@0x") {
@@ -97,7 +96,7 @@ fn is_name_part(c: char) -> bool {
     c.is_alphanumeric() || matches!(c, '.' | '-')
 }
 
-/// Whether a `#` or `@` after this character begins a tag or mention, and does not stand within a word.
+/// Whether a `#` or `@` after this character starts a tag or mention rather than being mid-word.
 #[must_use]
 pub fn opens_mark(before: Option<char>) -> bool {
     before.is_none_or(|c| match c {
@@ -109,7 +108,7 @@ pub fn opens_mark(before: Option<char>) -> bool {
     })
 }
 
-/// The words after a mark that does not stand within a word.
+/// The words prefixed by `mark`, ignoring marks inside a word.
 fn after_mark(text: &str, mark: char, is_part: impl Fn(char) -> bool) -> Vec<String> {
     let mut found = Vec::new();
     for (at, _) in text.match_indices(mark) {
@@ -125,7 +124,7 @@ fn after_mark(text: &str, mark: char, is_part: impl Fn(char) -> bool) -> Vec<Str
     found
 }
 
-/// What a reader sees of a Markdown text as running text.
+/// Renders Markdown to plain text, without code or links.
 fn running(text: &str) -> String {
     let mut html = note_html(text);
     for (open, close) in [("<pre", "</pre>"), ("<code", "</code>"), ("<a ", "</a>")] {

@@ -1,5 +1,5 @@
-//! Where the feed lies as well: web hosts and nodes that every record names, for those who find the record and
-//! nobody who has the rest.
+//! Feed locations: web hosts and nodes listed in every record, for readers who find the record but
+//! no provider.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -11,11 +11,10 @@ use crate::{
     publish::{PublishError, Published, When, publish_after},
 };
 
-/// Says from now on, for everybody to see, that the feed is at these places too: addresses of web sites and of
-/// nodes. They take the place of those that were named before.
+/// Publishes the feed's locations (website and node addresses), replacing the previous list.
 ///
 /// # Errors
-/// [`PublishError::AccountOptions`] when they are too many or too long; [`PublishError`].
+/// [`PublishError::AccountOptions`] if they are too many or too long, or another [`PublishError`].
 pub fn lies_at(home: &Home, now: Millis, places: &[String]) -> Result<Published, PublishError> {
     if places.len() > limits::LOCATIONS
         || places
@@ -39,7 +38,7 @@ pub fn lies_at(home: &Home, now: Millis, places: &[String]) -> Result<Published,
     let own = home.account().map_err(IdentityError::from)?;
     let heads = home.store().read()?.heads(own)?;
     let newest = heads.newest().map_or(0, |head| head.record().timestamp);
-    // Nothing else is different, and it is signed all the same.
+    // Sign a new record even though nothing else has changed.
     let when = When {
         after: newest,
         places: Some(places),

@@ -26,26 +26,26 @@ use crate::{
     read::ReadError,
 };
 
-/// The setting that holds what was published under keys, the latest last.
+/// The setting that stores recent idempotency keys, newest last.
 const PUBLISHED: &str = "compose.keys";
-/// So many are remembered.
+/// Number of idempotency keys retained.
 const REMEMBERED: usize = 256;
 
-/// Items, each with the key under which it was published.
+/// Idempotency keys and their items.
 type Published = Vec<(Key, ItemId)>;
 
-/// After every item.
+/// A key that sorts after every item.
 const LAST: ItemKey = ItemKey {
     date: MAX_MILLIS,
     id: ItemId([0xff; 10]),
 };
 
-/// Publishes a new item, and keeps the files of `stage` that it names. A repost, or a like
-/// with the same emoji and `more`, that is in the feed already is not published again, nor is
-/// anything under a key under which something was published lately: the id of that is given.
+/// Publishes a new item and stores the files of `stage` that it references. Returns the existing ID
+/// instead for a duplicate repost, a like with the same emoji and `more`, or a recently used
+/// idempotency key.
 ///
 /// # Errors
-/// [`PublishError`]; nothing is changed then.
+/// [`PublishError`]; nothing is changed.
 pub fn post(
     home: &Home,
     now: Millis,
@@ -114,10 +114,10 @@ fn hide_web_feed(home: &Home, draft: &mut Draft) -> Result<(), PublishError> {
     Ok(())
 }
 
-/// What was published under a key lately, if anything was.
+/// The item recently published under an idempotency key, if any.
 ///
 /// # Errors
-/// [`PublishError`] of the store; where it was something else.
+/// [`PublishError`] if the store fails or the key was used for different content.
 pub fn published(home: &Home, key: Option<Key>) -> Result<Option<ItemId>, PublishError> {
     let all: Option<Published> = home.store().read()?.setting(PUBLISHED)?;
     under(&all.unwrap_or_default(), key)
@@ -154,7 +154,7 @@ fn under(all: &Published, key: Option<Key>) -> Result<Option<ItemId>, PublishErr
     }
 }
 
-/// The repost or like of the same item or page that is in the feed already.
+/// Finds an existing repost or like of the same item or web page.
 fn already(feed: &impl FeedState, item: &Item) -> Result<Option<ItemId>, StateError> {
     let list = match item.kind {
         Kind::Repost => List::Posts,
@@ -168,7 +168,7 @@ fn already(feed: &impl FeedState, item: &Item) -> Result<Option<ItemId>, StateEr
         };
         old.kind == item.kind && about(old) == about(item) && old.more == item.more
     };
-    // From the newest on, a page of memory at a time.
+    // Scan newest first, loading one page at a time.
     let mut span = Span {
         after: feed.end_before(list, LAST)?,
         until: None,
@@ -202,7 +202,7 @@ pub fn preview(text: String, now: Millis) -> Result<Item, PublishError> {
     )
 }
 
-/// Everything of the item but its id.
+/// Builds the item, except for its ID.
 pub(crate) fn new_item(
     now: Millis,
     draft: Draft,
@@ -251,7 +251,7 @@ fn labels(mut labels: Labels, text: &str) -> Result<Labels, PublishError> {
     Ok(labels)
 }
 
-/// The first item of the thread that a reply belongs to, as far as it is known here.
+/// The root of a reply's thread, as far as this node knows.
 fn thread(home: &Home, own: Account, relation: &Relation) -> Result<Option<Target>, PublishError> {
     let Some(Target::Item(account, id)) = relation.target() else {
         return Ok(None);

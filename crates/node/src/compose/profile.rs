@@ -1,4 +1,4 @@
-//! Who the author says they are.
+//! Profile editing.
 
 use ourspace_protocol::{
     feed::{
@@ -19,16 +19,16 @@ use crate::{
     publish::{PublishError, Published, publish_with},
 };
 
-/// What is to be different in the profile; what is `None` stays, what is empty goes.
+/// Changes to the profile. `None` leaves a field unchanged, and an empty value clears it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProfileEdit {
-    /// The name that is shown.
+    /// The display name.
     pub display_name: Option<String>,
     /// The biography (Markdown).
     pub bio: Option<String>,
-    /// A small square picture, as [`attach`](crate::attach) made it.
+    /// A small square image, prepared by [`attach`](crate::attach).
     pub avatar: Option<Option<Attachment>>,
-    /// A wide picture.
+    /// A wide header image.
     pub banner: Option<Option<Attachment>>,
     /// All links.
     pub links: Option<Vec<Link>>,
@@ -40,15 +40,15 @@ pub struct ProfileEdit {
     pub payments: Option<Vec<Payment>>,
     /// All claimed names.
     pub names: Option<Vec<String>>,
-    /// The language that is mostly written in.
+    /// The default language of posts.
     pub language: Option<String>,
 }
 
-/// Publishes a new profile, and keeps the files of `stage` that it names. Only what is
-/// really different gets a new date.
+/// Publishes a new profile and stores the files of `stage` that it references. Only changed fields
+/// get a new timestamp.
 ///
 /// # Errors
-/// [`PublishError`]; nothing is changed then.
+/// [`PublishError`]; nothing is changed.
 pub fn edit_profile(
     home: &Home,
     now: Millis,
@@ -135,7 +135,7 @@ fn stamp<T: PartialEq>(field: &mut Stamped<T>, value: T, now: Millis) {
     }
 }
 
-/// The same picture again, under another month's path, is no change.
+/// Compares by CID, so the same image under another month's path is not a change.
 fn stamp_picture(field: &mut Stamped<Option<Attachment>>, new: Option<Attachment>, now: Millis) {
     let cid = |picture: &Option<Attachment>| {
         let path = picture.as_ref().map(|picture| picture.file.path.clone());

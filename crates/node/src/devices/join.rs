@@ -1,4 +1,5 @@
-//! The joining side: a new machine gets a device key, asks, and takes the answer.
+//! The new device's side of linking: creates a device key, shows a link code, and accepts the
+//! confirmation code.
 
 use ourspace_protocol::{account::Account, grant::SignedGrant, time::Millis, verify::Verified};
 use ourspace_store::StoreError;
@@ -43,20 +44,20 @@ fn of_tor_only(answer: &str) -> Option<String> {
         .then(|| format!("{ANSWER_PREFIX}{rest}"))
 }
 
-/// What a taken answer did.
+/// The result of accepting a confirmation code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Joined {
-    /// The permission.
+    /// This device's authorization.
     pub grant: Verified<SignedGrant>,
-    /// Whether the home has become the account's only now.
+    /// Whether the device was newly linked rather than renewed.
     pub new: bool,
 }
 
-/// The code by which the device of a home asks to join: the same until it has joined. On
-/// a home without an account, which is made if need be, or on one that asks anew.
+/// This device's link code, which stays the same until it is linked. Works for both a data
+/// directory without an account and one that is linking again.
 ///
 /// # Errors
-/// [`DevicesError`]; a home in which an `init` was interrupted is left to it.
+/// [`DevicesError`], including after an interrupted `init`, which only `init` can finish.
 pub fn ask_to_join(home: &Home) -> Result<Request, DevicesError> {
     let known: Option<String> = home.store().read()?.setting(JOINING)?;
     let device = device_key(home)?;
@@ -77,21 +78,22 @@ pub fn ask_to_join(home: &Home) -> Result<Request, DevicesError> {
     Ok(request)
 }
 
-/// Waits for no answer any more. One that comes all the same is taken, for it names the key of this device.
+/// Cancels the link request. A late confirmation code still works, since it names this device's
+/// key.
 ///
 /// # Errors
-/// [`DevicesError`] of the store.
+/// [`DevicesError`] if the store fails.
 pub fn ask_no_more(home: &Home) -> Result<(), DevicesError> {
     Ok(home
         .store()
         .write(|writer| writer.remove_setting(JOINING))?)
 }
 
-/// Takes the answer of the first device: makes the home the account's, or renews its
-/// permission. `expected` is the account that the person wants to join, if they said so.
+/// Accepts a confirmation code, which links this device to the account or renews its authorization.
+/// `expected` is the account that the user intends to join, if specified.
 ///
 /// # Errors
-/// [`DevicesError`]; nothing is changed then.
+/// [`DevicesError`]; nothing is changed.
 pub fn join(
     home: &Home,
     answer: &str,
@@ -138,7 +140,7 @@ pub fn join(
             tor::put_only(writer)?;
         }
         if outdated {
-            // The permission has come before the feed that it is for.
+            // The grant arrived before the feed of its epoch.
             writer.outdate_feed(granted.account, granted.epoch)?;
         }
         writer.put_grant(&grant)?;

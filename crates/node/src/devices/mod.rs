@@ -36,7 +36,7 @@ pub use join::{Joined, ask_no_more, ask_to_join, confirmation_code, join};
 pub(crate) use revoke::sign_record;
 pub use revoke::{Keep, Revocation, draft_revocation, may_revoke, revoke};
 
-/// Why devices could not be changed; nothing was.
+/// A device operation failed. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum DevicesError {
     /// See [`IdentityError`].
@@ -51,52 +51,52 @@ pub enum DevicesError {
     /// See [`ElsewhereError`].
     #[error(transparent)]
     Elsewhere(#[from] ElsewhereError),
-    /// What was signed would not be believed.
+    /// The signed data is invalid.
     #[error("the signed data is not valid ({0}); check this computer's clock")]
     Refused(#[from] Refusal),
-    /// Readers keep no more devices.
+    /// The account has as many devices as readers accept.
     #[error(
         "this account already has the maximum of {} authorized devices; revoke one first with \
          `ourspace device revoke ADDRESS`",
         limits::SIGNERS
     )]
     TooMany,
-    /// An address that no grant names.
+    /// No grant exists for this address.
     #[error("{0} is not a known device of this account; see `ourspace device list`")]
     Unknown(Account),
-    /// It is revoked already.
+    /// The device is already revoked.
     #[error("{0} is already revoked")]
     RevokedAlready(Account),
-    /// A device does not revoke itself.
+    /// A device cannot revoke itself.
     #[error(
         "{0} is this device, and revoking it here would discard what it last signed. Revoke it \
          from another device on the account; if this device's key was copied, first link a new \
          data directory (`ourspace device join`)"
     )]
     ThisDevice(Account),
-    /// Here is nothing to be kept.
+    /// This device has no feed for the revocation to preserve.
     #[error(
         "this device does not have the account's feed yet, so revoking from here would discard \
          all posts; revoke from a device that has them"
     )]
     NoFeed,
-    /// What is newest of the account is still on its way here.
+    /// The account's newest posts have not synced yet.
     #[error(
         "revoking a device decides which posts remain, and your newest posts may not have synced yet; leave your node running for a few minutes (`ourspace`), then try again. If no one has them anymore, `ourspace device revoke --as-here {0}` keeps only the posts on this device"
     )]
     NotWhole(Account),
-    /// The clock shows a time before the newest record.
+    /// The clock is behind the newest record.
     #[error(
         "this computer's clock says {}, but the newest record was signed on {}. If the clock is wrong now, correct it. If it was wrong then, run `ourspace repair --clock` or revoke from another device on the account",
         rfc3339(*.now), rfc3339(*.newest)
     )]
     ClockBehind {
-        /// What the clock says.
+        /// The local time.
         now: Millis,
         /// When the newest record was signed.
         newest: Millis,
     },
-    /// The clock shows a time before the device was allowed, or before it signed last.
+    /// The clock is behind the device's authorization or last signature.
     #[error(
         "this computer's clock says {}, but device {device} was authorized or last signed on {}, and a new authorization cannot start before that; correct the clock and try again (nothing was changed)",
         rfc3339(*.now), rfc3339(*.last)
@@ -104,29 +104,29 @@ pub enum DevicesError {
     ClockSetBack {
         /// The device.
         device: Account,
-        /// What the clock says.
+        /// The local time.
         now: Millis,
-        /// When it was allowed, or has signed.
+        /// Time of the authorization or signature.
         last: Millis,
     },
-    /// A signature came for what was never asked for, or asked for before something else.
+    /// The signature is for a request that was never made or has been superseded.
     #[error("nothing is waiting for this signature; run the command without --signature first")]
     NothingPending,
     /// Signatures are missing.
     #[error("the wallet's signature for the {0} is missing or does not match")]
     Missing(&'static str),
-    /// An answer for another account than expected.
+    /// The confirmation code is for an unexpected account.
     #[error("this confirmation code is for account {found}, not {expected}")]
     OtherAccount {
-        /// The account of the answer.
+        /// The account in the code.
         found: Account,
         /// The account that was expected.
         expected: Account,
     },
-    /// An answer that is older than what is here.
+    /// The confirmation code is older than the current grant.
     #[error("this confirmation code is older than this device's current authorization")]
     OlderAnswer,
-    /// An answer whose time is over.
+    /// The grant in the confirmation code has expired.
     #[error("this device authorization expired on {}; request a new one", rfc3339(*.0))]
     Ended(Millis),
 }
@@ -148,19 +148,19 @@ impl From<HomeError> for DevicesError {
 pub enum Consent<'a> {
     /// The account's key.
     Key(&'a SecretKey),
-    /// Signatures of what a wallet elsewhere was shown, in any order and spelling.
+    /// Signatures from an external wallet, in any order and supported format.
     Signatures(&'a [String]),
 }
 
-/// What a device may do now.
+/// A device's authorization state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum DeviceState {
     /// It may publish.
     Valid,
-    /// Its grant has ended; what it published stays valid.
+    /// Its grant has expired; what it published stays valid.
     Expired,
-    /// Its epoch is over: what it signs is not believed any more.
+    /// Its epoch has been superseded, so its signatures are no longer accepted.
     Revoked,
 }
 
@@ -169,15 +169,15 @@ pub enum DeviceState {
 pub struct DeviceView {
     /// Its address.
     pub device: Account,
-    /// The address in six words.
+    /// The address encoded as six words.
     pub fingerprint: String,
-    /// Whether it is this one.
+    /// Whether it is the local device.
     pub this: bool,
-    /// What it may do.
+    /// Its authorization state.
     pub state: DeviceState,
-    /// When its grant begins, RFC 3339.
+    /// Issue time of its grant (RFC 3339).
     pub issued: String,
-    /// When its grant ends, RFC 3339.
+    /// Expiry time of its grant (RFC 3339).
     pub expires: String,
     /// The epoch of its grant.
     pub epoch: u64,
@@ -189,10 +189,10 @@ pub struct DeviceView {
     pub approved_after: Option<String>,
 }
 
-/// All devices whose grants are known here, the newest grant first.
+/// All devices with a known grant, newest grant first.
 ///
 /// # Errors
-/// [`DevicesError`] when the home cannot be read.
+/// [`DevicesError`] if the data directory cannot be read.
 pub fn list(home: &Home, now: Millis) -> Result<Vec<DeviceView>, DevicesError> {
     let identity = Identity::load(home)?;
     let reader = home.store().read()?;
@@ -233,10 +233,10 @@ fn state(grant: &Grant, epoch: u64, now: Millis) -> DeviceState {
     }
 }
 
-/// The grant that the wallet is to sign so that `device` may publish for another year.
-/// `known` says that it must be a device already.
+/// Drafts the grant that authorizes `device` for another year. With `known`, the device must
+/// already belong to the account.
 ///
-/// It is kept until the signature comes; while it waits, asking again gives the same one.
+/// The draft is stored until the wallet signs it, and repeated calls return the same one.
 ///
 /// # Errors
 /// [`DevicesError::TooMany`], [`DevicesError::Unknown`], [`DevicesError::ClockSetBack`].
@@ -254,7 +254,7 @@ pub fn draft(
     Ok(grant)
 }
 
-/// What [`draft`] would give, and whether it would be refused; nothing is kept.
+/// A dry run of [`draft`] that stores nothing.
 ///
 /// # Errors
 /// As [`draft`].
@@ -297,8 +297,8 @@ pub fn propose(
     ))
 }
 
-/// When a new grant of `device` begins: now, but after its last one and not before what it
-/// has signed; else the new one would end before the old one, or not hold for its feed.
+/// Start time of a new grant: now, but after the device's last grant and not before its last
+/// signature. Otherwise it would expire before the old grant, or not be valid for the feed.
 fn begin(
     reader: &Reader<'_>,
     identity: &Identity,
@@ -330,10 +330,10 @@ fn begin(
     }
 }
 
-/// Completes a drafted grant with the wallet's consent and keeps it.
+/// Signs a draft grant with the wallet's consent and stores it.
 ///
 /// # Errors
-/// [`DevicesError`]; the grant goes on waiting then.
+/// [`DevicesError`]; the grant stays pending.
 pub fn grant(
     home: &Home,
     grant: Grant,
@@ -399,7 +399,7 @@ pub(crate) fn set_approval(
     })
 }
 
-/// Whether a grant waits here for a signature that was asked for.
+/// Checks that a grant for `device` is awaiting a signature.
 ///
 /// # Errors
 /// [`DevicesError::NothingPending`].

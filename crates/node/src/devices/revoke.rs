@@ -1,5 +1,5 @@
-//! Taking a device's permission away: the wallet itself signs a record of the next epoch,
-//! with the feed that is to be kept, and grants the staying devices anew.
+//! Device revocation: the wallet signs a record for the next epoch with the feed to preserve, and
+//! reauthorizes the remaining devices.
 
 use crate::{
     device_trust::{self, DeviceApproval, OwnDevices},
@@ -30,33 +30,32 @@ use crate::{
     restore_guard,
 };
 
-/// The setting with a revocation that waits: the device, and the record in hex with a
-/// signature of zeros.
+/// Setting key for a pending revocation: the device, and the hex-encoded record with an all-zero
+/// signature.
 const REVOCATION: &str = "node.revocation";
 
-/// Which posts are kept.
+/// The posts that a revocation preserves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Keep {
-    /// The newest, which must be here.
+    /// The newest, which must have synced to this device.
     Newest,
-    /// What is here, although there may be newer ones.
+    /// Those on this device, even if newer ones exist.
     AsHere,
 }
 
-/// What the wallet signs to take a device's permission away.
+/// The data that the wallet signs to revoke a device.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Revocation {
-    /// The device that has to go.
+    /// The device to revoke.
     pub device: Account,
     /// The record of the next epoch, with the feed to keep.
     pub record: Record,
-    /// New grants: this device's first, then those of the others that stay.
+    /// New grants for the remaining devices, this one first.
     pub grants: Vec<Grant>,
 }
 
-/// What is to be signed so that `device` may publish no longer. It is kept until the
-/// signatures come; while it waits, and nothing else was published, asking again gives the
-/// same one.
+/// Drafts the revocation of `device` and stores it until it is signed. Repeated calls return the
+/// same draft unless something was published in between.
 ///
 /// # Errors
 /// [`DevicesError`].
@@ -75,7 +74,7 @@ pub fn draft_revocation(
     }
     let others = account::waiting(&home.store().read()?)?;
     home.store().write(|writer| {
-        // Of another device's end that was thought better of: they are not to be signed along.
+        // Discard grants from another device's abandoned revocation, so they are not signed too.
         for grant in others.iter().filter(|one| one.epoch == draft.record.epoch) {
             forget(writer, grant.device)?;
         }
@@ -94,7 +93,7 @@ pub fn draft_revocation(
     Ok(draft)
 }
 
-/// Whether a revocation would be refused, before anybody is asked for a password.
+/// Checks that a revocation is allowed, before the user is asked for a password.
 ///
 /// # Errors
 /// As [`draft_revocation`].
@@ -124,7 +123,7 @@ fn draft(
     let gone = granted.clone().find(|grant| grant.device == device);
     let signs = heads.iter().any(|head| head.signer() == device);
     match gone {
-        // Its revocation is known, and what that keeps is lost.
+        // Already revoked, but the feed that the revocation preserved is lost.
         Some(gone) if gone.epoch < epoch && outdated => {}
         Some(gone) if gone.epoch < epoch => return Err(DevicesError::RevokedAlready(device)),
         None if !signs => return Err(DevicesError::Unknown(device)),
@@ -166,7 +165,7 @@ fn draft(
     })
 }
 
-/// The heads whose feeds are in the one that is kept.
+/// The heads that the preserved feed includes.
 fn included(heads: &Heads, this: Account, root: ourspace_protocol::dag::Cid) -> Vec<[u8; 32]> {
     let own = heads.iter().find(|head| head.signer() == this);
     let named = own.map_or(&[][..], |own| &own.record().parents);
@@ -176,7 +175,7 @@ fn included(heads: &Heads, this: Account, root: ourspace_protocol::dag::Cid) -> 
         .collect()
 }
 
-/// The revocation of this device that waits for signatures.
+/// The pending revocation of `device`, if any.
 fn waiting(home: &Home, device: Account) -> Result<Option<Revocation>, DevicesError> {
     let reader = home.store().read()?;
     let kept: Option<(Account, String)> = reader.setting(REVOCATION)?;
@@ -197,12 +196,11 @@ fn waiting(home: &Home, device: Account) -> Result<Option<Revocation>, DevicesEr
     }))
 }
 
-/// Revokes, with the wallet's consent: the record and this device's new grant must be
-/// signed; other devices whose grants are not signed yet can be renewed later. Gives the
-/// grants that were signed, this device's first.
+/// Revokes a device with the wallet's consent. The record and this device's new grant must be
+/// signed; other devices can be renewed later. Returns the signed grants, this device's first.
 ///
 /// # Errors
-/// [`DevicesError`]; nothing is revoked then.
+/// [`DevicesError`]; nothing is revoked.
 pub fn revoke(
     home: &Home,
     revocation: &Revocation,
@@ -263,7 +261,7 @@ fn keep(
         forget(writer, grant.get().grant.device)?;
     }
     forget(writer, gone)?;
-    // What is here is what is kept.
+    // The local feed is the one that the revocation preserves.
     writer.feed_is_current(record.record().account)?;
     restore_guard::forget(writer)?;
     writer.remove_setting(REVOCATION)
@@ -300,7 +298,7 @@ pub(crate) fn sign_record(
     )?)
 }
 
-/// The one of the signatures that `account` made of `value`.
+/// Finds the signature of `value` by `account` among `texts`.
 fn find(
     value: &impl TypedData,
     account: Account,

@@ -1,5 +1,4 @@
-//! Archives that hold something else than a home: nothing is sealed here, so many can be
-//! tried.
+//! Tests invalid archives. They are not encrypted, so many cases run quickly.
 
 use super::*;
 use serde_json::{Value, json};
@@ -8,7 +7,7 @@ use tar::EntryType::{self, Regular, Symlink};
 /// Name, content and kind of an entry.
 type Raw<'a> = (&'a str, &'a [u8], EntryType);
 
-/// An archive of these entries, as a hostile program writes it.
+/// Builds an archive without validating its entries, as an attacker would.
 fn archive(manifest: &Value, rest: &[Raw<'_>]) -> Vec<u8> {
     let mut builder = tar::Builder::new(Vec::new());
     let manifest = manifest.to_string();
@@ -17,7 +16,7 @@ fn archive(manifest: &Value, rest: &[Raw<'_>]) -> Vec<u8> {
         let mut header = tar::Header::new_gnu();
         header.set_size(bytes.len() as u64);
         header.set_entry_type(kind);
-        // The library itself refuses to write such names.
+        // Set the raw name, because the tar crate refuses to write such names.
         header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
         if kind == Symlink {
             header.set_link_name("/etc/passwd").unwrap();
@@ -56,7 +55,7 @@ fn only_the_names_of_a_home_are_written() {
         ("store.db", b"1"),
     ];
     for (name, bytes) in strange {
-        // All is as the manifest says, but that no home has such a file, or has it once.
+        // The archive matches its manifest, but the name is disallowed or duplicated.
         let manifest = manifest(&[("store.db", 1), (name, bytes.len())]);
         let entries = [("store.db", &b"1"[..], Regular), (name, bytes, Regular)];
         let (folder, result) = unpacked(&archive(&manifest, &entries));
@@ -100,7 +99,7 @@ fn an_archive_that_is_not_as_its_manifest_says_is_refused() {
     let (folder, result) = unpacked(&good);
     let home = folder.path().join("home");
     assert_eq!(fs::read(home.join("store.db")).unwrap(), b"1");
-    // It is no database, and that is noticed before the home gets its name.
+    // The invalid database is detected before the directory is moved into place.
     assert!(check(&home, &result.unwrap()).is_err());
     let mut newer = one();
     newer["version"] = json!(2);
