@@ -1,11 +1,11 @@
-//! A home: the folder that holds everything of one place in the network.
+//! The data directory, which holds a node's keys and data.
 //!
 //! ```text
-//! store.db …        the store: items, records, trees, settings, kept files
-//! keys/account.json the account key under a password; absent where the wallet is elsewhere
-//! keys/device.json  the device key, readable by its owner only
-//! keys/successor.json  who may continue the account (no secret)
-//! tor/              Tor's guards, service keys and directory cache, once Tor has run
+//! store.db …           the store: items, records, trees, settings, media files
+//! keys/account.json    the password-encrypted account key; absent with an external wallet
+//! keys/device.json     the device key, readable by its owner only
+//! keys/successor.json  the successor commitment (not secret)
+//! tor/                 Tor's guards, service keys and directory cache, once Tor has run
 //! ```
 
 use std::{
@@ -20,29 +20,28 @@ use ourspace_store::{Store, StoreError};
 
 use crate::reservation::Reservations;
 
-/// The setting that says whose home it is; it is written last when a home is made.
+/// The setting that holds the account. Written last when a data directory is created.
 const ACCOUNT: &str = "node.account";
 
 /// The setting that makes everything go through Tor. Nothing ever clears it.
 pub(crate) const TOR_ONLY: &str = "tor.only";
 
-/// The file by which a home is known.
+/// The file that identifies a data directory.
 pub(crate) const DATABASE: &str = "store.db";
 
 /// Timeout for the write lock while another command writes to the same data directory.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A home could not be opened.
+/// An error opening a data directory.
 #[derive(Debug, thiserror::Error)]
 pub enum HomeError {
-    /// The store says no.
+    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// There is a home, but no account in it.
+    /// The data directory exists but has no account.
     #[error("there is no account in {home} yet; run `ourspace init` to create one", home = .0.display())]
     NoAccount(PathBuf),
-    /// The keys of a home without its database: the database is made before any key, so it
-    /// was lost.
+    /// The keys exist but the database does not. It is created before any key, so it was lost.
     #[error(
         "the database {} is damaged or missing, but your keys are still there (nothing was changed); run `ourspace repair`, restore a backup into a new data directory (`ourspace --home NEW restore FILE`), or create one from your recovery phrase (`ourspace --home NEW init --mnemonic -`) and import your exported site into it; for a Tor-only account, add --tor-only to `init`",
         .0.join(DATABASE).display()
@@ -50,21 +49,21 @@ pub enum HomeError {
     Lost(PathBuf),
 }
 
-/// An open home.
+/// An open data directory.
 #[derive(Debug)]
 pub struct Home {
     store: Store,
     room: Reservations,
-    /// Whose it is, once that was asked: it never changes.
+    /// Cached on first use; never changes.
     account: OnceLock<Account>,
 }
 
 impl Home {
-    /// Opens a home to read and write, and makes it if it is not there. Waits some seconds
-    /// for another program that writes to it.
+    /// Opens a data directory for writing, creating it if needed. Waits some seconds for another
+    /// process to release the write lock.
     ///
     /// # Errors
-    /// [`HomeError::Store`], [`HomeError::Lost`]; the home is then as it was.
+    /// [`HomeError::Store`], [`HomeError::Lost`]; the directory is left unchanged.
     pub fn open_or_make(path: &Path) -> Result<Self, HomeError> {
         check_lost(path)?;
         let begin = Instant::now();
@@ -73,21 +72,21 @@ impl Home {
         Ok(Self::of_store(store))
     }
 
-    /// Opens a home that is there, to read and write.
+    /// Opens an existing data directory for writing.
     ///
     /// # Errors
-    /// [`HomeError::Store`] ([`StoreError::Absent`] when there is none),
+    /// [`HomeError::Store`] ([`StoreError::Absent`] if it does not exist),
     /// [`HomeError::NoAccount`], [`HomeError::Lost`].
     pub fn open(path: &Path) -> Result<Self, HomeError> {
-        // Nothing may be made where there is nothing.
+        // Fail here rather than create a missing directory.
         drop(Self::open_reader(path)?);
         Self::open_or_make(path)
     }
 
-    /// Opens a home that is there for a node, which lets commands write between its changes.
+    /// Opens an existing data directory for a node. Commands can write between its transactions.
     ///
     /// # Errors
-    /// As [`open`](Self::open); [`StoreError::InUse`] when another node runs on it.
+    /// As [`open`](Self::open); [`StoreError::InUse`] if another node is using it.
     pub fn open_resident(path: &Path) -> Result<Self, HomeError> {
         drop(Self::open_reader(path)?);
         let store = Store::open_resident(path, LOCK_TIMEOUT)?;
@@ -95,8 +94,7 @@ impl Home {
         Ok(Self::of_store(store))
     }
 
-    /// Opens a home for reading only, also beside a program that writes to it and on a
-    /// disk that cannot be written.
+    /// Opens a data directory read-only. Works alongside a writer and on a read-only disk.
     ///
     /// # Errors
     /// As [`open`](Self::open).
@@ -108,10 +106,10 @@ impl Home {
         Ok(home)
     }
 
-    /// Bytes that are free on the disk that holds the home at a path.
+    /// Returns the free bytes on the disk that holds `path`.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the file system cannot be queried.
     pub fn free(path: &Path) -> io::Result<u64> {
         let disk = rustix::fs::statvfs(path)?;
         Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
@@ -147,27 +145,27 @@ impl Home {
         self.writable(|home| home.store.write(change))
     }
 
-    /// What is on its way into it.
+    /// Space reserved for downloads in progress.
     pub(crate) fn room(&self) -> &Reservations {
         &self.room
     }
 
-    /// Its store.
+    /// The underlying store.
     #[must_use]
     pub fn store(&self) -> &Store {
         &self.store
     }
 
-    /// Where it is.
+    /// The path of the data directory.
     #[must_use]
     pub fn path(&self) -> &Path {
         self.store.home()
     }
 
-    /// Whose home it is.
+    /// The account that owns the data directory.
     ///
     /// # Errors
-    /// [`HomeError::NoAccount`] before `init` came to its end.
+    /// [`HomeError::NoAccount`] if `init` has not completed.
     pub fn account(&self) -> Result<Account, HomeError> {
         if let Some(account) = self.account.get() {
             return Ok(*account);
@@ -185,33 +183,33 @@ impl Home {
         Ok(self.store.read()?.setting(TOR_ONLY)?.unwrap_or(false))
     }
 
-    /// The account's key store.
+    /// The path of the account's keystore.
     #[must_use]
     pub fn keystore_path(&self) -> PathBuf {
         self.path().join("keys").join("account.json")
     }
 
-    /// The device key.
+    /// The path of the device key.
     #[must_use]
     pub fn device_path(&self) -> PathBuf {
         self.path().join("keys").join("device.json")
     }
 
-    /// The commitment to a successor.
+    /// The path of the successor commitment.
     #[must_use]
     pub fn successor_path(&self) -> PathBuf {
         self.path().join("keys").join("successor.json")
     }
 }
 
-/// Whether a home has lost its database. `init` makes the database before the first key, so
-/// keys beside none are no account whose making was interrupted: to go on with them would
-/// sign an empty feed over what the person has published.
+/// Detects a lost database. `init` creates the database before any key, so keys without one cannot
+/// come from an interrupted `init`. Continuing would replace the user's published feed with an
+/// empty one.
 ///
 /// # Errors
 /// [`HomeError::Lost`].
 pub(crate) fn check_lost(path: &Path) -> Result<(), HomeError> {
-    // The keys are looked for first: who makes a home meanwhile makes them last.
+    // Check the keys first, because a concurrent `init` creates them last.
     let keys = path.join("keys");
     let has_keys = ["account.json", "device.json"]
         .iter()
@@ -222,10 +220,10 @@ pub(crate) fn check_lost(path: &Path) -> Result<(), HomeError> {
     Ok(())
 }
 
-/// Notes whose home it is, as a part of the change that makes it one.
+/// Stores the account, as part of the transaction that initializes the data directory.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn put_account(
     writer: &ourspace_store::Writer<'_>,
     account: Account,

@@ -1,4 +1,4 @@
-//! Who signs here: this machine's device key and the grant that allows it.
+//! The local signing identity: the device key and the grant that authorizes it.
 
 use std::path::PathBuf;
 
@@ -8,7 +8,7 @@ use ourspace_wallet::{SecretKey, device};
 
 use crate::home::{Home, HomeError};
 
-/// From this many milliseconds before its end on, a grant is to be renewed: 30 days.
+/// How long before expiry a grant is due for renewal, in milliseconds (30 days).
 pub const RENEW_AHEAD: Millis = 30 * 24 * 60 * 60 * 1000;
 
 /// Why this machine cannot sign.
@@ -20,13 +20,13 @@ pub enum IdentityError {
     /// The device key cannot be read.
     #[error(transparent)]
     Device(#[from] device::DeviceError),
-    /// The device key is gone.
+    /// The device key is missing.
     #[error(
         "cannot publish because the device key {} is missing; restore a backup (`ourspace --home DIR restore FILE`), or set up a new data directory with your recovery phrase (`ourspace --home DIR init --mnemonic -`) or by linking it from another device (`ourspace --home DIR device join`); for a Tor-only account, add --tor-only to `init`",
         .0.display()
     )]
     NoDeviceKey(PathBuf),
-    /// The wallet has not allowed this device yet.
+    /// The wallet has not authorized this device yet.
     #[error(
         "this device cannot publish yet because the wallet has not signed its authorization; run `ourspace status` to see what is missing"
     )]
@@ -42,19 +42,19 @@ impl From<StoreError> for IdentityError {
 /// This machine's device key with its grant.
 #[derive(Debug)]
 pub struct Identity {
-    /// Whose feed it publishes.
+    /// The account it publishes for.
     pub account: Account,
     /// The device key.
     pub device: SecretKey,
-    /// The wallet's permission.
+    /// The wallet's authorization of the device key.
     pub grant: Verified<SignedGrant>,
 }
 
 impl Identity {
-    /// Loads it.
+    /// Loads the identity from a data directory.
     ///
     /// # Errors
-    /// [`IdentityError`], which says what to do.
+    /// [`IdentityError`], whose message explains the fix.
     pub fn load(home: &Home) -> Result<Self, IdentityError> {
         let account = home.account()?;
         let device = device_key_of(home)?;
@@ -67,7 +67,7 @@ impl Identity {
     }
 }
 
-/// The device key of a home that has an account.
+/// Loads the device key of an initialized data directory.
 ///
 /// # Errors
 /// [`IdentityError::NoDeviceKey`], [`IdentityError::Device`].
@@ -81,10 +81,10 @@ pub(crate) fn device_key_of(home: &Home) -> Result<SecretKey, IdentityError> {
     })
 }
 
-/// The newest grant of a device, if it has one.
+/// Returns a device's newest grant, if any.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn grant_of(
     home: &Home,
     account: Account,

@@ -18,12 +18,12 @@ use crate::home::{Home, HomeError};
 
 use ourspace_protocol::carrier;
 
-/// Fewer characters of an id are no name for an item.
+/// Minimum length of an ID prefix, in characters.
 pub const SHORTEST: usize = 4;
-/// So many of those that may be meant are named.
+/// Maximum candidates listed for an ambiguous prefix.
 const AMBIGUOUS: usize = 4;
 
-/// No item, or more than one, is what the person means.
+/// A reference does not resolve to exactly one item.
 #[derive(Debug, thiserror::Error)]
 pub enum WhichError {
     /// See [`HomeError`].
@@ -32,31 +32,31 @@ pub enum WhichError {
     /// The feed cannot be read.
     #[error(transparent)]
     State(#[from] StateError),
-    /// Not the form of a name.
+    /// The reference is malformed.
     #[error(
         "\"{0}\" does not identify a post; use its ID (at least the first {SHORTEST} characters), ourspace:ADDRESS/ID, or the URL of its page"
     )]
     Form(String),
-    /// There is none.
+    /// No item matches.
     #[error("post {0} was not found; run `ourspace timeline` to list posts")]
     Unknown(String),
-    /// It was deleted.
+    /// The item was deleted.
     #[error("{id} was deleted on {}", rfc3339(*.date))]
     Deleted {
         /// Its id.
         id: ItemId,
-        /// When.
+        /// The time of deletion.
         date: Millis,
     },
-    /// More than one id begins like this.
+    /// The prefix matches several IDs.
     #[error("{begin} matches more than one ID ({}); enter more characters", list(.ids))]
     Ambiguous {
-        /// What was given.
+        /// The prefix.
         begin: String,
-        /// Some of the ids.
+        /// Some of the matching IDs.
         ids: Vec<ItemId>,
     },
-    /// An item of another account, where only one's own can be meant.
+    /// The item must be the user's, but belongs to another account.
     #[error("{0} is not in your feed; only its author can change it")]
     NotOwn(String),
 }
@@ -72,10 +72,10 @@ fn list(ids: &[ItemId]) -> String {
     ids.join(", ")
 }
 
-/// An item that is here, of whichever account: of a feed, or of a notice.
+/// Resolves a reference to a stored item of any account, from a feed or a notice.
 ///
 /// # Errors
-/// [`WhichError`], which says what to give.
+/// [`WhichError`], whose message explains what to enter.
 pub fn item(home: &Home, text: &str) -> Result<(Account, ItemId), WhichError> {
     let own = home.account()?;
     let reader = home.store().read()?;
@@ -83,7 +83,7 @@ pub fn item(home: &Home, text: &str) -> Result<(Account, ItemId), WhichError> {
     let Err(WhichError::Unknown(_)) = mine else {
         return mine;
     };
-    // Not in the own feed: as the timeline shows it, it is somebody else's.
+    // Not in the user's feed, so it may be another account's ID from the timeline.
     let (first, last, begin) = match named(text) {
         Some(Name::Own(id)) => (id, id, id.to_string()),
         Some(Name::Begin(begin)) => {
@@ -140,7 +140,7 @@ fn outside_feeds(
     Ok(found)
 }
 
-/// An item of the own feed, or one that is named with its account.
+/// Resolves a reference that includes an account, or else looks in the user's feed.
 fn own_or_named(
     reader: &Reader<'_>,
     own: Account,
@@ -164,7 +164,7 @@ pub(crate) fn is_encrypted_post(item: &Item) -> bool {
 /// An item of the user's feed. An encrypted post that this device cannot read needs its full ID.
 ///
 /// # Errors
-/// [`WhichError`], which says what to give.
+/// [`WhichError`], whose message explains what to enter.
 pub fn own_item(home: &Home, text: &str) -> Result<ItemId, WhichError> {
     let own = home.account()?;
     if let Some(Name::Item(account, _)) = named(text)
@@ -189,11 +189,11 @@ pub fn own_item(home: &Home, text: &str) -> Result<ItemId, WhichError> {
     }
 }
 
-/// What an item is about: an item of any feed, also one that is not here, or a web page.
-/// The address of a page of one's own item means the item.
+/// Resolves a target: an item of any feed (stored or not) or a web page. The page URL of one of the
+/// user's items resolves to that item.
 ///
 /// # Errors
-/// [`WhichError`], which says what to give.
+/// [`WhichError`], whose message explains what to enter.
 pub fn target(home: &Home, text: &str) -> Result<Target, WhichError> {
     let own = home.account()?;
     if let Some(Name::Item(account, id)) = named(text)
@@ -205,7 +205,7 @@ pub fn target(home: &Home, text: &str) -> Result<Target, WhichError> {
     match item(home, text) {
         Ok((account, id)) => Ok(Target::Item(account, id)),
         Err(WhichError::Form(_) | WhichError::Unknown(_)) if is_url => {
-            // What passes for an address in an old feed is none that a person means.
+            // Validate user input more strictly than URLs from old feeds.
             let url = clean::url(text).filter(|url| url::Url::parse(url).is_ok());
             url.map(Target::Url)
                 .ok_or_else(|| WhichError::Form(shown(text)))
@@ -214,7 +214,7 @@ pub fn target(home: &Home, text: &str) -> Result<Target, WhichError> {
     }
 }
 
-/// The forms of a name.
+/// A parsed reference.
 enum Name {
     Item(Account, ItemId),
     Own(ItemId),
@@ -241,7 +241,7 @@ fn named(text: &str) -> Option<Name> {
     is_begin.then_some(Name::Begin(begin))
 }
 
-/// The least and the greatest id that begin so.
+/// The lowest and highest IDs with this prefix.
 fn range(begin: &str) -> Result<(ItemId, ItemId), WhichError> {
     let end = |fill: &str| -> Option<ItemId> {
         let text = format!(
@@ -287,7 +287,7 @@ fn there(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<(), WhichE
     })
 }
 
-/// What a person typed, fit for a terminal.
+/// Truncates and escapes user input for a terminal.
 fn shown(text: &str) -> String {
     let text: String = text.chars().take(100).collect();
     text.escape_debug().to_string()

@@ -27,12 +27,12 @@ use ourspace_store::{Reader, StoreError};
 
 use crate::home::Home;
 
-/// How the names of the folders begin.
+/// Name prefix of the directories.
 pub(crate) const LEFT_OUT: &str = "left-out-";
-/// How those begin that are not whole.
+/// Name prefix of incomplete directories.
 const SCRATCH: &str = ".left-out-";
 
-/// Why posts were not put aside.
+/// An error saving orphaned posts.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum AsideError {
     #[error(transparent)]
@@ -41,7 +41,7 @@ pub(crate) enum AsideError {
     Tree(#[from] TreeError),
 }
 
-/// The folders that are there.
+/// Lists the directories of orphaned posts.
 #[must_use]
 pub fn left_out(home: &Home) -> Vec<PathBuf> {
     let entries = fs::read_dir(home.path()).into_iter().flatten().flatten();
@@ -49,10 +49,10 @@ pub fn left_out(home: &Home) -> Vec<PathBuf> {
     ours.map(|entry| entry.path()).collect()
 }
 
-/// Puts posts, with all their versions, and the files that they name into a new folder.
+/// Saves posts, with all their versions and files, in a new directory.
 ///
 /// # Errors
-/// [`AsideError`]; then there is none.
+/// [`AsideError`]; no directory is created.
 pub(crate) fn put_aside(
     home: &Home,
     (account, epoch): (Account, u64),
@@ -74,7 +74,7 @@ pub(crate) fn put_aside(
     let reader = home.store().read()?;
     for item in &left {
         for file in item.attachments.iter().flat_map(|one| one.files()) {
-            // Nobody waits for a picture that a full disk has no room for: the words count.
+            // The text matters most, so continue if an image does not fit on the disk.
             if let Err(error) = copy(&reader, &file.path, folder.path()) {
                 tracing::warn!(%error, path = file.path, "could not save an attachment of a post removed by a revocation");
             }
@@ -85,7 +85,7 @@ pub(crate) fn put_aside(
     }
     let named = home.path().join(format!("{LEFT_OUT}{epoch}"));
     if named.exists() {
-        // Of a try that was not brought to its end.
+        // Left over from an interrupted attempt.
         fs::remove_dir_all(&named).map_err(failed)?;
     }
     fs::rename(folder.path(), &named)
@@ -94,17 +94,17 @@ pub(crate) fn put_aside(
     Ok(())
 }
 
-/// Removes what a killed try has left.
+/// Removes the leftovers of a killed attempt.
 fn clear_scratch(home: &Path) {
     for entry in fs::read_dir(home).into_iter().flatten().flatten() {
         if entry.file_name().to_string_lossy().starts_with(SCRATCH) {
-            // What cannot be removed is rubbish and harms nobody.
+            // Leftovers are harmless, so ignore errors.
             fs::remove_dir_all(entry.path()).unwrap_or(());
         }
     }
 }
 
-/// The sources of a feed with these posts alone.
+/// Renders the source files of a feed with only these posts.
 fn sources(account: Account, items: Vec<Item>) -> Result<Files, TreeError> {
     let changes = Changes {
         items,
@@ -121,7 +121,7 @@ fn sources(account: Account, items: Vec<Item>) -> Result<Files, TreeError> {
     Ok(all)
 }
 
-/// Copies a kept file; one that is not here is left out.
+/// Copies a media file, if it is stored.
 fn copy(reader: &Reader<'_>, path: &str, folder: &Path) -> io::Result<()> {
     let cid = media_cid(path).and_then(|cid| cid.parse().ok());
     let file = cid.and_then(|cid| reader.file(cid).ok().flatten());

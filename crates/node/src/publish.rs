@@ -38,13 +38,13 @@ use crate::{
 };
 use before::{check_changes, check_current, remember};
 
-/// A change was not published; nothing of it was stored.
+/// Publishing failed, and nothing was stored.
 #[derive(Debug, thiserror::Error)]
 pub enum PublishError {
     /// This machine cannot sign.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// The store says no.
+    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// An item, profile, follow or tombstone breaks a rule of the format.
@@ -53,51 +53,51 @@ pub enum PublishError {
     /// The tree cannot be computed.
     #[error(transparent)]
     Tree(#[from] TreeError),
-    /// The grant's time is over.
+    /// The grant has expired.
     #[error(
         "this device's authorization expired on {}; renew it with `ourspace device renew`",
         rfc3339(*.0)
     )]
     Expired(Millis),
-    /// The clock shows a time before the grant, or before something that it publishes.
+    /// The clock is earlier than the grant or the content being published.
     #[error(
         "this computer's clock says {}, but the feed was last changed or this device was authorized at {}; correct the clock and try again. If it was wrong then, run `ourspace repair --clock`",
         rfc3339(*.now), rfc3339(*.last)
     )]
     ClockBehind {
-        /// What the clock says.
+        /// The clock's current time.
         now: Millis,
         /// When the grant or the change was made.
         last: Millis,
     },
-    /// The device has signed under a clock that was ahead, or the clock is behind now.
+    /// The device's last record is in the future: the clock was ahead then or is behind now.
     #[error(
         "this device last signed on {}, which is ahead of this computer's clock ({}). If it is wrong now, correct the clock and try again. If it was wrong then, run `ourspace repair --clock`",
         rfc3339(*.last), rfc3339(*.now)
     )]
     SignedAhead {
-        /// What the clock says.
+        /// The clock's current time.
         now: Millis,
         /// When the last record was made.
         last: Millis,
     },
-    /// A revocation has ended what is here, and what it keeps is still to come.
+    /// A revocation invalidated the local feed, and its replacement has not synced yet.
     #[error(
         "a device on this account was revoked from another device, and the updated feed has not synced yet; leave your node running (`ourspace`), then try again"
     )]
     Outdated,
-    /// The home was restored, with the device key of the backup.
+    /// The data directory was restored with the backup's device key, and may lack newer posts.
     #[error(
         "this data directory was restored from a backup, and your node is still checking for newer posts so that none are lost. Leave it running (`ourspace`) and online, then try again; this usually takes under a minute. If you are sure there are none, run `ourspace publish --as-here`"
     )]
     Behind,
-    /// The key did not sign.
+    /// Signing failed.
     #[error(transparent)]
     Signer(#[from] SignerError),
-    /// The own record would not be believed.
+    /// The new record failed verification.
     #[error("the new record is not valid ({0}); nothing was published")]
     Refused(#[from] Refusal),
-    /// The person asked for something that cannot be done.
+    /// The user's request cannot be fulfilled.
     #[error("{0}")]
     AccountOptions(String),
 }
@@ -108,23 +108,23 @@ impl From<StateError> for PublishError {
     }
 }
 
-/// What was published.
+/// The result of publishing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Published {
     /// Root of the feed.
     pub root: Cid,
     /// When it was signed.
     pub timestamp: Millis,
-    /// Whether anything is different from before.
+    /// Whether anything changed.
     pub changed: bool,
 }
 
-/// Takes a change into the own feed and signs the new version.
+/// Applies a change to the user's feed and signs the new version.
 ///
-/// `change` is asked inside of the transaction and sees the feed as it is.
+/// `change` runs inside the transaction and sees the current feed.
 ///
 /// # Errors
-/// [`PublishError`]; nothing is changed then.
+/// [`PublishError`]; nothing is changed.
 pub fn publish(
     home: &Home,
     now: Millis,
@@ -133,11 +133,11 @@ pub fn publish(
     publish_with(home, now, None, change)
 }
 
-/// As [`publish`], and keeps the files of `stage`, which the change's items or profile
-/// name, in the same transaction. Files that nothing names any more are dropped.
+/// Like [`publish`], but the transaction also commits the files in `stage`, which the change
+/// references. Files that are no longer referenced are dropped.
 ///
 /// # Errors
-/// [`PublishError`]; nothing is changed then, and nothing of `stage` is left.
+/// [`PublishError`]; nothing is changed and `stage` is discarded.
 pub fn publish_with(
     home: &Home,
     now: Millis,
@@ -147,7 +147,7 @@ pub fn publish_with(
     publish_after(home, When::at(now), stage, change)
 }
 
-/// The same, and signed after an instant, also when nothing changes.
+/// Like `publish_with`, but ensures a record later than `when.after`, even if nothing changes.
 pub(crate) fn publish_after(
     home: &Home,
     when: When<'_>,
@@ -159,24 +159,24 @@ pub(crate) fn publish_after(
         .write(|writer| publish_as(writer, &identity, when, stage, change))
 }
 
-/// When a version is signed.
+/// The timing, parents and locations of a new record.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct When<'p> {
-    /// What the clock says.
+    /// The current time.
     pub(crate) now: Millis,
-    /// The record must be later than this: there is one of that time which knows nothing
-    /// that this home does not, and which this home's is to replace.
+    /// The new record must be later than this, to supersede a record of that time whose content
+    /// this node already has.
     pub(crate) after: Millis,
-    /// The head of another device whose feed is a part of the change: the record names it.
+    /// Another device's head that the change merges. The record lists it as a parent.
     pub(crate) merging: Option<[u8; 32]>,
     /// More heads whose feeds are a part of the change.
     pub(crate) includes: &'p [[u8; 32]],
-    /// Where the feed lies as well; else the record says what the newest one does.
+    /// The feed's locations. Defaults to those of the newest record.
     pub(crate) places: Option<&'p [String]>,
 }
 
 impl When<'_> {
-    /// Whenever it is.
+    /// Signs at `now`, with no other constraints.
     pub(crate) fn at(now: Millis) -> Self {
         Self {
             now,
@@ -188,7 +188,7 @@ impl When<'_> {
     }
 }
 
-/// The same as a part of a larger change, by somebody whom the store may not know yet.
+/// Publishes within a larger transaction, as an identity that may not be stored yet.
 pub(crate) fn publish_as(
     writer: &Writer<'_>,
     identity: &Identity,
@@ -228,7 +228,7 @@ pub(crate) fn publish_as(
     work.sign(writer, changes)
 }
 
-/// Drops the files that left the tree and stand at no other place of it.
+/// Drops removed files that are not used elsewhere in the tree.
 fn release(writer: &Writer<'_>, paths: &PathChanges) -> Result<(), StoreError> {
     let left = paths.iter().filter(|(_, link)| link.is_none());
     for (path, _) in left {
@@ -244,9 +244,9 @@ struct Work<'i> {
     before: Option<Link>,
     root: Link,
     when: When<'i>,
-    /// Whom the changed items concerned before.
+    /// The accounts that the changed items previously concerned.
     concerned: mailbox::Concerned,
-    /// The record of this device of which nothing but itself came here.
+    /// This device's record whose tree was never fetched, if any.
     unread: Option<[u8; 32]>,
 }
 
@@ -257,8 +257,8 @@ impl Work<'_> {
         let own = heads.iter().find(|head| head.signer() == device);
         let merging = |head: &&Verified<SignedRecord>| Some(head.digest()) == self.when.merging;
         let merged = heads.iter().find(merging);
-        // A merge is signed, so that nobody shows the other head beside it, unless the other
-        // feed holds all of this one, and says so.
+        // Sign a merge so that readers stop treating the other head as concurrent, unless that head
+        // already includes and supersedes this feed.
         let stands = |head: &&Verified<SignedRecord>| {
             head.record().root == self.root.cid
                 && head.record().timestamp > self.when.after
@@ -276,8 +276,8 @@ impl Work<'_> {
         if let Some(head) = merged.filter(left_out)
             && self.before.map(|link| link.cid) == Some(self.root.cid)
         {
-            // There are more devices than a record names. To sign would say nothing new, and be answered by the
-            // others in the same way.
+            // There are more devices than a record can list as parents. Signing would add nothing
+            // and prompt the other devices to sign again too.
             return Ok(Published {
                 root: self.root.cid,
                 timestamp: head.record().timestamp,
@@ -306,28 +306,27 @@ impl Work<'_> {
         })
     }
 
-    /// Those whom the change is about are to be told of it.
+    /// Queues notices for the accounts that the change concerns.
     fn tell_others(
         &self,
         writer: &Writer<'_>,
         (record, delta): (&Verified<SignedRecord>, Option<&Vec<u8>>),
         concerned: mailbox::Concerned,
     ) -> Result<(), StoreError> {
-        // The record was made with this delta.
+        // Cannot fail: the record was built from this delta.
         match Announcement::of(record.clone(), delta.cloned()) {
             Ok(announcement) => mailbox::note(writer, announcement, concerned, self.when.now),
             Err(_) => Ok(()),
         }
     }
 
-    /// Strictly after the records that it follows, the device's own among them; not before
-    /// anything that it brings (`newest`); within the grant, by a sane clock.
+    /// Picks a timestamp strictly after the preceding records (including this device's), no earlier
+    /// than the content (`newest`), within the grant, and consistent with the clock.
     ///
-    /// A clock that is *ahead* cannot be told from a long silence: a month or half a year
-    /// between two posts is nothing strange, and this room knows no other clock. So nobody
-    /// is asked about it; what bounds the harm is the end of the grant, after which nothing
-    /// is signed. When the clock is right again, what was signed ahead shows, and
-    /// [`PublishError::SignedAhead`] says the ways out.
+    /// A clock that is *ahead* is indistinguishable from inactivity: months between posts are
+    /// normal, and this crate has no other time source. The user is therefore not prompted, and the
+    /// grant's expiry bounds the damage. Once the clock is corrected, [`PublishError::SignedAhead`]
+    /// reports the problem and how to fix it.
     fn timestamp(
         &self,
         heads: &Heads,
@@ -365,11 +364,10 @@ impl Work<'_> {
         Ok(timestamp)
     }
 
-    /// The delta in its encoding; none when it would be too large, or when followers do
-    /// not have the tree that it changes.
+    /// Encodes the delta. Returns `None` if it is too large or followers lack its base tree.
     ///
-    /// What is about others says who its author is: they may never have heard of them. A profile with
-    /// nothing but the name changes nothing where the whole one is.
+    /// A delta that concerns other accounts includes the author's display name, since they may not
+    /// know the author. This name-only profile has no effect on nodes with the full profile.
     fn delta(
         &self,
         heads: &Heads,
@@ -406,8 +404,8 @@ impl Work<'_> {
         }
     }
 
-    /// The heads whose feeds are in this one: those with the tree that it changes, and
-    /// those that the device's last record named, if what that is of was ever here.
+    /// The heads that this version includes: those with its base tree, and the parents of this
+    /// device's last record, unless that record's tree was never fetched.
     fn included(&self, heads: &Heads) -> Vec<[u8; 32]> {
         let before = self.before.map(|link| link.cid);
         let device = self.identity.device.address();
@@ -450,7 +448,7 @@ impl Work<'_> {
             locations: places.to_vec(),
             grant: grant.digest(),
         };
-        // With more devices there is less room for what nobody asks for now.
+        // More devices leave less space, so drop inherited locations until the record fits.
         while self.when.places.is_none()
             && !record.locations.is_empty()
             && signed(&record, grant, Signature([0; 64])).to_bytes().len() > limits::RECORD_BYTES

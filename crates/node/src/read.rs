@@ -1,4 +1,4 @@
-//! Reading: what is shown comes from the store, never from elsewhere.
+//! Read queries, served only from the local store.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::{
     view::{ItemView, ProfileView},
 };
 
-/// Nothing could be read.
+/// A read failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// See [`HomeError`].
@@ -33,8 +33,8 @@ impl From<StoreError> for ReadError {
     }
 }
 
-/// Posts of an account (the own one when `None`) before `before`, newest first, at most
-/// `limit`.
+/// Returns up to `limit` of an account's posts (the user's if `None`) before `before`, newest
+/// first.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -55,8 +55,8 @@ pub fn timeline(
         .collect())
 }
 
-/// The newest posts of everybody whom the home follows, and the own ones, before `from`, at
-/// most `limit`, and where to go on when there is more. Newest first.
+/// Returns up to `limit` posts by the user and their follows before `from`, newest first, and a
+/// cursor if there are more.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -73,7 +73,7 @@ pub fn home_timeline(
     Ok((found.hits.iter().map(shown).collect(), found.next))
 }
 
-/// Where the timeline goes on before a post; none when it is not here.
+/// Returns the timeline cursor for posts older than this one, or `None` if it is not stored.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -81,7 +81,7 @@ pub fn before(home: &Home, account: Account, id: ItemId) -> Result<Option<Cursor
     Ok(home.store().read()?.cursor(account, id)?)
 }
 
-/// What somebody calls themselves: in their feed, where it is here, or in what they have told; may be empty.
+/// Returns an account's display name from its feed, or else from its notices. May be empty.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -93,8 +93,7 @@ pub fn name(reader: &Reader<'_>, account: Account) -> Result<String, ReadError> 
     }
 }
 
-/// How people call the authors of items: the name that they show with their address, or the name
-/// of a feed of the ordinary web with its URL.
+/// Labels the authors of `items`: a display name and address, or a web feed's title and URL.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -119,7 +118,7 @@ pub fn names(home: &Home, items: &[ItemView]) -> Result<BTreeMap<Account, String
     Ok(names)
 }
 
-/// The profile of an account that the home keeps a feed of; an empty one of any other.
+/// Returns an account's profile, which is empty if its feed is not stored.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -131,7 +130,7 @@ pub fn profile_of(home: &Home, account: Account) -> Result<ProfileView, ReadErro
     Ok(ProfileView::new(account, root, feed.profile()?, &follows))
 }
 
-/// One item.
+/// Looks up an item.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -140,7 +139,7 @@ pub fn item(home: &Home, account: Account, id: ItemId) -> Result<Option<ItemView
     Ok(item.map(|item| ItemView::new(account, &item)))
 }
 
-/// Where an item stands in its feed.
+/// Returns an item's position in its feed.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -149,8 +148,8 @@ pub fn key(home: &Home, account: Account, id: ItemId) -> Result<Option<ItemKey>,
     Ok(item.map(|item| item.key()))
 }
 
-/// Posts with all of the words of `query`, newest first, at most `limit`, and where to go
-/// on when there may be more.
+/// Returns up to `limit` posts that contain every word of `query`, newest first, and a cursor if
+/// there may be more.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -179,7 +178,7 @@ pub fn search(
     }
 }
 
-/// The own profile.
+/// Returns the user's profile.
 ///
 /// # Errors
 /// [`ReadError`].

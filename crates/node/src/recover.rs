@@ -1,8 +1,8 @@
-//! Recovering: the successor of a lost account says so, and goes on.
+//! Account recovery: a successor signs a statement that it continues a lost account.
 //!
-//! The second word list alone is enough: the successor's key follows from it, and the salt
-//! of the commitment from the key. Whether the lost account really named this successor,
-//! any record or grant of it tells.
+//! The successor phrase alone is enough: it derives the successor's key, which derives the
+//! commitment's salt. Any record or grant of the lost account shows whether it committed to this
+//! successor.
 
 use data_encoding::HEXLOWER;
 use ourspace_protocol::{
@@ -19,23 +19,22 @@ use ourspace_wallet::{SecretKey, successor::Successor};
 
 use crate::home::Home;
 
-/// The setting that holds the statement, encoded, in hex: every export writes it beside the
-/// feed.
+/// The setting that holds the hex-encoded statement, which every export includes.
 pub(crate) const SUCCESSION: &str = "node.succession";
 
 /// The setting with the time after which the old account's posts are a thief's.
 pub(crate) const UNTIL: &str = "succession.until";
 
-/// Why an account cannot be recovered so.
+/// An error recovering an account.
 #[derive(Debug, thiserror::Error)]
 pub enum RecoverError {
-    /// The record that was given cannot be believed.
+    /// The supplied record is invalid.
     #[error("the lost account's signed record is not valid: {0}")]
     Record(Refusal),
     /// The record is another account's.
     #[error("this record belongs to {found}, not to the lost account {lost}")]
     OtherAccount {
-        /// Whose record it is.
+        /// The record's account.
         found: Account,
         /// The account that was lost.
         lost: Account,
@@ -45,10 +44,10 @@ pub enum RecoverError {
         "this record was signed directly by the wallet and does not name a successor; use a record signed by a device"
     )]
     NoGrant,
-    /// The account named nobody.
+    /// The account has no successor.
     #[error("the lost account did not set a successor, so it cannot be recovered")]
     NoSuccessor,
-    /// The words are not the successor's.
+    /// The phrase is not the account's successor phrase.
     #[error(
         "this is not the successor phrase of {0}; check that you entered the successor phrase, and that it is for this account"
     )]
@@ -58,18 +57,18 @@ pub enum RecoverError {
         "this is the recovery phrase of {0}, so the account is not lost; use it with `ourspace init --mnemonic -`. If it was stolen, enter the successor phrase here instead"
     )]
     NotLost(Account),
-    /// A statement of another account.
+    /// The statement names a different successor.
     #[error("the succession statement is for {found}, not for this feed's account {expected}")]
     OtherSuccessor {
-        /// Who signs it.
+        /// The statement's signer.
         found: Account,
-        /// Whose feed it lies beside.
+        /// The account of the accompanying feed.
         expected: Account,
     },
-    /// What lies beside a feed is no valid statement.
+    /// The statement that accompanies a feed is invalid.
     #[error("the claim to continue another account is not valid: {0}")]
     Claim(Refusal),
-    /// Nobody would believe the statement.
+    /// The statement failed verification.
     #[error("the succession statement is not valid ({0}); check this computer's clock")]
     Statement(Refusal),
 }
@@ -101,8 +100,8 @@ pub fn statement(
     })
 }
 
-/// Checks a statement against a record of the lost account, `record.cbor` of its site:
-/// what followers will check.
+/// Verifies a statement as followers will, against a record of the lost account (its site's
+/// `record.cbor`).
 ///
 /// # Errors
 /// [`RecoverError`].
@@ -135,9 +134,8 @@ pub fn check(
     })
 }
 
-/// What a statement that lies beside a feed of `successor` says: which account it
-/// continues. Signature and form are checked; whether the lost account named this successor
-/// only a record of that one tells ([`check`]).
+/// Returns the account that a statement found with `successor`'s feed claims to continue. Verifies
+/// only its signature and format; the commitment needs a record of the lost account ([`check`]).
 ///
 /// # Errors
 /// [`RecoverError::Claim`], [`RecoverError::OtherSuccessor`].
@@ -151,7 +149,7 @@ pub fn claim(bytes: &[u8], successor: Account, now: Millis) -> Result<Account, R
     } = signed
         .map_err(|error| RecoverError::Claim(error.into()))?
         .succession;
-    // What it reveals itself stands for the commitment that is not at hand.
+    // The real commitment is unavailable, so derive one from the statement itself.
     let revealed = successor_hash(&found, &salt);
     verify_succession(bytes, &account, &revealed, now).map_err(RecoverError::Claim)?;
     match found == successor {
@@ -163,37 +161,37 @@ pub fn claim(bytes: &[u8], successor: Account, now: Millis) -> Result<Account, R
     }
 }
 
-/// Keeps a statement in the successor's home.
+/// Stores a statement in the successor's data directory.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn keep(home: &Home, statement: &SignedSuccession) -> Result<(), StoreError> {
     let hex = HEXLOWER.encode(&statement.to_bytes());
     home.store()
         .write(|writer| writer.put_setting(SUCCESSION, &hex))
 }
 
-/// Leaves out what the old account published after a time, when its posts are imported.
+/// Excludes the old account's posts after `until` from imports.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn set_cutoff(home: &Home, until: Millis) -> Result<(), StoreError> {
     home.store()
         .write(|writer| writer.put_setting(UNTIL, &until))
 }
 
-/// The statement that a home keeps, if its account continues another one.
+/// Returns the stored statement, if this account continues another.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn kept(home: &Home) -> Result<Option<SignedSuccession>, StoreError> {
     kept_in(&home.store().read()?)
 }
 
-/// As [`kept`], of a snapshot.
+/// Like [`kept`], but reads from a snapshot.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn kept_in(reader: &Reader<'_>) -> Result<Option<SignedSuccession>, StoreError> {
     let hex: Option<String> = reader.setting(SUCCESSION)?;
     let bytes = hex.and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok());

@@ -9,18 +9,18 @@ use ourspace_store::{Reader, StoreError, Writer};
 
 use crate::home::{Home, HomeError};
 
-/// The setting that holds it.
+/// The setting that holds the newest replicated timestamp.
 const REACHED: &str = "node.reached";
-/// A connection that is still there so long after something was sent has carried it: of one that has broken nobody knows
-/// at once.
+/// A message counts as delivered if the connection outlives it by this long. Broken connections
+/// take time to detect.
 const CARRIED: Millis = 35_000;
-/// For so long a new post is on its way, and nothing is said of it.
+/// Grace period before a new post is reported as not replicated.
 pub const UNDER_WAY: Millis = 45_000;
 
-/// When the newest version was signed that somebody else has; 0 when nobody has any, and none where that is not known.
+/// Returns the timestamp of the newest replicated version: 0 if there is none, `None` if unknown.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn reached(reader: &Reader<'_>) -> Result<Option<Millis>, StoreError> {
     reader.setting(REACHED)
 }
@@ -30,8 +30,8 @@ fn note(home: &Home, signed: Millis) -> Result<(), StoreError> {
     home.store().write(note)
 }
 
-/// Looks whether somebody has the newest version by now; `mirrors` says how many are there who keep a feed. Gives
-/// whether a page may say something else for that.
+/// Checks whether the newest version is now replicated; `mirrors` counts a feed's connected
+/// mirrors. Returns whether open pages may need a refresh.
 ///
 /// # Errors
 /// [`HomeError`].
@@ -48,7 +48,7 @@ pub(crate) fn look(
         (reached(&reader)?, newest, reader.counts(own)?.posts)
     };
     if reached.is_none() && posts == 0 {
-        // In a new account nobody has anything.
+        // A new account is known to have no replicas.
         note(home, 0)?;
         return Ok(false);
     }

@@ -10,7 +10,7 @@ use std::{
 
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 
-/// Files that came in vain, which are remembered.
+/// Maximum number of discarded downloads to remember.
 const VAIN: usize = 4_096;
 
 /// The total quota, in bytes, reserved for downloads in progress.
@@ -32,12 +32,12 @@ impl Reservations {
         self.disk_short.load(Ordering::Relaxed)
     }
 
-    /// How many they are; nobody else promises any meanwhile.
+    /// Locks the total of reserved bytes.
     pub(crate) fn promised(&self) -> MutexGuard<'_, u64> {
         self.promised.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The file of a post came, and cannot be kept where there is room for so many bytes.
+    /// Records that a post's downloaded file could not be stored with `most` bytes available.
     pub(crate) fn came_in_vain(&self, post: (Account, ItemId), most: u64) {
         let mut vain = self.vain.lock().unwrap_or_else(PoisonError::into_inner);
         if vain.len() >= VAIN {
@@ -46,7 +46,7 @@ impl Reservations {
         vain.insert(post, most);
     }
 
-    /// Whether it did, since the program runs, and there is not much more room now.
+    /// Whether a post's download was discarded during this run and space has not grown much since.
     pub(crate) fn is_vain(&self, post: (Account, ItemId), most: u64) -> bool {
         let vain = self.vain.lock().unwrap_or_else(PoisonError::into_inner);
         vain.get(&post)

@@ -13,48 +13,48 @@ use crate::{
     identity::{IdentityError, device_key_of},
 };
 
-/// The setting that says so.
+/// The setting that marks the data directory as possibly behind.
 const BEHIND: &str = "node.behind";
-/// The setting with a record whose feed never came.
+/// The setting that identifies a record whose tree was never fetched.
 const UNREAD: &str = "node.unread";
 
-/// Who may have signed what is not here.
+/// The devices that may have signed missing posts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Behind {
-    /// This device's own key: nothing is published.
+    /// This device's key, so publishing is blocked.
     Own,
-    /// Other devices only: nothing is revoked.
+    /// Only other devices, so revoking is blocked.
     Others,
 }
 
-/// Whether there may be, and of whom.
+/// Returns whether posts may be missing, and from which devices.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn behind(home: &Home) -> Result<Option<Behind>, StoreError> {
     home.store().read()?.setting(BEHIND)
 }
 
-/// The same within a change.
+/// Like `behind`, within a transaction.
 pub(crate) fn behind_in(writer: &Writer<'_>) -> Result<Option<Behind>, StoreError> {
     writer.setting(BEHIND)
 }
 
-/// There may be.
+/// Sets the guard.
 pub(crate) fn note(writer: &Writer<'_>, behind: Behind) -> Result<(), StoreError> {
     writer.put_setting(BEHIND, &behind)
 }
 
-/// It does not matter any more.
+/// Clears the guard.
 pub(crate) fn forget(writer: &Writer<'_>) -> Result<(), StoreError> {
     writer.remove_setting(BEHIND)
 }
 
-/// All of it is here, or nobody has it.
+/// Clears the guard once all newer posts are fetched or found to be unavailable.
 ///
 /// # Errors
-/// [`IdentityError`] when the device key or the database cannot be read.
+/// [`IdentityError`] if the device key or the database cannot be read.
 pub fn is_up_to_date(home: &Home) -> Result<(), IdentityError> {
     let (account, device) = (home.account()?, device_key_of(home)?.address());
     Ok(home.store().write(|writer| {
@@ -65,16 +65,17 @@ pub fn is_up_to_date(home: &Home) -> Result<(), IdentityError> {
     })?)
 }
 
-/// Records that a mirror has nothing newer of the user's feed, which lets restored friends count again.
+/// Records that a mirror has no newer version of the user's feed, which reactivates restored
+/// friends.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub fn note_synced(home: &Home) -> Result<(), StoreError> {
     home.store().write(crate::stale::note_synced)
 }
 
-/// Of the last record of this device's key the feed may be nowhere to be had: then what it names is not here either, and
-/// the next record must not say so.
+/// Marks this device's last record if its tree could not be fetched. The content of its parents is
+/// then missing too, so the next record must not claim to include them.
 fn note_unread(writer: &Writer<'_>, account: Account, device: Account) -> Result<(), StoreError> {
     let heads = writer.heads(account)?;
     let root = writer.root(account)?.map(|root| root.cid);
@@ -89,7 +90,7 @@ fn note_unread(writer: &Writer<'_>, account: Account, device: Account) -> Result
     }
 }
 
-/// The record of this device, by its digest, of which nothing but itself came here.
+/// The digest of this device's record whose tree was never fetched, if any.
 pub(crate) fn unread(writer: &Writer<'_>) -> Result<Option<[u8; 32]>, StoreError> {
     writer.setting(UNREAD)
 }

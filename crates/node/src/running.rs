@@ -1,7 +1,7 @@
-//! One node for a home: who serves it, and where.
+//! Ensures that only one node runs per data directory.
 //!
-//! The file `node.lock` is locked as long as a node runs, whatever becomes of its
-//! process, and holds the address at which the node can be reached.
+//! `node.lock` holds the node's address. It is locked while the node runs and released however the
+//! process exits.
 
 use std::{
     fs::{File, OpenOptions},
@@ -19,30 +19,30 @@ use rustix::{
 
 use crate::home::Home;
 
-/// Bytes of an address that are read at all.
+/// Maximum bytes of an address to read.
 const MOST: u64 = 256;
-/// How long is waited for one that ends.
+/// How long to wait for an exiting node to release the lock.
 const ENDING: Duration = Duration::from_secs(1);
 
-/// This process cannot be the node of the home.
+/// An error acquiring the node lock.
 #[derive(Debug, thiserror::Error)]
 pub enum RunningError {
-    /// Another one is.
+    /// Another node is running.
     #[error("a node is already running for this data directory at {0}; use it or stop it first")]
     Already(String),
     /// The lock cannot be taken.
     #[error("could not write {path}: {source}", path = .path.display())]
     File {
-        /// The lock.
+        /// The lock file.
         path: PathBuf,
-        /// What the system says.
+        /// The underlying error.
         source: io::Error,
     },
 }
 
 impl RunningError {
-    /// Whether the home is on a disk that cannot be written to: then nothing else writes
-    /// there either, and it can be served without the lock.
+    /// Whether the file system is read-only. There are no writers then, so the data directory can
+    /// be served without the lock.
     #[must_use]
     pub fn is_read_only(&self) -> bool {
         matches!(self, Self::File { source, .. } if source.kind() == io::ErrorKind::ReadOnlyFilesystem)
@@ -64,7 +64,7 @@ pub fn read_locked(path: &Path) -> Option<String> {
     is_held.then(|| io::read_to_string(file.take(MOST)).unwrap_or_default())
 }
 
-/// The right to be the node of a home; given back when it is dropped.
+/// A data directory's node lock, released on drop.
 #[derive(Debug)]
 pub struct Running {
     file: File,
@@ -72,7 +72,7 @@ pub struct Running {
 }
 
 impl Running {
-    /// Takes it.
+    /// Acquires the lock.
     ///
     /// # Errors
     /// [`RunningError`].
@@ -88,7 +88,7 @@ impl Running {
         let begin = Instant::now();
         let lock = || flock(&file, FlockOperation::NonBlockingLockExclusive);
         let mut locked = lock();
-        // One that was just killed may not be gone yet.
+        // A node that was just killed may not have exited yet.
         while locked == Err(Errno::WOULDBLOCK) && begin.elapsed() < ENDING {
             thread::sleep(ENDING / 40);
             locked = lock();
@@ -112,7 +112,7 @@ impl Running {
         Ok(this)
     }
 
-    /// Tells others where this node is.
+    /// Writes the node's address to the lock file, for other processes.
     ///
     /// # Errors
     /// [`RunningError::File`].
@@ -135,7 +135,7 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // The lock goes with the process; an address that leads nowhere should go too.
+        // The OS releases the lock, but the stale address must be cleared here.
         if let Err(error) = self.write("") {
             tracing::debug!(%error, "could not clear the saved node address");
         }

@@ -63,7 +63,7 @@ pub enum GitTorrentError {
     /// This device cannot sign.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// The key did not sign.
+    /// Signing failed.
     #[error(transparent)]
     Signer(#[from] SignerError),
     /// The feed could not be rendered.

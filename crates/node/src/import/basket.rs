@@ -1,4 +1,4 @@
-//! What is gathered from a source, post by post.
+//! Collects the posts of a source as they are parsed.
 
 use std::path::Path;
 
@@ -24,52 +24,52 @@ use super::{
     vault::Vault,
 };
 
-/// Posts that are taken in at once.
+/// Maximum posts per import.
 const POSTS: u64 = 2_000_000;
-/// Bytes of text that are taken in at once.
+/// Maximum bytes of text per import.
 const TEXT: u64 = 2 << 30;
-/// Posts between two signs of life.
+/// Posts between progress reports.
 const STEP: u64 = 256;
 
-/// All that a source holds.
+/// The parsed contents of a source.
 #[derive(Debug, Default)]
 pub(super) struct Gathered {
     pub(super) ready: Vec<Ready>,
     /// The ids, or names within the source, of entries that must not be imported.
     pub(super) excluded: Vec<(ItemId, Option<Box<str>>)>,
-    /// What the feed says of itself.
+    /// The feed's metadata.
     pub(super) feed: Scope,
     pub(super) tally: Tally,
     /// The source's files.
     pub(super) vault: Option<Vault>,
-    /// Who somebody was there, if that is wanted.
+    /// The source's profile, if requested.
     pub(super) persona: Option<Persona>,
-    /// What an exported feed of the same account holds, as it stands.
+    /// The unmodified contents of an export of this account.
     pub(super) own: Changes,
-    /// The profile in it.
+    /// The profile in that export.
     pub(super) own_profile: Option<Profile>,
     /// The feed URLs of an OPML file, which has no posts.
     pub(super) subscriptions: Option<Vec<String>>,
-    /// When the record of that feed was signed, if it was checked by it.
+    /// When the export's record was signed, if the export was verified against it.
     pub(super) signed: Option<Millis>,
 }
 
-/// What is wanted of a source.
+/// Options for reading a source.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct BasketConfig<'w> {
     pub(super) account: Account,
     pub(super) now: Millis,
     pub(super) since: Option<Millis>,
     pub(super) profile: bool,
-    /// Whether files that stay where they are, are to be told of.
+    /// Whether to report files that are only linked.
     pub(super) linked: bool,
     /// The URL that the source was fetched from.
     pub(super) url: Option<&'w str>,
-    /// Where files may lie for a while.
+    /// Directory for temporary files.
     pub(super) scratch: &'w Path,
 }
 
-/// Takes drafts and keeps what they become.
+/// Converts drafts and collects the results.
 pub(super) struct Basket<'b> {
     pub(super) workshop: Workshop,
     config: BasketConfig<'b>,
@@ -80,7 +80,6 @@ pub(super) struct Basket<'b> {
 }
 
 impl<'b> Basket<'b> {
-    /// An empty one.
     pub(super) fn new(
         config: BasketConfig<'b>,
         meter: &'b Meter,
@@ -96,12 +95,11 @@ impl<'b> Basket<'b> {
         }
     }
 
-    /// What is wanted.
     pub(super) fn config(&self) -> BasketConfig<'b> {
         self.config
     }
 
-    /// Takes a post.
+    /// Adds a post.
     ///
     /// # Errors
     /// [`ImportError::TooMuch`], [`ImportError::OwnPart`].
@@ -154,7 +152,7 @@ impl<'b> Basket<'b> {
             }
         }
         if self.config.linked {
-            // So the files that are fetched of them are no difference from the source.
+            // Linked files that get downloaded must not count as a difference from the source.
             post.missing |= !linked.is_empty();
             post.linked = (!linked.is_empty()).then(|| linked.into_boxed_slice());
         }
@@ -168,8 +166,8 @@ impl<'b> Basket<'b> {
         }
     }
 
-    /// Whether a draft is an item of this very account: a single file of an exported feed
-    /// says less than the item is, and would become a worse version of it.
+    /// Whether a draft is one of this account's items. A single file of an export holds only part
+    /// of the item, so importing it would create a degraded version.
     fn is_own(&self, draft: &Draft) -> bool {
         let identity = draft.identity.as_deref().map(str::parse);
         matches!(identity, Some(Ok(Target::Item(account, _))) if account == self.config.account)
@@ -185,7 +183,7 @@ impl<'b> Basket<'b> {
         }
     }
 
-    /// Counts a post; says whether it is wanted.
+    /// Counts a post and returns whether it passes the `since` filter.
     pub(super) fn count(&mut self, date: Option<Millis>) -> bool {
         let tally = &mut self.gathered.tally;
         tally.found += 1;
@@ -201,7 +199,7 @@ impl<'b> Basket<'b> {
     }
 }
 
-/// The file of the source that a post names, if it is there.
+/// Returns the path of a referenced file, if the source contains it.
 fn lies_in(vault: Option<&Vault>, media: &Media) -> Option<String> {
     let relative = (!media.url.contains(':')).then_some(&media.url);
     let name = media.local.as_ref().or(relative)?;

@@ -1,28 +1,28 @@
-//! Where the parts of a sound or film begin: what podcasts say in their feeds, in Podlove Simple Chapters or in a
-//! file of its own (the JSON Chapters of Podcasting 2.0).
+//! Podcast chapters: Podlove Simple Chapters in the feed, or Podcasting 2.0 JSON Chapters in a
+//! separate file.
 
 use ourspace_protocol::{feed::clean, limits};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// The name under which a post has the chapters of its sound or film.
+/// The extension field that holds a post's audio or video chapters.
 pub const CHAPTERS: &str = "chapters";
 
-/// Letters of a title.
+/// Maximum title length in characters.
 const TITLE: usize = 200;
 
-/// A part of a sound or film.
+/// An audio or video chapter.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Chapter {
-    /// Where it begins, in seconds.
+    /// Start time in seconds.
     #[serde(rename = "startTime")]
     pub start: f64,
-    /// What it is called.
+    /// The chapter's title.
     pub title: String,
 }
 
 impl Chapter {
-    /// One with a title in one line; none where the time is no time.
+    /// Creates a chapter with a single-line title, or `None` if the time is invalid.
     fn new(start: f64, title: &str) -> Option<Self> {
         let title: String = clean::line(title, limits::LINE_BYTES)?
             .chars()
@@ -31,7 +31,7 @@ impl Chapter {
         (start.is_finite() && (0.0..1e7).contains(&start)).then_some(Self { start, title })
     }
 
-    /// One out of a feed, which says `1:02:03.5`, or seconds.
+    /// Parses a feed's chapter, whose start is `1:02:03.5` or plain seconds.
     pub(super) fn said(start: &str, title: &str) -> Option<Self> {
         let fields = start.trim().split(':');
         let seconds = fields
@@ -40,14 +40,14 @@ impl Chapter {
         Self::new(seconds.ok()?, title)
     }
 
-    /// Those of a post, by what stands there under [`CHAPTERS`].
+    /// Parses a post's [`CHAPTERS`] field.
     #[must_use]
     pub fn read(text: &str) -> Vec<Self> {
         all(&serde_json::from_str(text).unwrap_or_default())
     }
 }
 
-/// Those of a file with chapters.
+/// Parses a JSON Chapters file.
 pub(crate) fn of_file(bytes: &[u8]) -> Vec<Chapter> {
     let file: Value = serde_json::from_slice(bytes).unwrap_or_default();
     all(&file[CHAPTERS])
@@ -59,7 +59,7 @@ fn all(list: &Value) -> Vec<Chapter> {
     list.filter_map(one).collect()
 }
 
-/// As a post says it: as many as there is room for; none where there are none.
+/// Serializes as many chapters as fit in a post. Returns `None` if there are none.
 pub(crate) fn written(mut chapters: Vec<Chapter>) -> Option<String> {
     while !chapters.is_empty() {
         let text = serde_json::to_string(&chapters).ok()?;

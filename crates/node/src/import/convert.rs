@@ -1,7 +1,7 @@
-//! From what a source says to an item that a feed may hold.
+//! Converts drafts to valid feed items.
 //!
-//! What can be mended is mended, what cannot be kept is left out and counted: a post of
-//! somebody's life is not lost because its language tag is wrong.
+//! Invalid fields are repaired, or else dropped and counted, so that a post is not lost over a
+//! detail such as a bad language tag.
 
 use std::fmt::Write as _;
 
@@ -27,27 +27,27 @@ use super::{
 };
 use crate::autolink;
 
-/// A post that is ready but for its files and the post that it answers.
+/// A converted post whose files and parent are not yet resolved.
 #[derive(Debug)]
 pub(super) struct Ready {
-    /// The item. Without a date its `date` is [`UNDATED`].
+    /// The item. Its `date` is [`UNDATED`] if the source has none.
     pub(super) item: Item,
-    /// What only its own feed calls it: its id follows when all of the feed is known.
+    /// A feed-local identifier, from which the id is derived once the whole feed is read.
     pub(super) bare: Option<Box<str>>,
     /// Whether the source has given it an id.
     pub(super) has_guid: bool,
-    /// What it is about, by what its source calls it.
+    /// The post it refers to, as identified in the source.
     pub(super) about: Option<Box<Reference>>,
-    /// Files of the source that it names and that are not yet a part of it.
+    /// Referenced files in the source that are not attached yet.
     pub(super) media: Vec<Media>,
-    /// Whether it names others, which the source does not hold.
+    /// Whether it also references files that the source lacks.
     pub(super) missing: bool,
-    /// Those of them to which its text links now, where they are asked for.
+    /// The missing files that its text now links to, if requested.
     pub(super) linked: Option<Box<[Media]>>,
 }
 
 impl Ready {
-    /// An item with nothing left to do.
+    /// Wraps an item that needs no further processing.
     pub(super) fn whole(item: Item) -> Self {
         Self {
             item,
@@ -61,10 +61,10 @@ impl Ready {
     }
 }
 
-/// The date of an item that its source gives none.
+/// Placeholder for a missing date.
 pub(super) const UNDATED: Millis = Millis::MAX;
 
-/// What drafts are converted with.
+/// Converts drafts to items.
 pub(super) struct Workshop {
     account: Account,
     now: Millis,
@@ -80,14 +80,14 @@ impl Workshop {
         }
     }
 
-    /// A person's words about themselves, out of HTML.
+    /// Converts an HTML bio to Markdown.
     pub(super) fn note(&self, html: &str) -> String {
         let mut text = clean::text(&self.converter.convert(html, None).text);
         clean::shorten(&mut text, limits::BIO_BYTES);
         text
     }
 
-    /// Makes an item; `None` when the draft says nothing.
+    /// Converts a draft. Returns `None` if it is empty.
     pub(super) fn item(&self, mut draft: Draft, tally: &mut Tally) -> Option<Ready> {
         let url = draft.url.as_deref().and_then(clean::url);
         let base = draft.base.as_deref().or(url.as_deref());
@@ -160,7 +160,7 @@ impl Workshop {
         }
     }
 
-    /// A date after now is a mistake that would keep the post on top for ever.
+    /// Discards a future date, which would pin the post to the top of the feed.
     fn date(&self, date: Option<Millis>, tally: &mut Tally) -> Millis {
         match date {
             Some(date) if date <= self.now => date,
@@ -175,8 +175,8 @@ impl Workshop {
         }
     }
 
-    /// The same at every import: by what the source calls the post, else by its address,
-    /// else by what it says.
+    /// Derives a name that is stable across imports from the post's source id, else its URL, else
+    /// its content.
     fn name(&self, draft: &Draft, title: Option<&str>, text: &str) -> Name {
         let identity = draft.identity.as_deref().map(str::trim);
         let identity = identity.filter(|identity| !identity.is_empty());
@@ -199,20 +199,20 @@ impl Workshop {
     }
 }
 
-/// What a post is called.
+/// A post's identifier.
 enum Name {
-    /// Everywhere.
+    /// Globally unique.
     Everywhere(ItemId),
-    /// By its own feed.
+    /// Unique only within its feed.
     Here(String),
 }
 
-/// What a post is about, when what it names is known to be an item of the own feed.
+/// Builds a reference to an item in the user's feed.
 pub(super) fn about_own(account: Account, id: ItemId) -> About {
     about(Target::Item(account, id))
 }
 
-/// What a post is about, by an address.
+/// Builds a reference from a URL.
 pub(super) fn about_url(reference: &Reference) -> Option<About> {
     let url = reference.url.as_deref().or(reference.identity.as_deref())?;
     if let Ok(Target::Item(owner, id)) = url.parse() {
@@ -229,7 +229,7 @@ fn about(target: Target) -> About {
     }
 }
 
-/// A headline as one line without markup.
+/// Converts a title to a single line without markup.
 fn line(title: &Text, limit: usize) -> Option<String> {
     let text = title.source();
     match title {
@@ -238,8 +238,7 @@ fn line(title: &Text, limit: usize) -> Option<String> {
     }
 }
 
-/// Whether a headline is only the beginning of the text, as services without headlines
-/// make one up.
+/// Whether a title only repeats the start of the text. Services without titles generate these.
 fn repeats(title: &str, text: &str) -> bool {
     let start = title
         .strip_suffix('…')
@@ -276,7 +275,7 @@ fn labels(draft: &Draft) -> Labels {
     }
 }
 
-/// Counts what an item has less of than its source: lines are cut, tags left out.
+/// Counts truncated lines and dropped tags.
 fn count_cuts(draft: &Draft, item: &Item, tally: &mut Tally) {
     let long = |whole: Option<String>| whole.is_some_and(|whole| whole.len() > limits::LINE_BYTES);
     let title = draft.title.as_ref().filter(|_| item.title.is_some());
@@ -293,7 +292,7 @@ fn count_cuts(draft: &Draft, item: &Item, tally: &mut Tally) {
     tally.cut_tags += u64::from(left_out);
 }
 
-/// Cuts a text that is too long, with a link to where the rest is.
+/// Truncates overlong text and links to the original.
 fn cut(item: &mut Item, tally: &mut Tally) {
     if item.text.len() <= limits::TEXT_BYTES {
         return;
@@ -307,7 +306,7 @@ fn cut(item: &mut Item, tally: &mut Tally) {
     item.text.push_str(&rest);
 }
 
-/// Puts a file that stays where it is into the text, as a link.
+/// Appends a link to a file that is not imported.
 pub(super) fn link(item: &mut Item, media: &Media) -> bool {
     let Some(url) = clean::url(&media.url) else {
         return false;

@@ -1,8 +1,7 @@
-//! Dates as feeds write them: RFC 3339 and its relatives, RFC 822 and what people make of
-//! it, the output of `asctime`, and the same in other languages.
+//! Parses feed dates: variants of RFC 3339, RFC 822 and `asctime`, including localized ones.
 //!
-//! Every word must be understood; what stays ambiguous is no date. A date without a zone is taken
-//! as UTC, as feed readers do.
+//! Ambiguous dates and unknown words are rejected. A date without a time zone is taken as UTC, as
+//! in other feed readers.
 
 mod names;
 mod words;
@@ -10,24 +9,24 @@ mod words;
 use jiff::civil::DateTime;
 use ourspace_protocol::time::{MAX_MILLIS, Millis, parse_rfc3339};
 
-/// No date that means anything is longer.
+/// Maximum length of a date, in bytes.
 const LONGEST: usize = 160;
 
-/// A date before 1970 is kept as its beginning: a feed knows no earlier one.
+/// Earlier dates are clamped to the Unix epoch, because feeds cannot represent them.
 const EPOCH: i64 = 0;
 
-/// Reads a date; `None` when it is none, or later than the protocol can name.
+/// Parses a date. Returns `None` if it is invalid or past the protocol's maximum.
 pub(super) fn parse(text: &str) -> Option<Millis> {
     let at = Millis::try_from(signed(text)?.max(EPOCH)).ok()?;
     (at <= MAX_MILLIS).then_some(at)
 }
 
-/// Whether a date is one before 1970, for which [`parse`] gives the beginning of 1970.
+/// Whether a date is before 1970, so that [`parse`] clamps it to the epoch.
 pub(super) fn is_early(text: &str) -> bool {
     signed(text).is_some_and(|at| at < 0)
 }
 
-/// Milliseconds since 1970, also before it.
+/// Parses a date as signed milliseconds since the Unix epoch.
 fn signed(text: &str) -> Option<i64> {
     let text = text.trim();
     if text.len() > LONGEST {
@@ -37,21 +36,21 @@ fn signed(text: &str) -> Option<i64> {
     ours.or_else(|| iso(text)).or_else(|| words::parse(text))
 }
 
-/// What a date is put together from.
+/// The components of a date.
 #[derive(Clone, Copy, Default)]
 struct Parts {
     year: Option<i64>,
     month: Option<i64>,
     day: Option<i64>,
     time: (i64, i64, i64, i64),
-    /// Seconds east of Greenwich.
+    /// UTC offset in seconds.
     offset: i64,
 }
 
 impl Parts {
     fn millis(&self) -> Option<i64> {
         let (hour, minute, second, milli) = self.time;
-        // A leap second is the last one before it; 24:00 is the next midnight.
+        // A leap second is clamped to :59; 24:00 is the next midnight.
         let (hour, next) = if hour == 24 {
             (0, 86_400_000)
         } else {
@@ -72,7 +71,7 @@ impl Parts {
     }
 }
 
-/// `2003-12-31T10:14:55.5+01:00`, with any of its right end missing; `20031231`.
+/// Parses `2003-12-31T10:14:55.5+01:00` (trailing components are optional) or `20031231`.
 fn iso(text: &str) -> Option<i64> {
     let (date, rest) = match text.find(['T', 't', ' ']) {
         Some(at) => (text.get(..at)?, text.get(at + 1..)?),
@@ -144,7 +143,7 @@ fn time(text: &str) -> Option<(i64, i64, i64, i64)> {
     }
 }
 
-/// Seconds east of Greenwich; names that nobody agrees on are no zones.
+/// Parses a time zone as a UTC offset in seconds. Rejects ambiguous abbreviations.
 fn zone(text: &str) -> Option<i64> {
     const HOUR: i64 = 3600;
     if let Some(digits) = text.strip_prefix(['+', '-']) {

@@ -1,5 +1,4 @@
-//! What every format is read into before it becomes an item: a post as its source says
-//! it, unmended.
+//! The intermediate form that every format is parsed into before conversion to an item.
 
 use ourspace_protocol::{feed::model::Kind, time::Millis};
 
@@ -8,38 +7,32 @@ use super::{
     links::{is_web, join},
 };
 
-/// A post as its source says it.
+/// An unsanitized post from a source.
 #[derive(Debug, Default)]
 pub(super) struct Draft {
-    /// What the source calls it, the same at every import: a GUID, an id, an address.
+    /// The source's stable identifier: a GUID, id or URL.
     pub(super) identity: Option<String>,
-    /// What it is; nothing means a post, or a reply where it answers something.
+    /// Defaults to a reply if `about` is set, else to a post.
     pub(super) kind: Option<Kind>,
-    /// Its headline.
     pub(super) title: Option<Text>,
-    /// Its text.
     pub(super) body: Option<Text>,
-    /// Its address on the web.
+    /// The post's permalink.
     pub(super) url: Option<String>,
-    /// What relative addresses in it start from.
+    /// Base for relative URLs.
     pub(super) base: Option<String>,
-    /// When it was published.
     pub(super) published: Option<Millis>,
-    /// Whether that was before 1970: then it is the beginning of 1970 instead.
+    /// Whether `published` was before 1970 and was clamped to the epoch.
     pub(super) early: bool,
-    /// When it was last changed.
     pub(super) updated: Option<Millis>,
-    /// Its language.
     pub(super) language: Option<String>,
-    /// Its tags.
     pub(super) tags: Vec<String>,
-    /// What to expect before opening it.
+    /// Content warning.
     pub(super) warning: Option<String>,
-    /// What it answers or passes on.
+    /// The post it replies to or reposts.
     pub(super) about: Option<Reference>,
-    /// Files and pages that belong to it.
+    /// Attached files and pages.
     pub(super) media: Vec<Media>,
-    /// The parts of its sound or film.
+    /// Audio or video chapters.
     pub(super) chapters: Vec<Chapter>,
     /// Why it must not be imported, if its source says so.
     pub(super) excluded: Option<Excluded>,
@@ -69,19 +62,18 @@ pub(super) enum Excluded {
     NotAPost,
 }
 
-/// A text and what it is written in.
+/// Text and its format.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Text {
-    /// No markup: every character stands for itself.
+    /// Literal text without markup.
     Plain(String),
-    /// HTML, as strangers write it.
+    /// Untrusted HTML.
     Html(String),
-    /// Markdown.
     Markdown(String),
 }
 
 impl Text {
-    /// The text as it came.
+    /// The raw text.
     pub(super) fn source(&self) -> &str {
         match self {
             Self::Plain(text) | Self::Html(text) | Self::Markdown(text) => text,
@@ -89,30 +81,26 @@ impl Text {
     }
 }
 
-/// Another post, by what its source calls it.
+/// Another post, as identified in the source.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Reference {
-    /// Its identity.
     pub(super) identity: Option<String>,
-    /// Its address on the web.
     pub(super) url: Option<String>,
 }
 
-/// A file that a post names.
+/// A file that a post references.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Media {
-    /// Its address.
     pub(super) url: String,
-    /// Where it lies in the source's own files, if it may.
+    /// Its expected path within the source, if any.
     pub(super) local: Option<String>,
-    /// Its type, as far as the source says it.
+    /// The MIME type that the source declares.
     pub(super) mime: Option<String>,
-    /// What it shows.
+    /// Alt text.
     pub(super) alt: String,
-    /// Its title.
     pub(super) title: Option<String>,
-    /// Milliseconds of sound or video.
+    /// Duration in milliseconds.
     pub(super) duration: Option<u64>,
-    /// Where a file with its chapters is.
+    /// URL of its chapters file.
     pub(super) chapters: Option<String>,
 }

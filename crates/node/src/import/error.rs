@@ -1,14 +1,14 @@
-//! Why something was not imported, and what to do about it.
+//! Import errors.
 
 use std::{io, path::PathBuf};
 
 use crate::{attach::AttachError, home::HomeError, publish::PublishError, site::folder::FileError};
 use ourspace_store::StoreError;
 
-/// What can be imported, for those who gave something else.
+/// Hint that lists the supported formats.
 const TAKES: &str = "you can import an RSS, Atom or JSON feed, a Mastodon archive (packed or unpacked), an OPML list of subscriptions, or a folder created by `ourspace export`";
 
-/// Nothing was imported; the home is as it was.
+/// An import failed. The data directory is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
     /// The file cannot be opened.
@@ -16,24 +16,24 @@ pub enum ImportError {
     Open {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The file cannot be read to its end.
+    /// Reading the file failed.
     #[error("could not read the file: {0}; nothing was imported")]
     Read(#[source] io::Error),
-    /// A disk has no room for what must lie there while it is read.
+    /// The disk has no space for temporary files.
     #[error("the disk that holds {place} is full, and piped input and archives need temporary space there; free up disk space and try again (nothing was imported)", place = .0.display())]
     Full(PathBuf),
-    /// What must lie on a disk while it is read cannot be put there.
+    /// A temporary file cannot be written.
     #[error("could not write temporary import files to {folder}: {source}; nothing was imported", folder = .folder.display())]
     Spool {
         /// The folder.
         folder: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// There is no end to what comes through a pipe.
+    /// Piped input exceeds the size limit.
     #[error(
         "the piped input is larger than {0} GiB; nothing was imported: save it to a file and import that"
     )]
@@ -43,33 +43,33 @@ pub enum ImportError {
         "the file is damaged near {at} ({what}); nothing was imported: download it again or repair it"
     )]
     Syntax {
-        /// How far it could be read.
+        /// The position of the error.
         at: String,
-        /// What is wrong.
+        /// A description of the error.
         what: String,
     },
-    /// The file ends where no feed ends.
+    /// The file ends unexpectedly.
     #[error("the file is truncated; nothing was imported: download it again")]
     Truncated,
-    /// Things inside of things inside of things.
+    /// The nesting limit is exceeded.
     #[error(
         "the file is nested more than {0} levels deep, too deep for a feed; nothing was imported: {TAKES}"
     )]
     TooDeep(usize),
-    /// Not a format that is known; what it is instead.
+    /// The format is unsupported. Holds a description of the input.
     #[error("{0}; nothing was imported: {TAKES}")]
     NotAFeed(&'static str),
-    /// An exported feed is not what its record says.
+    /// An exported feed does not match its record.
     #[error(
         "the exported feed does not match its signed record ({path}: {what}); nothing was imported: run `ourspace verify` on the folder to list the problems, or `ourspace export` again to fix them"
     )]
     NotAsSigned {
-        /// The first wrong file.
+        /// The first mismatched file.
         path: String,
-        /// What is wrong with it.
+        /// A description of the mismatch.
         what: String,
     },
-    /// One file of an exported feed of the same account.
+    /// The source is a single file from an export of this account.
     #[error(
         "this file is only part of your own exported feed and does not contain your full posts; nothing was imported: import the whole folder instead"
     )]
@@ -77,23 +77,23 @@ pub enum ImportError {
     /// An exported feed cannot be checked.
     #[error("{0}; nothing was imported")]
     Check(#[from] FileError),
-    /// More posts or text than fit.
+    /// The source has too many posts or too much text.
     #[error(
         "the source has more than {limit} {what}; nothing was imported: import it in parts, for example with --since DATE"
     )]
     TooMuch {
-        /// Of what.
+        /// The unit of the limit.
         what: &'static str,
-        /// How many are taken at once.
+        /// The maximum per import.
         limit: u64,
     },
-    /// An archive that is made to do harm, or damaged.
+    /// The archive is malicious or damaged.
     #[error("cannot unpack the archive: {0}; nothing was imported")]
     Archive(String),
     /// A file cannot be stored.
     #[error(transparent)]
     Attach(#[from] AttachError),
-    /// The home says no.
+    /// The data directory cannot be accessed.
     #[error(transparent)]
     Home(#[from] HomeError),
     /// The feed cannot be published.
@@ -107,7 +107,7 @@ impl From<StoreError> for ImportError {
     }
 }
 
-/// What the system says, in words that say what to do.
+/// Describes an OS error in actionable terms.
 fn why(error: &io::Error) -> String {
     match error.kind() {
         io::ErrorKind::NotFound => "no such file or folder".to_owned(),

@@ -1,9 +1,8 @@
-//! Taking in the files that posts name and the source holds.
+//! Imports the files that posts reference and the source contains.
 //!
-//! Pictures, sounds and films go through the same door as those that a person attaches:
-//! known by their content, without their metadata. The files of an exported feed are as
-//! they shall be already: they are kept byte for byte, when their bytes are those that
-//! their name stands for.
+//! Images, audio and video are processed like user attachments: identified by content and stripped
+//! of metadata. Files of an exported feed are already processed, so they are stored byte for byte
+//! if they match the CID in their name.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -42,7 +41,7 @@ pub(super) struct MediaImporter<'h, 'v> {
 
 impl<'h, 'v> MediaImporter<'h, 'v> {
     /// # Errors
-    /// [`ImportError::Attach`] when the home cannot be written.
+    /// [`ImportError::Attach`] if the data directory is not writable.
     pub(super) fn new(
         home: &'h Home,
         vault: &'v Vault,
@@ -55,12 +54,12 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
         })
     }
 
-    /// Attaches to a post the files that it names. Says whether it is to be added to the
-    /// feed: not when it waited only for files and got none.
+    /// Attaches a post's files and returns whether to add it to the feed: `false` if it was planned
+    /// only for new files and got none.
     ///
     /// # Errors
-    /// [`ImportError::Attach`] when they cannot be stored; one that is no picture, sound
-    /// or film is only counted.
+    /// [`ImportError::Attach`] if they cannot be stored. Files other than images, audio and video
+    /// are only counted.
     pub(super) fn attach(&mut self, planned: &mut Planned) -> Result<bool, ImportError> {
         self.attacher.date(planned.item.date);
         let before = match planned.had {
@@ -101,7 +100,7 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
         Ok(true)
     }
 
-    /// Takes the pictures of a person: the small one, and the one for the top of the page.
+    /// Imports the avatar and banner.
     ///
     /// # Errors
     /// As [`attach`](Self::attach).
@@ -150,15 +149,14 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
         self.tally.warn(format!("{name}: {why}"));
     }
 
-    /// What was taken.
+    /// Returns the staged files.
     pub(super) fn finish(self) -> Stage<'h> {
         self.attacher.finish()
     }
 }
 
-/// Of the files that a source holds (`all`, which it leaves as the post shall have them),
-/// adds to those that a post has (`before`) what no version of it `had`: what its author
-/// has removed stays removed. Gives how many.
+/// Merges a post's attachments (`before`) with the source's (`all`) into `all`. Adds only files
+/// that no version `had`, so removed ones stay removed. Returns the number added.
 fn complete(all: &mut Vec<Attachment>, before: Vec<Attachment>, had: &HashSet<String>) -> usize {
     fn name(attachment: &Attachment) -> &str {
         file_name(&attachment.file.path)
@@ -173,7 +171,7 @@ fn complete(all: &mut Vec<Attachment>, before: Vec<Attachment>, had: &HashSet<St
                 .as_ref()
                 .is_some_and(|known| name(known) == name(&attachment))
         };
-        // Its author may have described it anew.
+        // The author may have edited the alt text.
         if let Some(known) = before.iter_mut().find(same) {
             whole.extend(known.take());
         } else if !had.contains(name(&attachment)) && new < room {
@@ -186,14 +184,14 @@ fn complete(all: &mut Vec<Attachment>, before: Vec<Attachment>, had: &HashSet<St
     new
 }
 
-/// Bytes by which a file is recognised.
+/// Bytes read to detect a file's type.
 const HEAD: u64 = 8 * 1024;
 
-/// Keeps the files of an exported feed that its items name; an attachment whose file is
-/// not there, or is another, goes.
+/// Stores the files that an exported feed's items reference. Drops attachments whose file is
+/// missing or does not match.
 ///
 /// # Errors
-/// [`ImportError::Attach`] when they cannot be stored.
+/// [`ImportError::Attach`] if they cannot be stored.
 pub(super) fn keep(
     stage: &mut Stage<'_>,
     vault: &Vault,
@@ -225,11 +223,10 @@ pub(super) fn keep(
     Ok(())
 }
 
-/// Keeps the pictures of a profile; one whose files are not there is left out as if it had
-/// never been written.
+/// Stores a profile's images. One with missing files is treated as never set.
 ///
 /// # Errors
-/// [`ImportError::Attach`] when they cannot be stored.
+/// [`ImportError::Attach`] if they cannot be stored.
 pub(super) fn keep_portraits(
     stage: &mut Stage<'_>,
     vault: &Vault,
@@ -247,7 +244,7 @@ pub(super) fn keep_portraits(
     Ok(())
 }
 
-/// Keeps a file; says whether it is the one that its path names.
+/// Stores a file and returns whether its content matches its path.
 fn keep_one(stage: &mut Stage<'_>, vault: &Vault, file: &File) -> Result<bool, ImportError> {
     let Some(mut bytes) = vault.open(&file.path)? else {
         return Ok(false);

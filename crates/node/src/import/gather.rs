@@ -1,4 +1,4 @@
-//! Reading a source to its end, before anything is changed.
+//! Reads a whole source before anything is modified.
 
 use std::{
     fs::File,
@@ -65,15 +65,14 @@ fn finish(basket: Basket<'_>, meter: &Meter) -> Gathered {
     gathered
 }
 
-/// Bytes by which a format is recognised.
+/// Bytes read to detect the format.
 const HEAD: u64 = 8 * 1024;
 /// GiB of an archive that may come through a pipe: more than any that services hand out.
 const PIPED_ARCHIVE: u64 = 64;
 /// GiB of a feed that may come through a pipe: about two million posts.
 const PIPED_FEED: u64 = 1;
 
-/// All that comes through a pipe, as a file; nothing of it when it begins like nothing that
-/// can be imported.
+/// Spools piped input to a file. Fails early if its first bytes match no supported format.
 fn whole(pipe: &mut dyn Read, scratch: &Path) -> Result<File, ImportError> {
     let head = head(pipe)?;
     let limit = match Packing::of(&head) {
@@ -96,7 +95,7 @@ fn head(input: &mut dyn Read) -> Result<Vec<u8>, ImportError> {
     Ok(head)
 }
 
-/// What a file that is no archive is.
+/// Detects the format of a file that is not an archive.
 fn known(head: &[u8]) -> Result<Form, ImportError> {
     match form(head) {
         Form::Other if head.is_empty() => Err(ImportError::NotAFeed("the file is empty")),
@@ -146,7 +145,7 @@ fn of_file(
     }
 }
 
-/// The names under which a folder of files has its feed, the most telling first.
+/// Feed file names to look for in a directory, in order of preference.
 const FEEDS: [&str; 6] = [
     "feed.json",
     "feed.xml",

@@ -1,5 +1,4 @@
-//! The bytes of a source as text: decoded by what they say of themselves, counted, and
-//! never more of them for one post than a limit.
+//! Decodes a source by its declared encoding, counts its bytes and limits the size of each post.
 
 use std::{
     cell::Cell,
@@ -10,11 +9,11 @@ use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
 use super::charset::{Charset, Findings};
 
-/// Bytes of one post in a source, markup and all. The text of an item has a far smaller
-/// limit: what is above it is cut; what is above this is no post.
+/// Maximum bytes per source post, including markup. Larger posts are rejected, whereas text over an
+/// item's much smaller limit is only truncated.
 pub(super) const POST_BYTES: u64 = 32 * 1024 * 1024;
 
-/// How much has been read, for a reader that is buried in a parser.
+/// Byte counters shared with a reader that a parser owns.
 #[derive(Debug, Default)]
 pub(super) struct Meter {
     since: Cell<u64>,
@@ -23,12 +22,12 @@ pub(super) struct Meter {
 }
 
 impl Meter {
-    /// A post is complete: the limit begins anew.
+    /// Resets the per-post byte count.
     pub(super) fn next_post(&self) {
         self.since.set(0);
     }
 
-    /// Bytes of the source so far.
+    /// Total bytes read.
     pub(super) fn total(&self) -> u64 {
         self.total.get()
     }
@@ -163,7 +162,7 @@ pub(super) fn declared_encoding(head: &[u8]) -> Option<&'static Encoding> {
     }
     let declared = declared(head.get(..head.len().min(1024)).unwrap_or_default());
     match Encoding::for_label_no_replacement(declared?)? {
-        // These bytes are readable as they stand, so they are not UTF-16.
+        // The declaration was readable as ASCII, so this is not UTF-16.
         encoding if encoding == UTF_16LE || encoding == UTF_16BE => Some(UTF_8),
         encoding => Some(encoding),
     }

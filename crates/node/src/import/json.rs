@@ -1,4 +1,4 @@
-//! JSON documents whose posts stand in one long list, read one post at a time.
+//! Streaming parser for JSON documents that hold their posts in one long array.
 
 use std::{fmt, io::BufRead};
 
@@ -9,18 +9,18 @@ use serde_json::{Map, Value};
 
 use super::{error::ImportError, input::Meter};
 
-/// Top-level fields that are kept; feeds have about a dozen.
+/// Maximum top-level fields to retain; feeds have about a dozen.
 const FIELDS: usize = 64;
 
-/// What takes the posts of a document, with the top-level fields that stood before them.
+/// Callback that receives each post and the top-level fields that precede it.
 pub(super) type Take<'t> = dyn FnMut(Value, &Map<String, Value>) -> Result<(), ImportError> + 't;
 
-/// Reads a document: gives every entry of the list `items` or `orderedItems` to `take`,
-/// and the other top-level fields that are no lists and no objects in the end.
+/// Passes each entry of `items` or `orderedItems` to `take`, and returns the scalar top-level
+/// fields.
 ///
 /// # Errors
-/// [`ImportError::Syntax`], [`ImportError::Truncated`], [`ImportError::Read`], and what
-/// `take` says.
+/// [`ImportError::Syntax`], [`ImportError::Truncated`], [`ImportError::Read`], or any error from
+/// `take`.
 pub(super) fn read<R: BufRead>(
     input: R,
     meter: &Meter,
@@ -43,7 +43,7 @@ pub(super) fn read<R: BufRead>(
     }
 }
 
-/// What is wrong with a JSON document.
+/// Converts a JSON error to an import error.
 pub(super) fn syntax(error: serde_json::Error) -> ImportError {
     if error.is_io() {
         return ImportError::Read(error.into());
@@ -63,7 +63,7 @@ pub(super) fn syntax(error: serde_json::Error) -> ImportError {
 struct Document<'d, 't> {
     meter: &'d Meter,
     take: &'d mut Take<'t>,
-    /// What `take` said.
+    /// The error that `take` returned.
     failed: &'d mut Option<ImportError>,
 }
 

@@ -1,4 +1,4 @@
-//! JSON Feed 1.0 and 1.1, and what is often done in its name.
+//! Parses JSON Feed 1.0 and 1.1, including common deviations.
 
 use std::io::BufRead;
 
@@ -14,12 +14,12 @@ use super::{
     scope::Scope,
 };
 
-/// Files that a post names at most; a feed item has 32.
+/// Maximum files read per post; a feed item allows 32.
 const FILES: usize = 64;
-/// Tags that are looked at.
+/// Maximum tags read per post.
 const TAGS: usize = 256;
 
-/// Reads a feed; gives every post to `take`.
+/// Reads a feed and passes each post to `take`.
 ///
 /// # Errors
 /// As [`json::read`]; [`ImportError::NotAFeed`].
@@ -94,7 +94,7 @@ fn list<'v>(map: &'v Map<String, Value>, key: &str) -> impl Iterator<Item = &'v 
     map.get(key).and_then(Value::as_array).into_iter().flatten()
 }
 
-/// Many feeds number their posts, against the specification.
+/// Also accepts numeric ids, which violate the specification but are common.
 fn identity(post: &Map<String, Value>) -> Option<String> {
     match post.get("id")? {
         Value::Number(number) => Some(number.to_string()),
@@ -103,7 +103,7 @@ fn identity(post: &Map<String, Value>) -> Option<String> {
     }
 }
 
-/// The text, with the page that a link post is about behind it.
+/// Returns the text, followed by a link post's external URL.
 fn body(post: &Map<String, Value>, external: Option<&str>) -> Option<Text> {
     let html = text(post, "content_html").map(|html| Text::Html(html.to_owned()));
     let plain = || text(post, "content_text").map(|text| Text::Plain(text.to_owned()));
@@ -141,7 +141,7 @@ fn attachment_of(value: &Value, base: Option<&str>) -> Option<Media> {
     })
 }
 
-/// `image` is the picture of the post, where its text and attachments do not show it.
+/// Adds the post's `image` unless its text or attachments already include it.
 fn with_picture(
     post: &Map<String, Value>,
     mut media: Vec<Media>,
@@ -162,7 +162,7 @@ fn with_picture(
     media
 }
 
-/// Extensions in which feeds of today say what a post answers.
+/// Reads the reply target from the extension fields in current use.
 fn reply(post: &Map<String, Value>) -> Option<Reference> {
     let own = post.get("_ourspace").and_then(|own| own.get("about"));
     let target = own

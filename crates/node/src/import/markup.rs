@@ -18,24 +18,23 @@ use url::Url;
 
 use super::plain;
 
-/// Elements that may be open at once, by count of their tags and in the tree: both the
-/// parser and what walks its tree go deeper with each, and pages that people wrote have
-/// less than 30.
+/// Maximum nesting depth, checked by tag count and in the tree. Both the parser's and the tree
+/// walker's stacks grow with it. Real pages stay below 30.
 const DEPTH: usize = 96;
-/// Bytes of HTML that are converted with their markup; of more only the words are kept.
+/// Maximum bytes of HTML to convert. Larger input is reduced to plain text.
 const BYTES: usize = 2 * 1024 * 1024;
 
-/// What handlers of elements share.
+/// State shared by the element handlers.
 #[derive(Debug, Default)]
 struct Page {
-    /// What relative addresses start from.
+    /// Base for relative URLs.
     base: Option<Url>,
-    /// Addresses of the files that it shows.
+    /// URLs of embedded media.
     media: Vec<String>,
 }
 
 impl Page {
-    /// An address from the page's own; `None` when a post cannot link to it.
+    /// Resolves a URL against the base. Returns `None` if a post cannot link to it.
     fn link(&self, href: &str) -> Option<String> {
         let href = href.trim();
         let whole = match &self.base {
@@ -55,29 +54,27 @@ pub(super) fn destination(url: &str) -> String {
     url.replace('(', "%28").replace(')', "%29")
 }
 
-/// A text in Markdown.
+/// The result of a conversion.
 #[derive(Debug, Default)]
 pub(super) struct Markdown {
-    /// The text.
     pub(super) text: String,
-    /// Addresses of the pictures, sounds and films that it shows.
+    /// URLs of embedded images, audio and video.
     pub(super) media: Vec<String>,
 }
 
-/// Turns HTML into Markdown; made once and used for all posts.
+/// An HTML to Markdown converter, reused for all posts.
 pub(super) struct Converter {
     html: HtmlToMarkdown,
     page: Arc<Mutex<Page>>,
 }
 
-/// Elements whose contents are not for readers.
+/// Elements whose content is not meant to be read.
 const DROPPED: [&str; 16] = [
     "rp", "style", "head", "title", "noscript", "template", "form", "input", "button", "select",
     "textarea", "svg", "object", "embed", "canvas", "nav",
 ];
 
 impl Converter {
-    /// A new one.
     pub(super) fn new() -> Self {
         let page = Arc::new(Mutex::new(Page::default()));
         let options = Options {
@@ -131,7 +128,7 @@ impl Converter {
         Self { html, page }
     }
 
-    /// Converts HTML whose relative addresses start from `base`.
+    /// Converts HTML, resolving relative URLs against `base`.
     pub(super) fn convert(&self, html: &str, base: Option<&str>) -> Markdown {
         if let Some(text) = plain::without_elements(html) {
             return Markdown {
@@ -175,7 +172,7 @@ fn attribute<'e>(element: &'e Element<'_>, name: &str) -> Option<&'e str> {
         .map(|attribute| &*attribute.value)
 }
 
-/// One line, without what would end a link's text.
+/// Collapses whitespace, since line breaks could end a link's text.
 fn in_line(text: &str) -> String {
     let words: Vec<&str> = text.split_whitespace().collect();
     words.join(" ")
@@ -210,7 +207,7 @@ fn anchor(
     element: &Element<'_>,
     page: &Mutex<Page>,
 ) -> Option<HandlerResult> {
-    // Pictures in a link need the page themselves, so it is not held on to.
+    // Release the lock first: images inside the link need it too.
     let href = attribute(element, "href").and_then(|href| lock(page).link(href));
     let content = handlers.walk_children(element.node).content;
     let Some(href) = href.filter(|_| !content.trim().is_empty()) else {
@@ -223,8 +220,7 @@ fn anchor(
     Some(format!("[{text}]({})", destination(&href)).into())
 }
 
-/// A picture by its description and address. Those that are there to be counted, or
-/// stand for a character, are none.
+/// Converts an image. Drops tracking pixels and replaces emoji images with their alt text.
 fn picture(element: &Element<'_>, page: &mut Page) -> Option<HandlerResult> {
     let alt = in_line(attribute(element, "alt").unwrap_or_default());
     let alt = alt.replace(['[', ']', '\\'], "");
@@ -251,7 +247,7 @@ fn picture(element: &Element<'_>, page: &mut Page) -> Option<HandlerResult> {
     Some(format!("![{alt}]({})", destination(&url)).into())
 }
 
-/// A film, a sound, a page in the page: a link to it.
+/// Converts a video, audio or iframe element to a link.
 fn frame(
     handlers: &dyn Handlers,
     element: &Element<'_>,
@@ -269,9 +265,8 @@ fn frame(
     Some(format!("\n\n<{url}>\n\n").into())
 }
 
-/// Whether no place in the HTML can be deeper than [`DEPTH`]: counts the tags of each
-/// name that were opened and not closed. Elements that the parser closes by itself when
-/// the next one comes are not counted.
+/// Checks that nesting cannot exceed [`DEPTH`] by counting unclosed tags per name. Ignores elements
+/// that the parser closes implicitly.
 fn is_flat(html: &str) -> bool {
     const CLOSED: [&str; 30] = [
         "area", "base", "br", "col", "dd", "dt", "embed", "hr", "img", "input", "li", "link",
@@ -311,7 +306,7 @@ fn is_flat(html: &str) -> bool {
                 deep += 1;
             }
         }
-        // Names without end make the look-up slow before they make the tree deep.
+        // Many distinct tag names slow the lookup even if the tree is shallow.
         if deep > DEPTH || open.len() > 2 * DEPTH {
             return false;
         }
@@ -319,7 +314,7 @@ fn is_flat(html: &str) -> bool {
     true
 }
 
-/// How deep a tree is, without going down by calls.
+/// Computes a tree's depth without recursion.
 fn depth(tree: &std::rc::Rc<Node>) -> usize {
     let mut deepest = 0;
     let mut stack = vec![(tree.clone(), 1)];
@@ -338,8 +333,7 @@ fn depth(tree: &std::rc::Rc<Node>) -> usize {
     deepest
 }
 
-/// Undoes what the conversion does to bare addresses: it escapes their underscores, which
-/// a link would then have.
+/// Unescapes underscores in bare URLs, where the backslashes would become part of the link.
 fn mend(markdown: &str) -> String {
     let mut out = String::with_capacity(markdown.len());
     let mut rest = markdown;

@@ -1,8 +1,8 @@
-//! The archive that Mastodon gives its people: `outbox.json`, an ActivityStreams
-//! collection of what they did, `actor.json`, who they were, and their files.
+//! Reads a Mastodon archive: `outbox.json` (an ActivityStreams collection), `actor.json` (the
+//! profile) and media files.
 //!
-//! Only what everyone could see is taken. What was for followers, or for one person,
-//! would be shown to everyone by a feed; it is counted and left out.
+//! Followers-only and direct posts are counted and skipped, because importing them would make them
+//! public.
 
 use std::{
     fmt::Write as _,
@@ -28,17 +28,17 @@ use super::{
     persona::Persona,
 };
 
-/// Files, tags and poll options of one post that are looked at.
+/// Maximum files, tags and poll options read per post.
 const LIST: usize = 256;
 
-/// What may be seen by everyone.
+/// Spellings of the public audience.
 const PUBLIC: [&str; 3] = [
     "https://www.w3.org/ns/activitystreams#Public",
     "as:Public",
     "Public",
 ];
 
-/// Reads the outbox; gives every post to the basket.
+/// Reads the outbox and adds each post to `basket`.
 ///
 /// # Errors
 /// As [`json::read`]; [`ImportError::NotAFeed`].
@@ -75,7 +75,7 @@ enum Seen {
     Private,
 }
 
-/// `None` for what is no post: likes, follows.
+/// Returns `None` for activities other than posts, such as likes and follows.
 fn draft(activity: &Map<String, Value>) -> Option<Seen> {
     let object = activity.get("object")?;
     match (text(activity, "type")?, object) {
@@ -229,7 +229,7 @@ fn media(attachment: &Value) -> Option<Media> {
     })
 }
 
-/// Where a file lies in the archive: servers put other folders before it.
+/// Returns a file's path in the archive, without the prefix that servers add.
 fn place(url: &str) -> String {
     let from = url.find("media_attachments/").unwrap_or(0);
     url.get(from..)
@@ -238,10 +238,10 @@ fn place(url: &str) -> String {
         .to_owned()
 }
 
-/// Bytes of an `actor.json`; real ones have ten thousand.
+/// Size limit for `actor.json`, in bytes; real ones are about 10 kB.
 const ACTOR: u64 = 4 << 20;
 
-/// Reads who somebody was there, if that is wanted and said.
+/// Reads the profile, if requested and present.
 ///
 /// # Errors
 /// [`ImportError::Syntax`], [`ImportError::Read`], [`ImportError::Archive`].
@@ -279,7 +279,7 @@ pub(super) fn person(basket: &mut Basket<'_>) -> Result<(), ImportError> {
     Ok(())
 }
 
-/// A field of somebody's page, if it is a link.
+/// Extracts the link from a profile field, if any.
 fn link(field: &Value) -> Option<Link> {
     let label = field.get("name")?.as_str()?;
     let (_, rest) = field.get("value")?.as_str()?.split_once("href=\"")?;

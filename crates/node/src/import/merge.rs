@@ -1,8 +1,7 @@
-//! What an import changes: each post of the source against what the feed has of it.
+//! Plans an import by comparing each source post with the feed.
 //!
-//! Importing twice changes nothing the second time. A post that is different in its
-//! source becomes a new version; one that its author edited here since keeps the edit;
-//! one that was deleted here stays deleted.
+//! Importing is idempotent. A post that changed in the source gets a new version; local edits and
+//! deletions are preserved.
 
 use std::collections::{HashMap, HashSet};
 
@@ -26,49 +25,49 @@ use super::{
     scope::{Scope, everywhere},
 };
 
-/// A version that shall come into the feed, and the files that it waits for.
+/// A version to add to the feed, with its pending files.
 #[derive(Debug)]
 pub(super) struct Planned {
     pub(super) item: Item,
     pub(super) media: Vec<Media>,
-    /// Of a post of which nothing is new but perhaps files: the names of all that any
-    /// version of it had. It is added only when one is not among them.
+    /// Set if only files may be new: the file names of all existing versions. The post is then
+    /// added only if it gains a file not among them.
     pub(super) had: Option<HashSet<String>>,
 }
 
-/// The files of a post that its source names.
+/// The files that a source post references.
 #[derive(Debug, Clone, Copy)]
 struct Files {
-    /// How many of them are there.
+    /// The number present in the source.
     count: usize,
-    /// Whether there are others, which the source does not hold.
+    /// Whether any are missing from the source.
     missing: bool,
 }
 
-/// What a file is called wherever it lies: its CID.
+/// Returns a file's name, which is its CID and the same in every directory.
 pub(super) fn file_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-/// What a source is compared with.
+/// Compares a source with a feed.
 pub(super) struct Planner<'p> {
     pub(super) feed: &'p dyn FeedState,
     pub(super) account: Account,
     pub(super) now: Millis,
-    /// Whose names bare ones are.
+    /// The namespace of feed-local identifiers.
     pub(super) scope: &'p Scope,
     pub(super) tally: &'p mut Tally,
-    /// Whether the feed is empty: then nothing need be looked for in it.
+    /// Whether the feed is empty, so lookups can be skipped.
     pub(super) fresh: bool,
-    /// Whether nobody edits the feed here: what its source says now is its newest text, also where it said
-    /// that before.
+    /// Whether this is a web feed. These have no local edits, so the source's current text always
+    /// wins, even if it reverts to an earlier version.
     pub(super) web: bool,
 }
 
-/// Whether a feed has no post and no trace of one.
+/// Whether a feed has no items or tombstones.
 ///
 /// # Errors
-/// What `feed` says.
+/// If the feed cannot be read.
 pub(super) fn is_fresh(feed: &dyn FeedState) -> Result<bool, StateError> {
     for list in List::ALL {
         if feed.page_before(list, None)?.is_some() {
@@ -79,10 +78,10 @@ pub(super) fn is_fresh(feed: &dyn FeedState) -> Result<bool, StateError> {
 }
 
 impl Planner<'_> {
-    /// Finds out what is new and different; gives the versions to add to the feed.
+    /// Returns the versions to add for new and changed posts.
     ///
     /// # Errors
-    /// What the feed says.
+    /// If the feed cannot be read.
     pub(super) fn plan(&mut self, mut ready: Vec<Ready>) -> Result<Vec<Planned>, StateError> {
         self.identify(&mut ready)?;
         self.plan_identified(ready)
@@ -124,10 +123,10 @@ impl Planner<'_> {
         Ok(planned)
     }
 
-    /// Notes which of the entries that are not public an earlier import has published.
+    /// Records which non-public entries an earlier import published.
     ///
     /// # Errors
-    /// What the feed says.
+    /// If the feed cannot be read.
     pub(super) fn find_exposed(
         &mut self,
         excluded: &[(ItemId, Option<Box<str>>)],
@@ -164,7 +163,7 @@ impl Planner<'_> {
             item.date = match versions.first() {
                 Some(known) => known.date,
                 None => {
-                    // The first in a source is the newest.
+                    // Sources list the newest post first.
                     *latest = latest.saturating_sub(1);
                     *latest
                 }
@@ -191,8 +190,7 @@ impl Planner<'_> {
         Ok(Some((item, had)))
     }
 
-    /// Says of each post what it is about: an item of the own feed where that is known,
-    /// else a page of the web.
+    /// Resolves each post's reference to an item of this feed if possible, else to a URL.
     fn thread(&mut self, ready: &mut [Ready]) -> Result<(), StateError> {
         if ready.iter().all(|post| post.about.is_none()) {
             return Ok(());
@@ -236,7 +234,7 @@ impl Planner<'_> {
     }
 }
 
-/// Answers upon answers that are followed to find the first post of a thread.
+/// Maximum reply depth to follow when finding a thread's root.
 const THREAD: usize = 10_000;
 
 /// The first post of the thread that a post belongs to.
@@ -251,23 +249,21 @@ fn root(parents: &HashMap<ItemId, ItemId>, id: ItemId) -> Option<ItemId> {
     None
 }
 
-/// What a post is called in a warning.
+/// Identifies a post in a warning.
 fn name(item: &Item) -> String {
     let origin = item.origin.as_ref().or(item.title.as_ref());
     origin.map_or_else(|| format!("post dated {}", item.date), Clone::clone)
 }
 
-/// A version to add, and what [`Planned::had`] says.
+/// A version to add, with the value of [`Planned::had`].
 type Version = (Item, Option<HashSet<String>>);
 
-/// The version to add beside those that the feed has (newest first); `None` when it has
-/// this one.
+/// Returns the version to add to `versions` (newest first), or `None` if it is already there.
 fn version(mut item: Item, (versions, media): (&[Item], Files), now: Millis) -> Option<Version> {
     let Some(newest) = versions.first() else {
         return Some((item, None));
     };
-    // Of the files that a source names, some may not have been fit for a feed, or not have
-    // been there.
+    // Some referenced files may have been unsupported or missing.
     let files = |known: &Item| {
         let fewer = match media.count {
             _ if media.missing => true,
@@ -285,8 +281,8 @@ fn version(mut item: Item, (versions, media): (&[Item], Files), now: Millis) -> 
         let lacks = seen.all(|known| known.attachments.len() < media.count);
         return lacks.then(|| with_files(versions, newest, now));
     }
-    // Not a word of it was seen here before, so its source was edited after the last
-    // import: when, the source may say.
+    // This content is new, so the source was edited after the last import. Prefer the source's edit
+    // time.
     let edited = item.written.filter(|at| *at > newest.written());
     let edited = edited.unwrap_or(now).max(newest.written() + 1);
     item.written = (edited != item.date).then_some(edited);
@@ -294,8 +290,8 @@ fn version(mut item: Item, (versions, media): (&[Item], Files), now: Millis) -> 
     Some((item, None))
 }
 
-/// The newest version once more, to get the files that were not there at an earlier
-/// import. What its author has changed in it here stays.
+/// Copies the newest version, local edits included, to attach files that were missing in an earlier
+/// import.
 fn with_files(versions: &[Item], newest: &Item, now: Millis) -> Version {
     let mut item = newest.clone();
     item.written = Some(now.max(newest.written() + 1));
@@ -305,7 +301,7 @@ fn with_files(versions: &[Item], newest: &Item, now: Millis) -> Version {
     (item, Some(had.collect()))
 }
 
-/// Whether two versions say the same, but for their files, whenever each was written.
+/// Whether two versions are equal, ignoring files and edit times.
 fn same(a: &Item, b: &Item) -> bool {
     a.kind == b.kind
         && a.date == b.date
@@ -316,12 +312,11 @@ fn same(a: &Item, b: &Item) -> bool {
         && a.origin == b.origin
 }
 
-/// Of the items of an exported feed of the same account, those that the feed does not
-/// have in this version. Of a feed that is `signed` every difference counts, of another
-/// not the files: they may be missing there.
+/// Returns the versions in an export of this account that the feed lacks. Unless the export is
+/// `signed`, differences in files are ignored, since files may be missing from it.
 ///
 /// # Errors
-/// What `feed` says.
+/// If the feed cannot be read.
 pub(super) fn unknown(
     feed: &dyn FeedState,
     (items, signed): (Vec<Item>, bool),

@@ -74,28 +74,28 @@ use crate::{
     publish::{PublishError, When, publish_after},
 };
 
-/// What to do with a source.
+/// Import options.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Options {
-    /// Only say what would be done.
+    /// Report the changes without making them.
     pub dry_run: bool,
-    /// Leave out what was published before.
+    /// Skip posts published before this time.
     pub since: Option<Millis>,
-    /// Take over name, description, pictures and links of the person, where the source
-    /// says them (a Mastodon archive, an exported feed of the same account).
+    /// Also import the name, bio, images and links, if the source has them (a Mastodon archive or
+    /// an export of this account).
     pub profile: bool,
 }
 
-/// How far an import is.
+/// The progress of an import.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Progress {
-    /// So many bytes of the source are read.
+    /// The number of source bytes read so far.
     Read(u64),
-    /// All is read; so many posts are new or different.
+    /// Reading has finished. Holds the number of new or changed posts.
     Write(u64),
 }
 
-/// Where posts come from.
+/// The input of an import.
 #[expect(
     missing_debug_implementations,
     reason = "a reader shows nothing of itself"
@@ -103,22 +103,22 @@ pub enum Progress {
 pub enum Source<'s> {
     /// A file, an archive or a folder.
     Path(&'s Path),
-    /// A file that comes through a pipe. It is put on the disk before it is read.
+    /// Piped input, which is spooled to disk before parsing.
     Pipe(&'s mut dyn Read),
 }
 
-/// Reads a date as feeds and people write it; `None` when it is none, or after the last
-/// one that a feed can name. Without a zone it is UTC.
+/// Parses a date in a common format, defaulting to UTC. Returns `None` if it is invalid or later
+/// than a feed can represent.
 #[must_use]
 pub fn parse_date(text: &str) -> Option<Millis> {
     dates::parse(text)
 }
 
-/// Imports an RSS, Atom or JSON feed, a Mastodon archive (zip, tar, or unpacked) or an
-/// exported feed of ours.
+/// Imports an RSS, Atom or JSON feed, a Mastodon archive (zip, tar or unpacked) or an OurSpace
+/// export.
 ///
 /// # Errors
-/// [`ImportError`]; nothing is changed then.
+/// [`ImportError`]; nothing is changed.
 pub fn import(
     home: &Home,
     now: Millis,
@@ -174,8 +174,8 @@ pub(crate) fn import_or_list(
     Ok(Contents::Posts(gathered.tally.report()))
 }
 
-/// What a source would become, without a home: each post as an item, an undated one with
-/// the date `now`. Files are not looked at.
+/// Converts a source to items without a data directory. Undated posts are dated `now`, and files
+/// are ignored.
 ///
 /// # Errors
 /// [`ImportError`].
@@ -214,14 +214,14 @@ pub fn preview(
         .collect())
 }
 
-/// What is new and different.
+/// The new and changed posts.
 struct Plan {
     posts: Vec<Planned>,
-    /// Versions of an exported feed of the same account.
+    /// Versions from an export of this account.
     own: Vec<Item>,
 }
 
-/// Compares with the feed as it is. A home has one writer, so it stays like that.
+/// Compares with the current feed, which cannot change meanwhile: there is only one writer.
 fn compare(
     home: &Home,
     (account, now): (Account, Millis),
@@ -251,14 +251,14 @@ fn of_state(error: StateError) -> ImportError {
     PublishError::Tree(TreeError::State(error)).into()
 }
 
-/// Versions with their files, and a person's pictures.
+/// Versions with their files attached, and the profile images.
 struct Filled<'h> {
     items: Vec<Item>,
     portraits: (Option<Attachment>, Option<Attachment>),
     stage: Option<Stage<'h>>,
 }
 
-/// Takes the files that the plan waits for.
+/// Imports the plan's pending files.
 fn take_files<'h>(
     home: &'h Home,
     now: Millis,
@@ -305,7 +305,7 @@ fn take_files<'h>(
     })
 }
 
-/// Publishes all of it by one change.
+/// Publishes everything as one change.
 fn write(
     home: &Home,
     now: Millis,

@@ -1,4 +1,4 @@
-//! Who somebody was elsewhere, as a profile: taken only when it is asked for.
+//! Imports a profile from another platform, on request.
 
 use ourspace_protocol::{
     feed::model::{Attachment, Link, Profile, Stamped},
@@ -6,20 +6,20 @@ use ourspace_protocol::{
     time::Millis,
 };
 
-/// What a profile gets from a source. What is not there stays as it is.
+/// Profile fields from a source. Absent fields leave the profile unchanged.
 #[derive(Debug, Default)]
 pub(super) struct Persona {
     pub(super) name: Option<String>,
     /// In Markdown.
     pub(super) bio: Option<String>,
     pub(super) links: Vec<Link>,
-    /// Files of the source.
+    /// Paths within the source.
     pub(super) avatar: Option<String>,
     pub(super) banner: Option<String>,
 }
 
 impl Persona {
-    /// The profile with what is different; `None` when nothing is.
+    /// Applies the fields to `old`. Returns `None` if nothing changes.
     pub(super) fn onto(
         self,
         old: &Profile,
@@ -42,7 +42,7 @@ impl Persona {
     }
 }
 
-/// The same picture may lie in the folder of another month: its name says what it is.
+/// Compares by file name, since the same image may be stored under another month.
 fn put_picture(field: &mut Stamped<Option<Attachment>>, new: Option<Attachment>, now: Millis) {
     fn name(picture: Option<&Attachment>) -> Option<&str> {
         picture.and_then(|picture| picture.file.path.rsplit('/').next())

@@ -1,11 +1,11 @@
-//! Plain text as Markdown that shows it as it is, and HTML as plain text.
+//! Escapes plain text as Markdown, and converts HTML to plain text.
 
 use std::{borrow::Cow, collections::HashSet};
 
 use quick_xml::escape::resolve_html5_entity;
 
-/// Writes a text so that Markdown shows it as it stands: line by line, every character
-/// for itself. Indentation goes (Markdown would take it for code), addresses stay whole.
+/// Escapes text so that Markdown renders it literally, line by line. Removes indentation, which
+/// would start a code block, and leaves URLs intact.
 pub(super) fn markdown(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + text.len() / 16);
     let mut blank = 0;
@@ -35,7 +35,7 @@ fn push_line(out: &mut String, line: &str) {
         out.push_str(text);
         before = text.chars().next_back().unwrap_or(before);
         let size = if special.starts_with('h') {
-            // Nothing inside of an address is markup.
+            // URLs need no escaping.
             if !before.is_alphanumeric() {
                 address(special)
             } else {
@@ -56,7 +56,7 @@ fn push_line(out: &mut String, line: &str) {
     out.push_str(rest);
 }
 
-/// The length of the web address that a text begins with; 0 when it is none.
+/// Returns the length of the URL at the start of `text`, or 0.
 fn address(text: &str) -> usize {
     if !text.starts_with("http://") && !text.starts_with("https://") {
         return 0;
@@ -70,7 +70,7 @@ fn needs_escape(special: &str, before: char) -> bool {
     let first = characters.next();
     let next = characters.next().unwrap_or(' ');
     match first {
-        // Inside of a word it is only an underscore.
+        // An underscore inside a word is not markup.
         Some('_') => !(before.is_alphanumeric() && next.is_alphanumeric()),
         Some('<') => next.is_ascii_alphabetic() || matches!(next, '/' | '!' | '?'),
         Some('&') => next == '#' || next.is_ascii_alphabetic(),
@@ -79,7 +79,7 @@ fn needs_escape(special: &str, before: char) -> bool {
     }
 }
 
-/// Escapes what means something at the beginning of a line; gives the rest of the line.
+/// Escapes block markup at the start of a line and returns the rest.
 fn escape_start<'l>(out: &mut String, line: &'l str) -> &'l str {
     let first = line.chars().next().unwrap_or(' ');
     if matches!(first, '#' | '>' | '+' | '-' | '=' | '|' | ':') {
@@ -100,8 +100,7 @@ fn escape_start<'l>(out: &mut String, line: &'l str) -> &'l str {
     line
 }
 
-/// The words of HTML: tags go, entities become what they stand for. For headlines, and
-/// for HTML that nobody should look at more closely.
+/// Strips tags and decodes entities. Used for titles and for HTML that is unsafe to parse.
 pub(crate) fn words(html: &str) -> String {
     let mut out = String::with_capacity(html.len());
     let mut rest = html;
@@ -125,7 +124,7 @@ pub(crate) fn words(html: &str) -> String {
     out
 }
 
-/// The end of the script or style that a text begins with.
+/// Returns the end offset of a leading script or style element.
 fn unseen(text: &str) -> Option<usize> {
     let name = ["script", "style"].into_iter().find(|name| {
         let begin = text.get(1..=name.len());
@@ -143,7 +142,7 @@ fn unseen(text: &str) -> Option<usize> {
     None
 }
 
-/// The end of the tag that a text begins with.
+/// Returns the end offset of a leading tag.
 fn tag(text: &str) -> Option<usize> {
     let next = text.chars().nth(1)?;
     if !next.is_ascii_alphabetic() && !matches!(next, '/' | '!' | '?') {
@@ -152,7 +151,7 @@ fn tag(text: &str) -> Option<usize> {
     text.find('>').map(|at| at + 1)
 }
 
-/// Writes what the entity that a text begins with stands for; gives its end.
+/// Decodes a leading entity into `out` and returns its end offset.
 fn entity(out: &mut String, text: &str) -> Option<usize> {
     let end = text.bytes().take(40).position(|b| b == b';')?;
     let name = text.get(1..end)?;

@@ -1,33 +1,33 @@
-//! What an import did, in numbers and in sentences.
+//! Import statistics and warnings.
 
 use std::collections::BTreeSet;
 
 use ourspace_protocol::feed::model::ItemId;
 use serde::Serialize;
 
-/// Warnings that name a single post or file, at most.
+/// Maximum warnings about individual posts or files.
 const NAMED: usize = 20;
 
-/// What an import did, or would do.
+/// The result of an import or dry run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Report {
     /// Posts in the source.
     pub found: u64,
     /// Posts that the feed did not have.
     pub added: u64,
-    /// Posts that are different in the source now.
+    /// Posts that changed in the source.
     pub updated: u64,
     /// All others: unchanged, deleted here, empty, not public, before `since`.
     pub skipped: u64,
-    /// Files taken in.
+    /// Files imported.
     pub media: u64,
-    /// Files that stay where they are, with a link to them.
+    /// Files that were linked instead of imported.
     pub linked_media: u64,
-    /// What a person should know, a sentence each.
+    /// Warnings for the user, one sentence each.
     pub warnings: Vec<String>,
 }
 
-/// What is counted on the way.
+/// Counters updated during an import.
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     pub(super) found: u64,
@@ -60,14 +60,13 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    /// Says something about one post or file.
+    /// Adds a warning about one post or file.
     pub(super) fn warn(&mut self, text: String) {
         if self.named.len() < NAMED {
             self.named.push(text);
         }
     }
 
-    /// The report.
     pub(super) fn report(self) -> Report {
         let mut warnings: Vec<String> = self.unsigned.into_iter().map(str::to_owned).collect();
         warnings.extend(self.encoding);
@@ -165,7 +164,7 @@ fn not_posts(count: u64) -> Option<String> {
     }
 }
 
-/// Says how many files stayed where they are.
+/// Formats the warning about files that were only linked.
 fn only_linked(count: u64) -> Option<String> {
     match count {
         0 => None,

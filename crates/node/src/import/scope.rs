@@ -1,8 +1,8 @@
-//! What makes a post's name mean one post in the world.
+//! Derives globally unique ids from a source's post identifiers.
 //!
-//! An address, a tag URI or a URN does by itself. A number or a word (`42`, `post-42`)
-//! means a post of one feed only, so it counts together with what the feed is called. The
-//! name of the file that the feed came in says nothing: files are renamed and moved.
+//! URLs, tag URIs and URNs are already unique. A number or word (`42`, `post-42`) is unique only
+//! within its feed, so it is combined with the feed's name. The file name is not used, because
+//! files get renamed and moved.
 
 use ourspace_protocol::{
     account::Account,
@@ -10,24 +10,23 @@ use ourspace_protocol::{
 };
 use url::Url;
 
-/// What a feed says of itself.
+/// A feed's metadata.
 #[derive(Debug, Default)]
 pub(super) struct Scope {
-    /// The feed's own address (`feed_url`, a link `self`).
+    /// The feed's URL (`feed_url` or a `self` link).
     pub(super) address: Option<String>,
-    /// The page that it is the feed of.
+    /// The URL of its home page.
     pub(super) home: Option<String>,
-    /// Its identity (Atom).
+    /// The Atom id.
     pub(super) id: Option<String>,
-    /// Its title.
     pub(super) title: Option<String>,
-    /// For how many minutes it need not be read again (RSS `ttl`).
+    /// Cache lifetime in minutes (RSS `ttl`).
     pub(super) minutes: Option<u32>,
 }
 
 impl Scope {
-    /// What the feed is called: the first that it has of its own address, its home page,
-    /// its identity and its title, without what changes when a site moves to HTTPS.
+    /// The feed's name: the first available of its URL, home page, id and title, normalized to
+    /// survive a move to HTTPS.
     fn name(&self) -> String {
         let names = [&self.address, &self.home, &self.id, &self.title];
         let mut names = names.into_iter().flatten().map(|name| name.trim());
@@ -46,13 +45,13 @@ impl Scope {
         name
     }
 
-    /// The id of what this feed calls `bare`.
+    /// Derives an id from the feed-local identifier `bare`.
     pub(super) fn id_of(&self, bare: &str) -> ItemId {
         ItemId::of_import(&format!("{}\n{bare}", self.name()))
     }
 }
 
-/// The id of what is called `identity` everywhere; `None` when only its feed calls it so.
+/// Derives an id from a globally unique `identity`. Returns `None` if it is feed-local.
 pub(super) fn everywhere(account: Account, identity: &str) -> Option<ItemId> {
     if let Ok(Target::Item(owner, id)) = identity.parse()
         && owner == account

@@ -1,9 +1,8 @@
-//! An exported feed of ours: the tree of files, with every version of every item.
+//! Imports an OurSpace export: a file tree with every version of every item.
 //!
-//! Of the same account, everything is merged as if another device had published it: ids,
-//! versions and tombstones stay, profile and follows as well where the record shows that
-//! they are its own. Of another account, its posts become posts of this one
-//! that name where they come from.
+//! An export of this account is merged as if another device had published it. Ids, versions and
+//! tombstones are preserved, as are the profile and follows if the record authenticates them.
+//! Another account's posts become posts of this account that cite their origin.
 
 use std::io::Read as _;
 
@@ -33,10 +32,10 @@ use crate::{
     verify,
 };
 
-/// What is said of a copy that holds no record.
+/// Warning for an export without a record.
 const NO_RECORD: &str = "this copy of the feed has no signed record (.well-known/ourspace is missing), so its posts were imported without verifying that their author signed them";
 
-/// Bytes by which a feed of ours is recognised.
+/// Bytes read to detect an OurSpace feed.
 const HEAD: u64 = 4096;
 
 /// Whether `feed.json` is one of ours.
@@ -53,9 +52,8 @@ pub(super) fn is_ours(vault: &Vault) -> Result<bool, ImportError> {
     Ok(String::from_utf8_lossy(&head).contains("\"_ourspace\":{\"account\":"))
 }
 
-/// Checks an exported feed by the record in it, as `verify` does. Without a record, or in
-/// an archive, there is nothing to check by: that is said, and it is taken as it stands.
-/// Gives whose feed the record says it is, and when it was signed.
+/// Verifies an export against its record, like `verify`, and returns the record's account and time.
+/// An archive or an export without a record is accepted unverified, with a warning.
 fn check(
     vault: &Vault,
     basket: &mut Basket<'_>,
@@ -87,7 +85,7 @@ fn check(
     })
 }
 
-/// The files of a source are those of a tree as well.
+/// Lets a source be read as a feed tree.
 impl Files for Vault {
     type Error = ImportError;
 
@@ -95,7 +93,7 @@ impl Files for Vault {
         let Some(file) = self.open(path)? else {
             return Ok(None);
         };
-        // With one byte too many it is refused, and not passed over.
+        // Read one byte past the limit, so an oversized file is rejected rather than skipped.
         let mut bytes = Vec::new();
         let mut limited = file.take(limits::JSON_BYTES as u64 + 1);
         limited.read_to_end(&mut bytes).map_err(ImportError::Read)?;
@@ -119,7 +117,7 @@ impl From<Fault<Self>> for ImportError {
     }
 }
 
-/// Reads it.
+/// Reads an export into `basket`.
 ///
 /// # Errors
 /// [`ImportError`].
@@ -127,8 +125,8 @@ pub(super) fn read(vault: Vault, basket: &mut Basket<'_>) -> Result<(), ImportEr
     let (signed, at) = check(&vault, basket)?;
     let own = basket.config().account;
     let mut author = signed;
-    // Without a record the first page says whose it is; a newer program's pages are read as
-    // far as they are understood.
+    // Without a record, the first page determines the account. Pages from a newer release are read
+    // on a best-effort basis.
     let sources = Sources::of_anybody(&vault);
     for path in sources.pages()? {
         let Some(page) = sources.page(&path)? else {
@@ -155,7 +153,7 @@ pub(super) fn read(vault: Vault, basket: &mut Basket<'_>) -> Result<(), ImportEr
     Ok(())
 }
 
-/// One item of a page. The newest pages repeat in `feed.json`.
+/// Adds one item of a page. The newest pages are duplicated in `feed.json`.
 fn take(
     mut item: Item,
     vault: &Vault,
@@ -183,8 +181,8 @@ fn take(
     Ok(())
 }
 
-/// A post of somebody else as one of this account. A date after now is a mistake, here as
-/// in any other source: no record may hold it.
+/// Converts another account's post to one of this account. As with other sources, a future date is
+/// discarded, because no record may contain one.
 pub(crate) fn foreign(mut item: Item, own: Account, (author, now): (Account, Millis)) -> Item {
     if item.date > now {
         (item.date, item.written) = (UNDATED, None);
@@ -206,7 +204,7 @@ pub(crate) fn foreign(mut item: Item, own: Account, (author, now): (Account, Mil
     item
 }
 
-/// What the account deleted, what it liked, who it says it is, whom it follows.
+/// Reads the account's tombstones, likes, profile and follows.
 fn traces(vault: &Vault, own: Account, basket: &mut Basket<'_>) -> Result<(), ImportError> {
     let sources = Sources::of(vault, own);
     for path in sources.paths(TOMBSTONES)? {
@@ -229,7 +227,7 @@ fn traces(vault: &Vault, own: Account, basket: &mut Basket<'_>) -> Result<(), Im
     Ok(())
 }
 
-/// Who somebody was under another account.
+/// Converts another account's profile.
 fn persona(profile: Profile) -> Persona {
     let text = |text: String| Some(text).filter(|text| !text.is_empty());
     let path = |picture: Option<Attachment>| picture.map(|picture| picture.file.path);
@@ -242,7 +240,7 @@ fn persona(profile: Profile) -> Persona {
     }
 }
 
-/// What can be read; what cannot is left out.
+/// Treats an unparsable file as absent.
 fn readable<T>(read: Read<T, ImportError>) -> Result<Option<T>, ImportError> {
     match read {
         Err(Fault::Source { .. }) => Ok(None),

@@ -1,25 +1,23 @@
-//! What lies at a path, by what is in it; a name says nothing.
+//! Detects a source's format by content, ignoring its name.
 
 use encoding_rs::UTF_8;
 
 use super::input;
 
-/// What a file is.
+/// A file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Form {
     /// XML: RSS or Atom.
     Xml,
     /// A list of subscriptions.
     Opml,
-    /// JSON.
     Json,
-    /// An ActivityStreams collection, as the outbox of a Mastodon archive is.
+    /// An ActivityStreams collection, such as a Mastodon outbox.
     Outbox,
-    /// Something else.
     Other,
 }
 
-/// What a file is, by how it begins.
+/// Detects the format from a file's first bytes.
 pub(super) fn form(head: &[u8]) -> Form {
     let (text, _, _) = input::declared_encoding(head).unwrap_or(UTF_8).decode(head);
     match text.trim_start().chars().next() {
@@ -42,7 +40,7 @@ fn is_opml(text: &str) -> bool {
     name.is_some_and(|name| name.eq_ignore_ascii_case("opml"))
 }
 
-/// The order of names in an object means nothing, so either tells.
+/// JSON keys can come in any order, so either marker is enough.
 fn is_outbox(text: &str) -> bool {
     text.contains("\"OrderedCollection") || text.contains("\"orderedItems\"")
 }

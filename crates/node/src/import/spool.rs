@@ -1,9 +1,7 @@
-//! Files without a name, into which goes what can only be read once: what comes through a
-//! pipe, and what lies packed in an archive.
+//! Anonymous temporary files for input that can be read only once: pipes and archive entries.
 //!
-//! They lie on the disk of the home, whose size its owner knows, and not where the system
-//! puts temporary files, which is often small, or memory. Having no name, they are gone
-//! when the program ends, however it ends.
+//! They go on the data directory's disk, whose size the user knows; the system's temporary
+//! directory is often small or in memory. Being unlinked, they disappear however the process exits.
 
 use std::{
     fs::File,
@@ -13,30 +11,29 @@ use std::{
 
 use super::error::ImportError;
 
-/// Bytes that are copied at once.
+/// Size of the copy buffer, in bytes.
 const PIECE: usize = 256 * 1024;
 
-/// An empty file, and where it lies.
+/// An empty temporary file and its directory.
 #[derive(Debug)]
 pub(super) struct Spool {
     file: File,
     folder: PathBuf,
 }
 
-/// Why nothing was put into a file.
+/// An error while spooling.
 #[derive(Debug)]
 pub(super) enum SpoolError {
-    /// What is to go into it cannot be read.
+    /// The input cannot be read.
     Input(io::Error),
-    /// It is more than may go into it.
+    /// The input exceeds the size limit.
     TooMuch,
     /// The file cannot be written.
     Import(ImportError),
 }
 
 impl Spool {
-    /// A file in `scratch`, or in the folder for temporary files where `scratch` cannot be
-    /// written to.
+    /// Creates a file in `scratch`, or in the system's temporary directory if that is not writable.
     ///
     /// # Errors
     /// [`ImportError::Full`], [`ImportError::Spool`].
@@ -57,8 +54,7 @@ impl Spool {
         }
     }
 
-    /// Copies all of `input`, if it is at most `most` bytes; gives the file, to be read
-    /// from its beginning, and how many bytes are in it.
+    /// Copies `input`, which must not exceed `most` bytes. Returns the rewound file and its size.
     ///
     /// # Errors
     /// [`SpoolError`].

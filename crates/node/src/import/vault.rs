@@ -1,9 +1,8 @@
-//! The files of a source: a folder, or an archive that nobody unpacks.
+//! Access to a source's files, in a directory or an archive.
 //!
-//! Nothing that an archive says becomes a path on this machine: its files are found by
-//! name in a table and read from where they lie in it. Still an archive with names that
-//! lead out of it is refused, as are links and devices: somebody made it to do harm. In a
-//! folder only what truly lies in it is opened.
+//! Archives are not extracted, so entry names never become local paths: entries are looked up in a
+//! table and read in place. Even so, an archive with path traversal, links or device files is
+//! rejected as malicious. In a directory, only paths that resolve inside it are opened.
 
 use std::{
     cell::{Cell, RefCell},
@@ -21,10 +20,10 @@ use super::{
     spool::{Spool, SpoolError},
 };
 
-/// Files of an archive.
+/// Maximum files per archive.
 const FILES: usize = 1_000_000;
-/// Bytes that an archive may hold unpacked: so many for one of its own, and [`BASE`].
-/// Text packs to a tenth or twentieth, pictures not at all.
+/// An archive may expand to this multiple of its size, plus [`BASE`] bytes. Text compresses by a
+/// factor of 10 to 20, images not at all.
 const RATIO: u64 = 100;
 /// See [`RATIO`].
 const BASE: u64 = 64 << 20;
@@ -33,11 +32,11 @@ const BASE: u64 = 64 << 20;
 #[derive(Debug)]
 pub(super) struct Vault {
     holder: Holder,
-    /// The folder in it that holds everything, with a slash behind it.
+    /// The top-level directory that holds all files, with a trailing slash.
     prefix: String,
     /// Bytes that may still be unpacked.
     left: Cell<u64>,
-    /// Where unpacked files lie, without a name.
+    /// Directory for anonymous unpacked files.
     scratch: PathBuf,
 }
 
@@ -48,26 +47,23 @@ enum Holder {
         archive: Box<RefCell<ZipArchive<File>>>,
         names: HashMap<String, usize>,
     },
-    /// A tar file without compression: where each file begins, and its size.
+    /// An uncompressed tar file, with each entry's offset and size.
     Tar {
         file: File,
         places: HashMap<String, (u64, u64)>,
     },
 }
 
-/// What kind of archive a file is, by its first bytes.
+/// An archive format, detected by magic bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Packing {
-    /// A zip file.
     Zip,
-    /// A tar file, compressed by gzip.
     TarGz,
-    /// A tar file.
     Tar,
 }
 
 impl Packing {
-    /// `None` when it is no archive.
+    /// Returns `None` if the file is not an archive.
     pub(super) fn of(head: &[u8]) -> Option<Self> {
         match head {
             [b'P', b'K', 3 | 5, 4 | 6, ..] => Some(Self::Zip),
@@ -87,7 +83,7 @@ fn damaged(error: impl std::fmt::Display) -> ImportError {
 }
 
 impl Vault {
-    /// The files of a folder.
+    /// Opens a directory.
     ///
     /// # Errors
     /// [`ImportError::Open`].
@@ -99,7 +95,7 @@ impl Vault {
         Ok(Self::new(Holder::Folder(whole), u64::MAX, scratch))
     }
 
-    /// The files of an archive.
+    /// Opens an archive.
     ///
     /// # Errors
     /// [`ImportError::Archive`], [`ImportError::Read`].
@@ -130,8 +126,8 @@ impl Vault {
         }
     }
 
-    /// Looks for a file at the top, or in the one folder that is there; everything else
-    /// is then looked for beside it.
+    /// Finds a file at the root or in an archive's top-level directory. Later lookups are relative
+    /// to where it was found.
     pub(super) fn find(&mut self, name: &str) -> bool {
         self.prefix.clear();
         if self.has(name) {
@@ -147,7 +143,7 @@ impl Vault {
         true
     }
 
-    /// Whether there is such a file.
+    /// Whether the file exists.
     pub(super) fn has(&self, name: &str) -> bool {
         let whole = format!("{}{name}", self.prefix);
         match &self.holder {
@@ -157,7 +153,7 @@ impl Vault {
         }
     }
 
-    /// The names of all files directly in a folder of it.
+    /// Lists the files in `folder`, without recursing.
     pub(super) fn list(&self, folder: &str) -> Vec<String> {
         let whole = format!("{}{folder}/", self.prefix);
         let direct = |name: &&str| !name.is_empty() && !name.contains('/');
@@ -178,7 +174,7 @@ impl Vault {
         names
     }
 
-    /// The folder on the disk, where it is one.
+    /// The directory's path, or `None` for an archive.
     pub(super) fn path(&self) -> Option<&Path> {
         match &self.holder {
             Holder::Folder(root) => Some(root),
@@ -224,7 +220,7 @@ impl Vault {
     }
 }
 
-/// Unpacks at most `room` bytes into a file without a name.
+/// Unpacks at most `room` bytes into an anonymous file.
 fn unpack(input: &mut dyn Read, scratch: &Path, room: u64) -> Result<(File, u64), ImportError> {
     let spool = Spool::new(scratch)?;
     match spool.fill(input, room) {
@@ -289,7 +285,7 @@ fn tar(file: File) -> Result<Holder, ImportError> {
     Ok(Holder::Tar { file, places })
 }
 
-/// The name of a file in an archive; `None` for one that is no text.
+/// Validates an archive entry's name. Returns `None` if it is not UTF-8.
 fn sound(name: &[u8]) -> Result<Option<String>, ImportError> {
     let Ok(name) = std::str::from_utf8(name) else {
         return Ok(None);
@@ -308,7 +304,7 @@ fn sound(name: &[u8]) -> Result<Option<String>, ImportError> {
     Ok(Some(bare.to_owned()))
 }
 
-/// The folder of the first name that is `name` in one folder.
+/// Returns the first top-level directory that directly contains `name`.
 fn within<'n>(names: impl Iterator<Item = &'n String>, name: &str) -> Option<String> {
     let folder = |whole: &String| {
         let folder = whole.strip_suffix(name)?;
@@ -318,7 +314,7 @@ fn within<'n>(names: impl Iterator<Item = &'n String>, name: &str) -> Option<Str
     names.filter_map(folder).min()
 }
 
-/// The path of a file that truly lies in a folder, links followed.
+/// Resolves `name`, following symlinks, if it is a file inside `root`.
 fn inside(root: &Path, name: &str) -> Option<PathBuf> {
     let plain = |part: Component<'_>| matches!(part, Component::Normal(_));
     if name.is_empty() || !Path::new(name).components().all(plain) {

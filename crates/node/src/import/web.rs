@@ -1,5 +1,5 @@
-//! Posts of an ordinary feed of the web, against what is here of it: read and converted as
-//! an import reads them, but nothing is anybody's own.
+//! Compares a web feed with its stored copy. Posts are parsed and converted as in an import, but do
+//! not become the user's.
 
 use std::{collections::HashMap, io::Cursor, path::Path};
 
@@ -35,35 +35,33 @@ pub(crate) struct Fetched<'f> {
     pub(crate) charset: Option<&'f str>,
 }
 
-/// What an ordinary feed says that is new or different here.
+/// The new and changed content of a web feed.
 #[derive(Debug, Default)]
 pub(crate) struct WebPosts {
-    /// Posts to take in.
+    /// Posts to store.
     pub(crate) items: Vec<Item>,
-    /// Files that posts link to, of all posts of the feed: the newest post first.
+    /// Files linked by any post in the feed, newest post first.
     pub(crate) episodes: Vec<Episode>,
-    /// What the feed is called.
     pub(crate) title: Option<String>,
-    /// For how many minutes it need not be read again.
+    /// Cache lifetime in minutes.
     pub(crate) minutes: Option<u32>,
 }
 
-/// A sound or film that a post links to.
+/// An audio or video file that a post links to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Episode {
-    /// The post.
+    /// The post's id.
     pub(crate) id: ItemId,
-    /// Its address.
     pub(crate) url: String,
-    /// Where its chapters are.
+    /// URL of its chapters file.
     pub(crate) chapters: Option<String>,
 }
 
-/// Reads a feed and compares it with `feed`, what is here of it. Its posts have ids that
-/// follow from what it calls them, so that they are known again.
+/// Parses a web feed and compares it with the stored `feed`. Post ids are derived from the feed's
+/// identifiers, so they are stable across fetches.
 ///
 /// # Errors
-/// [`ImportError`]; of an archive too: a feed is text.
+/// [`ImportError`], including if the input is an archive.
 pub(crate) fn read(
     fetched: Fetched<'_>,
     feed: &dyn FeedState,
@@ -81,7 +79,7 @@ pub(crate) fn read(
         profile: false,
         linked: true,
         url: Some(url),
-        // Only archives are put anywhere.
+        // Only archives need scratch space.
         scratch: Path::new(""),
     };
     let meter = Meter::default();
@@ -101,12 +99,12 @@ pub(crate) fn read(
     plan(basket.gathered, feed, (account, now)).map_err(of_state)
 }
 
-/// Bytes by which a format is recognised.
+/// The leading bytes used to detect the format.
 fn head(bytes: &[u8]) -> &[u8] {
     bytes.get(..8 * 1024).unwrap_or(bytes)
 }
 
-/// The address of a sound or film, and that of its chapters.
+/// The URLs of an audio or video file and of its chapters.
 type Played = (String, Option<String>);
 
 fn plan(
@@ -156,7 +154,7 @@ fn plan(
     })
 }
 
-/// A post that was edited at its source keeps the files that were fetched for it, and their chapters.
+/// Carries downloaded files and their chapters over to a post edited at its source.
 fn with_files(mut item: Item, feed: &dyn FeedState) -> Result<Item, StateError> {
     if item.attachments.is_empty()
         && let Some(mut newest) = feed.versions(item.id)?.into_iter().next()

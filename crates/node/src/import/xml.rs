@@ -30,18 +30,18 @@ use super::{
     scope::Scope,
 };
 
-/// Elements inside each other. Real feeds with XHTML in them have less than 50.
+/// Maximum nesting depth. Real feeds with embedded XHTML stay below 50.
 const DEPTH: usize = 256;
-/// Namespace prefixes in use at once.
+/// Maximum namespace prefixes in scope.
 const PREFIXES: usize = 256;
-/// Attributes of an element that are looked at.
+/// Maximum attributes read per element.
 const ATTRIBUTES: usize = 64;
 
-/// Reads a feed; gives every post to `take`, and in the end what the feed is called.
+/// Reads a feed, passes each post to `take`, and returns the feed's metadata.
 ///
 /// # Errors
 /// [`ImportError::Syntax`], [`ImportError::Truncated`], [`ImportError::NotAFeed`],
-/// [`ImportError::Read`], and what `take` says.
+/// [`ImportError::Read`], or any error from `take`.
 pub(super) fn read<R: BufRead>(
     input: R,
     meter: &Meter,
@@ -100,13 +100,13 @@ pub(super) fn syntax(error: quick_xml::Error, at: u64) -> ImportError {
     }
 }
 
-/// An element that is open.
+/// An open element.
 #[derive(Debug)]
 struct Frame {
-    /// Where its name begins in `Walk::names`.
+    /// Offset of its name in `Walk::names`.
     name: usize,
     field: Field,
-    /// Prefixes that were known outside of it.
+    /// The number of prefixes in the enclosing scope.
     prefixes: usize,
     /// Its `xml:base`, resolved.
     base: Option<String>,
@@ -114,26 +114,26 @@ struct Frame {
     language: Option<String>,
 }
 
-/// A text being gathered.
+/// Element text being accumulated.
 #[derive(Debug)]
 struct Capture {
     field: Field,
     attributes: Attributes,
     text: String,
-    /// The frame that it is the text of.
+    /// Index of the element's frame.
     frame: usize,
 }
 
-/// A walk through a feed.
+/// Parser state.
 #[derive(Debug, Default)]
 struct Walk {
     frames: Vec<Frame>,
     names: String,
     prefixes: Vec<(String, Space)>,
     capture: Option<Capture>,
-    /// The post that is open, and its frame.
+    /// The current post and its frame index.
     entry: Option<(usize, Entry)>,
-    /// What is known of the feed: its language, and what it is called.
+    /// The feed's default language.
     language: Option<String>,
     feed: Scope,
     is_feed: bool,
@@ -172,7 +172,7 @@ impl Walk {
         Ok(())
     }
 
-    /// What an element is to us, where it stands.
+    /// Classifies an element by its name and position.
     fn field_of(&mut self, name: &str) -> Field {
         if self.capture.is_some() || self.frames.last().is_some_and(|f| f.field == Field::Skip) {
             return Field::Skip;
@@ -214,7 +214,7 @@ impl Walk {
         }
     }
 
-    /// An element with a meaning begins.
+    /// Handles the start of a recognized element.
     fn begin(&mut self, field: Field, attributes: Attributes) {
         let frame = self.frames.len() - 1;
         match field {
@@ -224,7 +224,7 @@ impl Walk {
                 let name = self.names.get(name..).unwrap_or_default();
                 self.entry = Some((frame, Entry::new(name, attributes)));
             }
-            // What describes a file may stand in its element.
+            // A file's metadata may follow in child elements.
             Field::File => {
                 let base = self.base().map(str::to_owned);
                 if let Some((_, entry)) = &mut self.entry {
@@ -242,11 +242,11 @@ impl Walk {
         }
     }
 
-    /// The attributes of an element; those that declare prefixes are remembered.
+    /// Reads an element's attributes and records its namespace declarations.
     fn attributes(&mut self, tag: &BytesStart<'_>) -> Result<Attributes, ImportError> {
         let mut attributes = Attributes::default();
         for attribute in tag.html_attributes().with_checks(false).take(ATTRIBUTES) {
-            // What cannot be read is left out: the element itself may be fine.
+            // Skip a malformed attribute: the element may still be usable.
             let Ok(attribute) = attribute else { continue };
             let key: &str = attribute.key.as_ref();
             let value = unescaped(&attribute.value);
@@ -278,8 +278,7 @@ impl Walk {
         }
     }
 
-    /// Only what XML itself declares is resolved. Other names are left as they stand:
-    /// where the text is HTML, they mean something there.
+    /// Resolves only XML's built-in references. Others are preserved, as they may be HTML entities.
     fn reference(&mut self, reference: &BytesRef<'_>) {
         if self.capture.is_none() {
             return;
@@ -296,8 +295,8 @@ impl Walk {
         }
     }
 
-    /// An end tag closes the innermost element of its name and all that was left open in
-    /// it; with none of its name it means nothing.
+    /// Closes the innermost element named `name` and its unclosed children. Ignores an unmatched
+    /// end tag.
     fn close(&mut self, name: &str) -> Option<Draft> {
         let mut end = self.names.len();
         let mut found = None;
@@ -342,7 +341,7 @@ impl Walk {
         draft
     }
 
-    /// A text is complete.
+    /// Finishes the current capture.
     fn complete(&mut self) {
         let Some(capture) = self.capture.take() else {
             return;
@@ -362,7 +361,7 @@ impl Walk {
         }
     }
 
-    /// Something about the feed itself.
+    /// Handles a feed-level element.
     fn of_feed(&mut self, capture: &Capture) {
         let text = capture.text.trim();
         let first = |known: &mut Option<String>, text: String| {
@@ -397,7 +396,7 @@ impl Walk {
         }
     }
 
-    /// What relative addresses start from here.
+    /// The current base for relative URLs.
     fn base(&self) -> Option<&str> {
         self.frames.iter().rev().find_map(|f| f.base.as_deref())
     }
@@ -413,7 +412,7 @@ impl Walk {
                 "this is XML or HTML, but not an RSS or Atom feed",
             ));
         }
-        // HTML in a feed is left open often, the feed itself only by an accident.
+        // Unclosed HTML is common, but an unclosed feed element means truncation.
         if self.is_after_feed() {
             Ok(self.feed)
         } else {
@@ -430,7 +429,7 @@ pub(super) fn unescaped(value: &str) -> String {
 }
 
 fn push_tag(out: &mut String, name: &str, attributes: &Attributes) {
-    // A prefix means nothing in HTML.
+    // HTML has no namespace prefixes.
     let local = name.rsplit(':').next().unwrap_or(name);
     out.push('<');
     out.push_str(local);

@@ -1,5 +1,4 @@
-//! Taking notices in: the own ones when they are published, those of others when they are
-//! handed over.
+//! Stores notices: the user's on publication, and other accounts' on delivery.
 
 use crate::successors;
 use std::collections::BTreeSet;
@@ -30,39 +29,39 @@ use crate::{
     read::ReadError,
 };
 
-/// Mirrors of somebody that a notice is handed to.
+/// The number of the recipient's mirrors that a notice is delivered to.
 const MIRRORS: u32 = 3;
-/// Items that a notice can speak of, at most: each takes some thirty bytes of its delta.
+/// Maximum items per notice: each takes about 30 bytes of its delta.
 const MATTERS: usize = limits::DELTA_BYTES / 30;
-/// Ends of items of which nothing is here that one notice may bring: each takes as much room as all of it.
+/// Maximum deletions of unknown items per notice. Each takes as much space as the whole notice.
 const ENDS: usize = 16;
 
-/// A notice as somebody handed it over.
+/// A notice as received from a peer.
 #[derive(Clone, Debug)]
 pub(crate) struct Handed {
     pub(crate) target: Account,
     pub(crate) record: Vec<u8>,
     pub(crate) delta: Vec<u8>,
-    /// The part of the network that it came from.
+    /// The subnet it came from.
     pub(crate) origin: u64,
 }
 
-/// What became of it.
+/// The outcome of processing a notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Taken {
-    /// The answer; none to what is no notice.
+    /// The response, or an error if the notice is invalid.
     pub(crate) answer: Result<Answer, Fault>,
-    /// When it was signed, where something of it is new here.
+    /// When it was signed, if it contained anything new.
     pub(crate) new: Option<Millis>,
-    /// How many items it is kept for that were not here, or not so.
+    /// The number of new or changed items it was stored for.
     pub(crate) rows: usize,
 }
 
-/// Why it is no notice.
+/// Why a notice is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Fault {
     pub(crate) name: &'static str,
-    /// Whether whoever handed it over should have known better.
+    /// Whether the delivering peer is at fault.
     pub(crate) is_theirs: bool,
 }
 
@@ -76,14 +75,14 @@ impl Taken {
     }
 }
 
-/// Whom items concerned before a change: they are told of it. Another device may have told
-/// them of the items, so the feed says it and not what this home has sent.
+/// Accounts that items concerned before a change, and that must be notified of it. Derived from the
+/// feed rather than from sent notices, since another device may have sent those.
 pub(crate) type Concerned = BTreeSet<(Account, ItemId)>;
 
-/// Whom the items that a change brings or deletes concern as they are in the feed.
+/// Finds the accounts concerned by the stored versions of changed or deleted items.
 pub(crate) fn concerned(feed: &Feed<'_>, changes: &Changes) -> Result<Concerned, StateError> {
     let mut all = Concerned::new();
-    // More of them fit into no notice.
+    // Too many for one notice.
     if changes.items.len() + changes.tombstones.len() > MATTERS {
         return Ok(all);
     }
@@ -97,14 +96,14 @@ pub(crate) fn concerned(feed: &Feed<'_>, changes: &Changes) -> Result<Concerned,
     Ok(all)
 }
 
-/// Notes what a version of the own feed says to others, as a part of its publication.
+/// Queues the notices for a new version of the user's feed, as part of publishing it.
 pub(crate) fn note(
     writer: &Writer<'_>,
     announcement: Announcement,
     mut before: Concerned,
     now: Millis,
 ) -> Result<(), StoreError> {
-    // What is too large for a notice is found by those who follow this feed.
+    // A change too large for a notice still reaches followers through the feed.
     let Ok(notice) = Notice::of(announcement) else {
         return Ok(());
     };
@@ -131,7 +130,7 @@ pub(crate) fn note(
     Ok(())
 }
 
-/// Whether nobody else has some notice yet that this home has written since an instant.
+/// Whether any notice written locally since `since` has yet to reach another node.
 ///
 /// # Errors
 /// [`HomeError`].
@@ -139,7 +138,7 @@ pub fn unheard(home: &Home, since: Millis) -> Result<bool, HomeError> {
     Ok(home.store().read()?.owes(MIRRORS, since)?)
 }
 
-/// Takes in what was handed over for an account whose mailbox this home keeps.
+/// Validates and stores a notice for an account whose mailbox this node holds.
 pub(crate) fn take(
     (writer, memory): (&Writer<'_>, &NetworkStore),
     own: Account,
@@ -183,7 +182,7 @@ pub(crate) fn take(
     };
     let taken = put_all(writer, place, (&notice, standing), now)?;
     if taken.new.is_some() && sender != own {
-        // Nobody here may follow them, and nothing is fetched for a notice.
+        // The sender may not be followed here, and a notice never triggers a fetch.
         if let Some(name) = notice.name() {
             writer.tell_name(sender, &name.value, name.written)?;
         }
@@ -191,7 +190,7 @@ pub(crate) fn take(
     Ok(taken)
 }
 
-/// Keeps what a notice says of each item, where there is room for it.
+/// Stores an entry for each item in a notice, capacity permitting.
 fn put_all(
     writer: &Writer<'_>,
     place: &mut Place,
@@ -238,8 +237,7 @@ fn put_all(
     })
 }
 
-/// Whether the sender's account has revoked the epoch of the record, as far as is known here: by their feed, their
-/// row in the DHT, or another notice.
+/// Whether the sender's feed, DHT entry or another notice shows that the record's epoch is revoked.
 fn is_revoked(
     writer: &Writer<'_>,
     memory: &NetworkStore,
@@ -251,7 +249,7 @@ fn is_revoked(
     );
     let row = memory.row(&rows::key_of(sender))?.unwrap_or_default();
     let told = writer.last_told(sender)?;
-    // These were verified when they came, and nothing is believed or shown for their sake.
+    // These were verified on receipt, and are used here only to reject.
     let is_later =
         |bytes| SignedRecord::from_bytes(bytes).is_ok_and(|one| one.record.epoch > epoch);
     let mut seen = rows::decode(&row)
@@ -271,16 +269,15 @@ fn entry(notice: &Notice, matter: &Matter, standing: Standing) -> Entry {
     }
 }
 
-/// The mailbox of one account, while a change to it goes on.
+/// An account's mailbox, open for modification.
 pub(crate) struct Place {
     target: Account,
     mailbox: Mailbox,
-    /// When the last one came: no two come at the same time.
+    /// The last arrival time, used to keep arrival times unique.
     last: Millis,
 }
 
 impl Place {
-    /// Reads it.
     pub(crate) fn open(writer: &Writer<'_>, target: Account) -> Result<Self, StoreError> {
         Ok(Self {
             target,
@@ -289,7 +286,7 @@ impl Place {
         })
     }
 
-    /// Offers what a notice says of one item.
+    /// Offers the mailbox a notice's entry for one item.
     fn put(
         &mut self,
         writer: &Writer<'_>,
@@ -307,7 +304,7 @@ impl Place {
         }
         let same = |old: &Entry| (old.written, old.gone) == (entry.written, entry.gone);
         let known = match before.filter(same) {
-            // Another device of its sender has published the same again: who has read it, has read it.
+            // A duplicate from another of the sender's devices must not become unread again.
             Some(_) => writer.notice_came(self.target, key)?,
             None => None,
         };
@@ -333,23 +330,23 @@ impl Place {
     }
 }
 
-/// Whether it says anything of what is not known here. That something is gone, or that somebody follows no longer,
-/// may come before the opposite; but only people who are near are believed that it was
-/// there at all, else a stranger's deletions would fill the mailbox.
+/// Whether to store an entry for an unknown item. A deletion or unfollow may arrive before what it
+/// undoes, but only near accounts are trusted with that: a stranger's deletions could fill the
+/// mailbox.
 fn speaks(matter: &Matter, standing: Standing) -> bool {
     let ends = matter.state == State::Gone || matter.item == FOLLOW;
     let is_near = !matches!(standing, Standing::Stranger(_));
     matches!(matter.state, State::There { .. }) || ends && is_near
 }
 
-/// A number that decides which strangers stay when there is no room: nobody else knows it.
+/// The secret that determines which strangers' notices stay in a full mailbox.
 fn secret(writer: &Writer<'_>) -> Result<u64, StoreError> {
     const NAME: &str = "notices.secret";
     if let Some(secret) = writer.setting(NAME)? {
         return Ok(secret);
     }
     let mut secret = [0; 8];
-    // Without randomness strangers could foresee which of them stay, and nothing worse.
+    // If this fails, the only harm is that eviction becomes predictable.
     getrandom::fill(&mut secret).unwrap_or_default();
     let secret = u64::from_le_bytes(secret);
     writer.put_setting(NAME, &secret)?;

@@ -1,7 +1,7 @@
-//! Items that are known here: those of the feeds, and those that notices have brought.
+//! Looks up items in stored feeds and notices.
 //!
-//! A notice was verified when it came and is verified again when it is read. An item that the
-//! home has in a feed is given as it is there; one that its author deleted is not given.
+//! Notices are verified on receipt and again when read. A feed's copy of an item takes precedence,
+//! and deleted items are never returned.
 
 use ourspace_protocol::{
     account::Account,
@@ -32,7 +32,7 @@ impl<'r, 's> Desk<'r, 's> {
         }
     }
 
-    /// The item of a notice, none inside for a follow; none at all when it is not shown.
+    /// Returns a notice's item: `Some(None)` for a follow, `None` if the notice is hidden.
     #[expect(
         clippy::option_option,
         reason = "a notice that is shown may have no item"
@@ -48,7 +48,7 @@ impl<'r, 's> Desk<'r, 's> {
         if let Some(item) = self.reader.item(account, id)? {
             return Ok(Some(Some(item)));
         }
-        // What a revocation has not kept in the feed is the thief's.
+        // A revoked epoch's item that is not in the feed is presumed to be from a stolen device.
         let epoch = self.reader.heads(account)?.epoch();
         Ok(self.of_notice(kept, epoch).map(Some))
     }
@@ -64,7 +64,7 @@ impl<'r, 's> Desk<'r, 's> {
         notice.item(kept.key.1).cloned()
     }
 
-    /// An item of a feed that is here, or of a notice.
+    /// Finds an item in a stored feed or a notice.
     pub(crate) fn find(&mut self, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
         if let Some(item) = self.reader.item(account, id)? {
             return Ok(Some(item).filter(|item| !ourspace_protocol::carrier::is_carrier(item)));

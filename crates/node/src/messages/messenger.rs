@@ -67,7 +67,7 @@ impl ToxStatus {
 /// The Tox client and the presence of contacts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChatStatus {
-    /// The client.
+    /// The state of the Tox client.
     pub tox: ToxStatus,
     /// The contacts with a connected device.
     pub online: BTreeSet<Peer>,

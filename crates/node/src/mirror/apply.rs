@@ -1,5 +1,4 @@
-//! Recompute before you fetch: a record with its delta becomes the new tree without a block
-//! being asked for.
+//! Computes a feed's new tree from a record and its delta, without requesting any blocks.
 
 use ourspace_protocol::{
     account::Account,
@@ -25,29 +24,29 @@ use super::{
 };
 use crate::home::Home;
 
-/// What became of a record with its delta.
+/// The outcome of applying a record and its delta.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Applied {
-    /// The home has the whole new tree but its media, and nothing was fetched.
+    /// The new tree is complete except for media, and nothing was fetched.
     Whole {
         /// The root, as signed.
         root: Cid,
     },
-    /// The record was known, or older than what is known, or not for this home.
+    /// The record is a duplicate, stale, or not relevant to this node.
     Nothing(Taken),
-    /// The tree is to be fetched. New posts of the delta, whose author the signature and the
-    /// hash prove, are shown already.
+    /// The tree must be fetched. The delta's new posts are already shown, since the signature and
+    /// hash authenticate them.
     Fetch {
-        /// Those posts.
+        /// The posts shown ahead of their tree.
         early: Vec<ItemId>,
     },
 }
 
-/// Takes a record and the delta that came with it.
+/// Applies a record and its delta.
 ///
 /// # Errors
-/// [`MirrorError::NotTheDelta`] when the bytes are another's; [`MirrorError::Store`],
-/// [`MirrorError::Home`]. Nothing was taken then.
+/// [`MirrorError::NotTheDelta`] if the delta does not match the record; [`MirrorError::Store`],
+/// [`MirrorError::Home`]. Nothing is stored.
 pub fn apply(
     home: &Home,
     record: &Verified<SignedRecord>,
@@ -60,7 +59,7 @@ pub fn apply(
         Err(DeltaError::TooLarge | DeltaError::HashMismatch) => {
             return Err(MirrorError::NotTheDelta);
         }
-        // Its author signed that: the tree may be better.
+        // The author signed an invalid delta, but the tree may still be valid.
         Err(DeltaError::Malformed(_) | DeltaError::Source(_)) => None,
     };
     let delta = delta.filter(|delta| delta.is_allowed(record.record().timestamp));
@@ -89,7 +88,7 @@ pub fn apply(
             false => {
                 let (heads, trees) = (writer.heads(account)?, writer.trees(account)?);
                 if !changes.items.is_empty() && is_beside(&heads, &trees, record.record().root) {
-                    // The other device's version is given on as it is.
+                    // Preserve the other device's tree so it can still be served as signed.
                     keep_before(writer, account, &changes.items)?;
                 }
                 show_early(writer, account, &changes)?
@@ -131,9 +130,9 @@ pub(crate) fn apply_changes(
     }
 }
 
-/// Why nothing was computed.
+/// Why a tree was not recomputed.
 enum Stop {
-    /// What follows is another tree than the signed one, or too much work.
+    /// The result differs from the signed tree, or is too expensive to compute.
     Another,
     Failed(MirrorError),
 }
@@ -141,14 +140,14 @@ enum Stop {
 impl From<StoreError> for Stop {
     fn from(error: StoreError) -> Self {
         match error {
-            // The blocks of the tree that is changed are a stranger's, and not all are here.
+            // The base tree's blocks are untrusted, and not all are stored.
             StoreError::Dag(_) => Self::Another,
             error => Self::Failed(error.into()),
         }
     }
 }
 
-/// Computes the tree that a delta makes of the one here.
+/// Applies a delta to the stored tree.
 fn recompute(
     writer: &Writer<'_>,
     record: &Verified<SignedRecord>,
@@ -201,7 +200,7 @@ fn follows_a_parent(
     Ok(known.len() < parents.len() || known.is_empty() || base.is_some_and(|b| known.contains(&b)))
 }
 
-/// Drops the kept files that left a feed and that no other uses.
+/// Drops media files that were removed from a feed, unless another feed uses them.
 pub(super) fn release(writer: &Writer<'_>, paths: &PathChanges) -> Result<(), StoreError> {
     for (path, _) in paths.iter().filter(|(_, link)| link.is_none()) {
         if let Some(cid) = check::forms::media_cid(path).and_then(|cid| cid.parse().ok()) {
@@ -211,7 +210,7 @@ pub(super) fn release(writer: &Writer<'_>, paths: &PathChanges) -> Result<(), St
     Ok(())
 }
 
-/// Shows posts again whose tree is still to come.
+/// Restores posts that were shown ahead of their tree.
 pub(super) fn put_back(
     writer: &Writer<'_>,
     account: Account,
@@ -233,7 +232,7 @@ fn show_early(
     changes: &Changes,
 ) -> Result<Vec<ItemId>, StoreError> {
     if !changes.tombstones.is_empty() {
-        // Its author has thought better of one that is shown before its time.
+        // The author may have deleted a post that is shown ahead of its tree.
         let dead = |item: &Item| changes.tombstones.iter().any(|dead| dead.id == item.id);
         for item in writer.take_early(account)? {
             if !dead(&item) {

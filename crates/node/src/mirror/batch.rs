@@ -1,4 +1,4 @@
-//! What was fetched at one time, of one feed, and taking many of these in at once.
+//! Batches of fetched feed data, several of which can be committed in one transaction.
 
 use std::mem;
 
@@ -21,23 +21,22 @@ use super::{
 };
 use crate::home::Home;
 
-/// What was fetched of one feed at one time, checked: some hundred posts at most, or some
-/// megabytes of directories.
+/// Validated data from one feed: up to a few hundred posts or a few megabytes of directories.
 #[derive(Debug)]
 pub struct Batch {
-    /// The record that names the tree.
+    /// The record that points to the tree.
     pub(super) record: Verified<SignedRecord>,
-    /// Since when its account was followed when the fetch began.
+    /// The follow's start time, as of the beginning of the fetch.
     pub(super) since: Option<Millis>,
-    /// What the sources say.
+    /// The contents of the source files.
     pub(super) changes: Changes,
     /// Directory blocks.
     pub(super) nodes: Vec<Block>,
-    /// Files, as signed, that do not follow from what is here once they are taken in.
+    /// Signed files that cannot be regenerated from the store after the commit.
     pub(super) signed: Vec<Block>,
     /// The source files that were read.
     pub(super) files: Vec<Cid>,
-    /// The tree, when this is the last of it.
+    /// The tree's root, if this is its last batch.
     pub(super) whole: Option<Link>,
 }
 
@@ -54,25 +53,25 @@ impl Batch {
         }
     }
 
-    /// Whose feed it is of.
+    /// The feed's account.
     #[must_use]
     pub fn account(&self) -> Account {
         self.record.record().account
     }
 
-    /// How many versions of items are in it.
+    /// The number of item versions.
     #[must_use]
     pub fn items(&self) -> usize {
         self.changes.items.len()
     }
 
-    /// Whether it is the last of its tree.
+    /// Whether this is the tree's last batch.
     #[must_use]
     pub fn is_last(&self) -> bool {
         self.whole.is_some()
     }
 
-    /// Takes what was fetched after this, of the same tree.
+    /// Appends a later batch of the same tree.
     pub(super) fn join(&mut self, next: Self) {
         self.add(next.changes);
         self.nodes.extend(next.nodes);
@@ -91,12 +90,11 @@ impl Batch {
     }
 }
 
-/// Takes what was fetched, of one feed or of many, in one durable change: the cost of making
-/// it durable is paid once. What belongs to a feed that is not followed any more is left out, and so is what was
-/// fetched before a feed was forgotten, or cleared of what a revoked device has signed.
+/// Commits batches from one or more feeds in a single durable transaction, to sync only once. Skips
+/// batches of feeds that have since been unfollowed, forgotten or reset by a device revocation.
 ///
 /// # Errors
-/// [`MirrorError`]; nothing of it was taken then.
+/// [`MirrorError`]; nothing is stored.
 pub fn commit(home: &Home, batches: Vec<Batch>) -> Result<(), MirrorError> {
     let own = home.account()?;
     home.store().write(|writer| {
@@ -112,7 +110,7 @@ pub fn commit(home: &Home, batches: Vec<Batch>) -> Result<(), MirrorError> {
     })
 }
 
-/// Takes one batch as a part of a larger change.
+/// Stores one batch within a larger transaction.
 pub(super) fn commit_one(writer: &Writer<'_>, batch: Batch) -> Result<(), MirrorError> {
     let (account, whole) = (batch.account(), batch.is_last());
     take_in(writer, batch)?;
@@ -122,7 +120,7 @@ pub(super) fn commit_one(writer: &Writer<'_>, batch: Batch) -> Result<(), Mirror
     }
 }
 
-/// The same, and the files of an older version of the feed stay: more is to come.
+/// Like `commit_one`, but retains the files of the feed's older version, as more changes follow.
 pub(super) fn take_in(writer: &Writer<'_>, mut batch: Batch) -> Result<(), MirrorError> {
     let account = batch.account();
     let heads = writer.heads(account)?;
@@ -151,7 +149,7 @@ pub(super) fn take_in(writer: &Writer<'_>, mut batch: Batch) -> Result<(), Mirro
     writer.put_last_whole(&batch.record)?;
     index::note(writer, account, &posts)?;
     promote(writer, account, &heads)?;
-    // What another record's delta has shown is in a tree that is still to be fetched.
+    // Posts shown early from another record's delta belong to a tree not yet fetched.
     let trees = writer.trees(account)?;
     let known = |root: &Cid| trees.iter().any(|tree| tree.root.cid == *root);
     match current(&heads).iter().all(known) {

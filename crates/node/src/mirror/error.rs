@@ -1,4 +1,4 @@
-//! Why a feed was not taken, and whose doing it was.
+//! Mirroring errors and their attribution.
 
 use ourspace_protocol::{
     account::Account,
@@ -13,10 +13,10 @@ use crate::{
     sources::{Fault, SourceError},
 };
 
-/// A feed, or a part of it, was not taken. What was taken before stays.
+/// Mirroring all or part of a feed failed. Data already stored is retained.
 #[derive(Debug, thiserror::Error)]
 pub enum MirrorError {
-    /// The store says no.
+    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// See [`HomeError`].
@@ -25,19 +25,19 @@ pub enum MirrorError {
     /// The merged feed could not be published.
     #[error(transparent)]
     Publish(#[from] PublishError),
-    /// The feed's keeper failed.
+    /// Reading or rendering the stored feed failed.
     #[error(transparent)]
     Feed(#[from] TreeError),
-    /// Nobody here follows the account.
+    /// The account is not followed.
     #[error("you do not follow {0}, so it is not synced")]
     NotFollowed(Account),
     /// The account is on the deny-list.
     #[error("{0} is blocked")]
     DeniedAccount(Account),
-    /// It is the own account.
+    /// The account is the user's.
     #[error("that is your own account; use `ourspace delete` to delete individual posts")]
     Own,
-    /// It is a file of the own feed.
+    /// The file belongs to the user's feed.
     #[error(
         "this file is attached to your own posts; delete them with `ourspace delete` to remove it"
     )]
@@ -45,33 +45,33 @@ pub enum MirrorError {
     /// A block of the feed's text is on the deny-list.
     #[error("data block {0} is blocked on this node")]
     Denied(Cid),
-    /// The feed was forgotten or begun anew while it was fetched.
+    /// The feed was forgotten or reset during the fetch.
     #[error(
         "the feed of {0} was reset during the sync and will be downloaded again from the start"
     )]
     Outdated(Account),
-    /// A person has put media off.
+    /// The user has paused media downloads.
     #[error("media downloads are paused; run `ourspace mirror --resume` to resume them")]
     Paused,
-    /// Nobody who was asked had a block.
+    /// No queried provider had the block.
     #[error("none of the sources asked has block {0}; everything downloaded so far was kept")]
     Missing(Cid),
-    /// The bytes are not the delta that the record names: whoever gave them is to blame.
+    /// The delta does not match its record. The sender is at fault.
     #[error("the received delta does not match the signed record")]
     NotTheDelta,
-    /// The author signed a tree that is no feed.
+    /// The author signed a tree that is not a valid feed.
     #[error("{path}: {what}")]
     Refused {
-        /// Where in the tree.
+        /// The path within the tree.
         path: String,
-        /// What is wrong with it.
+        /// A description of the problem.
         what: String,
     },
 }
 
 impl MirrorError {
-    /// Whether the author signed what is wrong: nobody who passed it on is to blame, and no
-    /// other copy is better.
+    /// Whether the author signed the invalid data, so forwarding peers are not at fault and another
+    /// copy will not help.
     #[must_use]
     pub fn is_the_authors(&self) -> bool {
         matches!(self, Self::Refused { .. })
@@ -91,7 +91,7 @@ impl From<StateError> for MirrorError {
     }
 }
 
-/// What is wrong with the blocks of a tree was signed by its author, unless the store failed.
+/// Converts a DAG error. Invalid blocks are the author's fault, unless the store failed.
 pub(super) fn of_dag(path: &str, error: DagError) -> MirrorError {
     match error {
         DagError::Source(_) => MirrorError::Store(StoreError::Dag(error)),
@@ -100,7 +100,7 @@ pub(super) fn of_dag(path: &str, error: DagError) -> MirrorError {
     }
 }
 
-/// The same of a store's error with a tree that is not ours.
+/// Like `of_dag`, for a store error on a tree built elsewhere.
 pub(super) fn of_store(path: &str, error: StoreError) -> MirrorError {
     match error {
         StoreError::Dag(error) => of_dag(path, error),
@@ -108,13 +108,13 @@ pub(super) fn of_store(path: &str, error: StoreError) -> MirrorError {
     }
 }
 
-/// What could not be read of a source, or the block that is missing for it.
+/// Why a source file could not be read: a missing block or an error.
 pub(super) enum Halt {
     Absent(Cid),
     Failed(MirrorError),
 }
 
-/// Sorts a fault of the source at `path`.
+/// Classifies an error in the source file at `path`.
 pub(super) fn halt(path: &str, fault: Fault<DagError>) -> Halt {
     match fault {
         Fault::Files(DagError::Absent(cid)) => Halt::Absent(cid),

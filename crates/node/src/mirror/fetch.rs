@@ -35,44 +35,44 @@ use crate::{
     sources::{ARCHIVE, FOLLOWS, LIVE, PROFILE, REACTIONS, TOMBSTONES},
 };
 
-/// Bytes of sources in one batch: what is held in memory and taken at once.
+/// Source bytes per batch, which are held in memory and committed together.
 const BATCH_BYTES: u64 = 2 << 20;
-/// Source files in one batch.
+/// Maximum source files per batch.
 const BATCH_FILES: usize = 32;
-/// Bytes of sources that are fetched of one tree: a million long posts.
+/// Maximum source bytes per tree: about a million long posts.
 const SOURCE_BYTES: u64 = 2 << 30;
-/// Names at the top of a tree.
+/// Maximum entries in a tree's root directory.
 const TOP_NAMES: usize = 64;
 
-/// How far a fetch has come.
+/// The progress of a fetch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// Versions of items that were taken.
+    /// Item versions received.
     pub items: u64,
-    /// Source files that were read.
+    /// Source files read.
     pub files: u64,
-    /// Source files that are still to be read.
+    /// Source files remaining.
     pub waiting: u64,
-    /// Blocks that were fetched.
+    /// Blocks fetched.
     pub blocks: u64,
-    /// Bytes of them.
+    /// Bytes fetched.
     pub bytes: u64,
 }
 
-/// What a fetch has brought.
+/// The outcome of a fetch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fetched {
-    /// The tree is here but for its media.
+    /// The tree is complete except for media.
     Whole(Progress),
-    /// It was here before.
+    /// The tree was already stored.
     Here,
 }
 
-/// Fetches what is new of the tree that a head of a followed account names, and takes it as
-/// it comes. Where this is stopped, by an error or a crash, the next fetch goes on.
+/// Fetches the new parts of a followed account's tree, committing them as they arrive. After an
+/// error or crash, the next call resumes.
 ///
 /// # Errors
-/// [`MirrorError`]; what was taken stays. A tree that is no feed is not fetched again.
+/// [`MirrorError`]; committed data is retained. An invalid tree is not fetched again.
 pub async fn fetch(
     home: &Home,
     record: &Verified<SignedRecord>,
@@ -107,8 +107,8 @@ pub async fn fetch(
     }
 }
 
-/// Brings all blocks of a tree that takes the place of an outdated feed, and empties that one when they are here: so there
-/// is no moment at which only others have it.
+/// Fetches every block of a replacement tree before clearing the outdated feed, so this node always
+/// has a copy.
 async fn replace(
     home: &Home,
     record: &Verified<SignedRecord>,
@@ -129,7 +129,7 @@ async fn replace(
         };
         let blocks = mem::take(&mut batch.nodes);
         home.store().write(|writer| {
-            // Who was unfollowed meanwhile leaves nothing.
+            // Store nothing if the account was unfollowed meanwhile.
             match writer.follow(account)?.is_some() {
                 true => writer.put_fetched(account, &blocks, &[]),
                 false => Ok(()),
@@ -150,35 +150,34 @@ async fn replace(
     })
 }
 
-/// A fetch under way, for whoever takes what several of them bring in one
-/// [change](commit).
+/// A fetch in progress, for callers that combine several fetches in one [transaction](commit).
 #[derive(Debug)]
 pub struct Fetcher<'h> {
     pool: Pool<'h>,
     record: Verified<SignedRecord>,
-    /// The tree that is here.
+    /// The stored tree.
     old: Option<Link>,
-    /// Source files that are in the feed already.
+    /// Source files already merged into the feed.
     taken: HashSet<[u8; 32]>,
-    /// Files that are still to be read; none before the top of the tree was.
+    /// Files left to read; `None` until the root directory is read.
     plan: Option<VecDeque<Job>>,
-    /// Directories that are still to be looked at; none before that begins.
+    /// Directories left to visit; `None` until the walk starts.
     branches: Option<Vec<Branch>>,
-    /// What is next to be taken.
+    /// The batch being filled.
     batch: Batch,
     done: bool,
     taking: Taking,
     spent: Spent,
 }
 
-/// How a tree comes into the feed.
+/// How a tree is merged into the feed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Taking {
-    /// As it comes.
+    /// Incrementally.
     AsItComes,
-    /// As it comes, and another device's tree is here and stays.
+    /// Incrementally, while preserving another device's tree.
     Beside,
-    /// Not before all of it is here: it is the own feed, from another device, or the one here is outdated.
+    /// Only once complete: for the user's feed from another device, or to replace an outdated feed.
     AtLast,
 }
 
@@ -194,16 +193,16 @@ struct Spent {
     progress: Progress,
     sources: u64,
     nodes: u64,
-    /// Versions of items that were given and are not in the feed yet.
+    /// Item versions returned in batches but not yet in the feed.
     held: u64,
 }
 
 impl<'h> Fetcher<'h> {
-    /// Begins, or goes on; `None` when the tree is here.
+    /// Starts or resumes a fetch. Returns `None` if the tree is already stored.
     ///
     /// # Errors
-    /// [`MirrorError::NotFollowed`], [`MirrorError::DeniedAccount`], of the store; refused
-    /// before: [`MirrorError::Refused`].
+    /// [`MirrorError::NotFollowed`], [`MirrorError::DeniedAccount`], a store error, or
+    /// [`MirrorError::Refused`] if the tree was rejected earlier.
     pub fn begin(
         home: &'h Home,
         record: &Verified<SignedRecord>,
@@ -257,16 +256,16 @@ impl<'h> Fetcher<'h> {
         }))
     }
 
-    /// How far it has come.
+    /// The progress so far.
     #[must_use]
     pub fn progress(&self) -> Progress {
         self.spent.progress
     }
 
-    /// Passes a result on; a tree that is found to be no feed is noted as refused.
+    /// Returns `result`, first marking the tree as rejected if the error shows it is invalid.
     ///
     /// # Errors
-    /// The result's.
+    /// The error in `result`.
     pub fn judged<T>(&self, result: Result<T, MirrorError>) -> Result<T, MirrorError> {
         if let Err(error) = &result
             && error.is_the_authors()
@@ -284,7 +283,7 @@ impl<'h> Fetcher<'h> {
         result
     }
 
-    /// Keeps the directories that were fetched for a batch that came to no end.
+    /// Saves the directory blocks of an incomplete batch.
     ///
     /// # Errors
     /// [`MirrorError::Store`].
@@ -293,10 +292,11 @@ impl<'h> Fetcher<'h> {
         let nodes = mem::take(&mut self.batch.nodes);
         self.pool.refresh();
         home.store().write(|writer| {
-            // Who was unfollowed meanwhile leaves nothing.
+            // Store nothing if the account was unfollowed meanwhile.
             match home.account()? == account || writer.follow(account)?.is_some() {
                 true => {
-                    // They are not fetched again, so this is the only time to keep them as signed.
+                    // These are not fetched again, so this is the only chance to store them as
+                    // signed.
                     keep(writer, account, &self.batch.signed)?;
                     Ok(writer.put_fetched(account, &nodes, &[])?)
                 }
@@ -305,7 +305,7 @@ impl<'h> Fetcher<'h> {
         })
     }
 
-    /// Fails where the feed was forgotten or cleared since this began: the rest of it would make no whole.
+    /// Fails if the feed was forgotten or reset during the fetch, which would leave it incomplete.
     fn stands(&self) -> Result<(), MirrorError> {
         let account = self.account();
         let reader = self.pool.home().store().read()?;
@@ -318,7 +318,7 @@ impl<'h> Fetcher<'h> {
         }
     }
 
-    /// What the last [`next`](Self::next) gave is taken.
+    /// Signals that the last batch from [`next`](Self::next) was committed.
     pub fn committed(&mut self) {
         self.pool.clear();
     }
@@ -331,8 +331,8 @@ impl<'h> Fetcher<'h> {
         self.record.record().root
     }
 
-    /// The next batch, which is to be [committed](commit) before the one after it is asked
-    /// for; `None` after the last.
+    /// Fetches the next batch, or returns `None` when done. Each batch must be [committed](commit)
+    /// before the next call.
     ///
     /// # Errors
     /// [`MirrorError`].
@@ -376,7 +376,7 @@ impl<'h> Fetcher<'h> {
         batch
     }
 
-    /// Reads the top of the tree and the lists of pages, and plans what is to be read.
+    /// Reads the root directory and page listings, and plans which files to read.
     async fn begin_tree(&mut self, session: &mut dyn Session) -> Result<(), MirrorError> {
         let root = self.root();
         self.bring_nodes(session, &[root]).await?;
@@ -457,8 +457,8 @@ impl<'h> Fetcher<'h> {
         Ok(())
     }
 
-    /// The files that are read next: the newest posts alone where much is to come, so that
-    /// they are shown at once.
+    /// Selects the next files to read. A large fetch starts with only the newest posts, so they
+    /// appear quickly.
     fn next_jobs(&mut self) -> Vec<Job> {
         let first = self.spent.progress.files == 0;
         let Some(plan) = &mut self.plan else {

@@ -1,8 +1,8 @@
-//! The pages of single posts in the index of what is served.
+//! Adds single-post pages to the index of served blocks.
 //!
-//! A tree that was taken as it was signed names the directories of its posts, not what is in
-//! them: to know the CID of a page it must be rendered. Few are rendered at once; many, a few
-//! at a time, when there is nothing better to do.
+//! An adopted tree lists its post directories but not their contents, so a page must be rendered to
+//! learn its CID. A few pages are rendered immediately; larger numbers are rendered in batches when
+//! idle.
 
 use ourspace_protocol::{
     account::Account,
@@ -20,11 +20,10 @@ use ourspace_store::Writer;
 use super::error::MirrorError;
 use crate::home::Home;
 
-/// Posts whose pages are rendered when their tree is taken.
+/// Maximum pages to render immediately when a tree is adopted.
 const AT_ONCE: usize = 64;
 
-/// Puts the pages of posts whose directories are new into the index, or notes that this is
-/// still to be done.
+/// Indexes the pages of posts with new directories, or defers the work.
 pub(super) fn note(
     writer: &Writer<'_>,
     account: Account,
@@ -40,7 +39,7 @@ pub(super) fn note(
     Ok(writer.put_unindexed(account, Some(all))?)
 }
 
-/// Puts the page of one post into the index.
+/// Indexes one post's page.
 fn page(writer: &Writer<'_>, account: Account, id: ItemId) -> Result<(), MirrorError> {
     let versions = writer.feed(account)?.versions(id)?;
     let Some((newest, older)) = versions.split_first().filter(|(new, _)| new.kind.is_post()) else {
@@ -55,11 +54,10 @@ fn page(writer: &Writer<'_>, account: Account, id: ItemId) -> Result<(), MirrorE
     Ok(())
 }
 
-/// Puts the pages of at most `most` posts into the index that are not in it yet; says whether
-/// there are more. Takes some 0.1 ms for each.
+/// Indexes up to `most` pending pages, at about 0.1 ms each. Returns whether more remain.
 ///
 /// # Errors
-/// [`MirrorError`]; nothing was changed then.
+/// [`MirrorError`]; nothing is changed.
 pub fn index_pages(home: &Home, most: usize) -> Result<bool, MirrorError> {
     let reader = home.store().read()?;
     let Some((account, before)) = reader.unindexed()? else {

@@ -1,5 +1,4 @@
-//! One file of several pieces: the next ones are under way while the first is written, so neither the
-//! line nor the disk waits for the other.
+//! Pipelined download of a multi-chunk file, which overlaps network and disk I/O.
 
 use std::{
     collections::{HashMap, VecDeque, hash_map::Entry},
@@ -19,7 +18,7 @@ use crate::{disk, home::Home};
 
 /// Pieces that are asked for and not written yet: a mebibyte each. An interruption loses them.
 const WINDOW: usize = 8;
-/// So many are asked for in one message.
+/// Chunks requested per message.
 const STEP: usize = 2;
 
 /// Fetches it into a stage, resuming an earlier download; false for what is no file of this size by the profile, or
@@ -82,13 +81,13 @@ async fn download(
     }
 }
 
-/// The pieces that are asked for. Dropped, it takes back those that have not come.
+/// The requested chunks. Cancels outstanding requests on drop.
 struct Window<'s> {
     session: &'s mut dyn Session,
     path: Arc<str>,
-    /// Where in the file the next one begins that is asked for.
+    /// File offset of the next chunk to request.
     start: u64,
-    /// As they stand in the file, where one may stand twice: silence, say.
+    /// Chunks in file order. A chunk may repeat, as with silence.
     order: VecDeque<Cid>,
     blocks: HashMap<Cid, Option<Block>>,
 }
@@ -117,7 +116,7 @@ impl<'s> Window<'s> {
         self.session.want(wants);
     }
 
-    /// Waits for the first of them, and takes it out.
+    /// Waits for the first chunk and removes it from the window.
     async fn first(&mut self) -> Result<Option<Block>, MirrorError> {
         let Some(first) = self.order.pop_front() else {
             return Ok(None);

@@ -1,4 +1,4 @@
-//! The media of a feed: the newest first, as much as the quotas allow.
+//! Downloads a feed's media, newest first, within the quotas.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -36,32 +36,32 @@ use super::pieces::piece;
 use ourspace_protocol::feed::pages::List;
 use std::collections::VecDeque;
 
-/// Posts that are looked at together.
+/// Posts scanned per step.
 const POSTS: usize = 200;
-/// Bytes that are kept in one change.
+/// Bytes committed per transaction.
 const BATCH_BYTES: u64 = 16 << 20;
-/// Small files that are asked for at once: a mebibyte each at most.
+/// Concurrent requests for small files (up to 1 MiB each).
 const AT_ONCE: usize = 16;
 
-/// What became of the media of a feed.
+/// The outcome of a media download.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MediaDone {
-    /// Files that were fetched.
+    /// Files fetched.
     pub files: u64,
-    /// Bytes of them.
+    /// Bytes fetched.
     pub bytes: u64,
-    /// Files that nobody had who was asked: to be asked for again.
+    /// Files that no queried provider had, to be retried.
     pub missing: u64,
-    /// Files that were left out: the quota, the deny-list, or no file of this profile.
+    /// Files skipped as over quota, deny-listed or not conforming to the UnixFS profile.
     pub left_out: u64,
 }
 
-/// Fetches the media of a feed that are not here. Those of the own account have no quota.
-/// Where this is stopped, the next call goes on.
+/// Fetches a feed's missing media. The user's account has no quota. If interrupted, the next call
+/// resumes.
 ///
 /// # Errors
-/// [`MirrorError`], [`MirrorError::Paused`] among them, and [`StoreError::Full`] if some files did not
-/// fit on the disk; what was fetched stays.
+/// [`MirrorError`], including [`MirrorError::Paused`], and [`StoreError::Full`] if some files did
+/// not fit on the disk. Fetched files are retained.
 pub async fn media(
     home: &Home,
     account: Account,
@@ -110,10 +110,10 @@ pub async fn media(
     Ok(fetcher.done)
 }
 
-/// A file that is to be fetched, and the date of its post.
+/// A file to fetch, and the date of its post.
 type Wanted = (File, Cid, Millis);
 
-/// Files that have come, and are not durable yet.
+/// Files received but not yet committed.
 struct Come<'h> {
     stage: Stage<'h>,
     files: Vec<Cid>,
@@ -147,7 +147,7 @@ struct MediaFetcher<'h, 'w> {
 }
 
 impl<'h> MediaFetcher<'h, '_> {
-    /// The pictures of the profile.
+    /// Fetches the profile images.
     async fn portraits(&mut self, session: &mut dyn Session) -> Result<(), MirrorError> {
         let mut files = Vec::new();
         {
@@ -160,7 +160,7 @@ impl<'h> MediaFetcher<'h, '_> {
         self.fetch(files, session).await
     }
 
-    /// The files that are missing of some posts before a key, and the last of these.
+    /// Scans a batch of posts before a key. Returns their missing files and the last key.
     fn wanted(
         &mut self,
         list: List,
@@ -222,7 +222,7 @@ impl<'h> MediaFetcher<'h, '_> {
         Ok(())
     }
 
-    /// Fetches some files, small ones first: they are many, and soon here.
+    /// Fetches files, starting with the small ones, which are numerous and quick.
     async fn fetch(
         &mut self,
         files: Vec<Wanted>,
@@ -238,7 +238,7 @@ impl<'h> MediaFetcher<'h, '_> {
             self.small(some, &mut come, session).await?;
         }
         let roots: Vec<Cid> = large.iter().map(|(_, cid, _)| *cid).collect();
-        // One that nobody has must not hold up all others, each for as long as it is searched for.
+        // Probe all roots together, so each unavailable file does not stall the rest in turn.
         let there = there(session, &roots).await;
         for wanted in large {
             match there.contains(&wanted.1) {
@@ -249,7 +249,7 @@ impl<'h> MediaFetcher<'h, '_> {
         self.keep(&mut come)
     }
 
-    /// Files of one block each, all at once.
+    /// Fetches single-block files concurrently.
     async fn small(
         &mut self,
         files: &[Wanted],
@@ -294,8 +294,8 @@ impl<'h> MediaFetcher<'h, '_> {
         Ok(())
     }
 
-    /// What comes next of so many files. While nothing does, those that came are kept, if they are as
-    /// many: what nobody has is searched for a while.
+    /// Waits for the next of `open` files. Before blocking, commits the received files if there are
+    /// at least as many, since the search for an unavailable file is slow.
     async fn next(
         &mut self,
         session: &mut dyn Session,
@@ -342,7 +342,7 @@ impl<'h> MediaFetcher<'h, '_> {
         Ok(())
     }
 
-    /// Ends it where a person has paused all transfers; what came stays.
+    /// Commits received files and fails if the user has paused transfers.
     fn go_on(&mut self, come: &mut Come<'h>) -> Result<(), MirrorError> {
         if is_paused(self.home)? {
             self.keep(come)?;
@@ -351,7 +351,7 @@ impl<'h> MediaFetcher<'h, '_> {
         Ok(())
     }
 
-    /// A file for which there was room does not come.
+    /// Releases the space reserved for a file that did not arrive.
     fn stays_away(&mut self, size: u64) {
         self.over = self.over.saturating_sub(size);
         self.reservation.take_back(size);
@@ -380,8 +380,8 @@ impl<'h> MediaFetcher<'h, '_> {
         Ok(fits)
     }
 
-    /// Whether there is room for a file of a post of this date. It is promised then. Older files give way for it,
-    /// but only when it has come: whoever names a file and goes empties nobody's home.
+    /// Tries to reserve space for a file whose post has this date. Older files are evicted only
+    /// after it arrives, so advertising a file without serving it evicts nothing.
     fn has_room(&mut self, size: u64, date: Millis) -> Result<bool, MirrorError> {
         let (quota, total) = self.quotas;
         if size <= self.left && (total == u64::MAX || self.reservation.add(size, total)?) {
@@ -395,7 +395,7 @@ impl<'h> MediaFetcher<'h, '_> {
             _ => Space::of(self.home, self.account, self.quotas)?,
         };
         let space = self.space.insert(space);
-        // What has come and is not kept yet takes up room, too.
+        // Uncommitted files count too.
         if space.at(date) < self.reservation.bytes().saturating_add(size) {
             return Ok(false);
         }
@@ -404,8 +404,8 @@ impl<'h> MediaFetcher<'h, '_> {
         Ok(fits)
     }
 
-    /// Makes the files that came durable, if the account is still one that is mirrored: but for those whose post
-    /// is gone meanwhile, which nothing would ever drop, and those that are no longer allowed here.
+    /// Commits received files if the account is still mirrored. Skips files that are no longer
+    /// allowed, and those whose post was deleted meanwhile, which would leak.
     fn keep(&mut self, come: &mut Come<'h>) -> Result<(), MirrorError> {
         if come.files.is_empty() {
             return Ok(());

@@ -6,16 +6,16 @@ use ourspace_store::{Tree, TreeState};
 use super::{error::MirrorError, quotas::Quotas, take::wanted};
 use crate::home::Home;
 
-/// Whether a feed that was mirrored names no media, so that there is nothing to ask anybody for.
+/// Whether a mirrored feed references no media, so there is nothing to request.
 ///
 /// # Errors
-/// [`MirrorError`] of the store.
+/// [`MirrorError`] if the store fails.
 pub fn names_no_media(home: &Home, account: Account) -> Result<bool, MirrorError> {
     let reader = home.store().read()?;
     Ok(!reader.trees(account)?.iter().any(is_open) && reader.media(account)?.files == 0)
 }
 
-/// Whether something of an account is to be fetched that its records name: trees, or media.
+/// Whether any trees or media that an account's records reference remain to be fetched.
 ///
 /// # Errors
 /// As [`wants_media`].
@@ -24,15 +24,15 @@ pub fn is_missing(home: &Home, account: Account) -> Result<bool, MirrorError> {
     Ok(lacks || wants_media(home, account)? && home.store().read()?.lacks_media(account)?)
 }
 
-/// Whether media of an account are wanted here.
+/// Whether this node downloads an account's media.
 ///
 /// # Errors
-/// [`MirrorError::NotFollowed`], [`MirrorError::DeniedAccount`], of the store.
+/// [`MirrorError::NotFollowed`], [`MirrorError::DeniedAccount`], or a store error.
 pub fn wants_media(home: &Home, account: Account) -> Result<bool, MirrorError> {
     Ok(budget(home, account, Quotas::default())?.is_some())
 }
 
-/// Bytes that may be kept of an account; none where no media are fetched.
+/// An account's media quota in bytes, or `None` if its media is not fetched.
 pub(super) fn budget(
     home: &Home,
     account: Account,
@@ -51,7 +51,7 @@ pub(super) fn budget(
     Ok((!follow.text_only).then(|| follow.quota.unwrap_or(quotas.account)))
 }
 
-/// Whether media of a tree may still be to come.
+/// Whether a tree may still have media to fetch.
 fn is_open(tree: &Tree) -> bool {
     tree.state == TreeState::Sources
 }

@@ -1,8 +1,8 @@
-//! The own feed on another device: into the own one.
+//! Merges another device's version of the user's feed into the local one.
 //!
-//! Where the other device knew all that this one has, its tree is simply taken; else what it
-//! has besides is published from here, in a record that names both. Where a revocation says what is kept, that takes
-//! the place of what is here, and only what was authored on this device is added.
+//! If the other tree includes all local changes, it is adopted. Otherwise this device publishes the
+//! union, in a record with both as parents. After a revocation, the content it retains replaces the
+//! local feed, and only changes authored on this device are reapplied.
 
 use std::mem;
 
@@ -25,26 +25,24 @@ use crate::{
     restore_guard::{Behind, behind_in},
 };
 
-/// What became of another device's head.
+/// The outcome of merging another device's head.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Merged {
-    /// Its tree was here already.
+    /// Its tree was already stored.
     Here,
-    /// It holds all that this device has: its tree is the own one now, and no record was
-    /// needed.
+    /// Its tree includes all local changes and was adopted without a new record.
     Taken,
-    /// What it has besides was published from here, with this root.
+    /// The merged feed was published with this root.
     Published(Cid),
 }
 
-/// Merges the head of another device of the own account into the own feed. Its media are
-/// fetched by [`media`](super::media()) afterwards.
+/// Merges another device's head into the user's feed. Its media is fetched afterwards by
+/// [`media`](super::media()).
 ///
-/// All of it is taken at once: what a person publishes from here meanwhile must not stand on half of what the other
-/// device has.
+/// The merge is atomic, so a concurrent local post never builds on a half-merged feed.
 ///
 /// # Errors
-/// [`MirrorError`]; nothing was taken then, and the next call goes on with the blocks that have come.
+/// [`MirrorError`]; nothing is merged, and the next call reuses the blocks already fetched.
 pub async fn merge(
     home: &Home,
     head: &Verified<SignedRecord>,
@@ -65,14 +63,15 @@ pub async fn merge(
         let outdated = writer.outdated(own)?;
         let epoch = writer.heads(own)?.epoch().max(outdated.unwrap_or(0));
         if head.record().epoch < epoch {
-            // A device was taken back meanwhile: what it has signed must not come in any more.
+            // A device was revoked meanwhile, so its records must be rejected.
             return Err(MirrorError::Outdated(own));
         }
         if behind_in(writer)? == Some(Behind::Own) {
             if head.signer() != device {
                 return Err(PublishError::Behind.into());
             }
-            // What this key has signed later holds all that the backup does, and there may be still more.
+            // A later record from this key supersedes the backup, though still newer ones may
+            // exist.
             if outdated.is_some() {
                 writer.renew_feed(own)?;
             }
@@ -102,7 +101,7 @@ pub async fn merge(
     })
 }
 
-/// All that is new of the tree. Its blocks are kept as they come, for the next time if there must be one.
+/// Fetches all new parts of the tree, saving blocks as they arrive so a retry can resume.
 async fn fetch(
     home: &Home,
     fetcher: &mut Fetcher<'_>,
@@ -130,9 +129,8 @@ async fn fetch(
     Ok(all)
 }
 
-/// Whether a head of another device holds all that is here: there is nothing here, or the
-/// head names the record of what is here as its parent, and nothing that this `device` has signed is left
-/// beside it.
+/// Whether another device's head includes all local changes: either the local feed is empty, or its
+/// record is a parent of the head and `device` has no concurrent head.
 fn holds_all(
     writer: &Writer<'_>,
     device: Account,

@@ -21,7 +21,7 @@ pub(super) fn size(home: &Home, account: Account, cid: Cid) -> u64 {
 /// Removes the unfinished downloads that are no longer wanted, too old or too many.
 ///
 /// # Errors
-/// [`StoreError`] of the database.
+/// [`StoreError`] if the database fails.
 pub(crate) fn tidy(home: &Home) -> Result<(), StoreError> {
     let mut counts: HashMap<Account, usize> = HashMap::new();
     for file in PartialFile::all(home.path()) {

@@ -1,11 +1,10 @@
-//! The own feed as it was a little while ago.
+//! Serves recent versions of the user's feed from snapshots.
 //!
-//! Whoever fetches a large feed goes on from the root with which it began, and a root that was
-//! announced in the DHT of IPFS stays announced for minutes after it was replaced. So of roots that
-//! somebody has asked for a snapshot is put aside, from which their blocks are still given.
-//! Nothing is given from before a deletion, and nothing of the feeds of others. Snapshots keep the
-//! log of changes from being taken over: they are few, end soon, and end at once when the log grows
-//! large.
+//! A peer fetching a large feed keeps using the root it started with, and the IPFS DHT advertises a
+//! root for minutes after it is replaced. Requesting a root therefore retains a snapshot from which
+//! its blocks are served. Versions that predate a deletion and other accounts' feeds are never
+//! served this way. Snapshots block WAL checkpoints, so they are few, short-lived, and dropped as
+//! soon as the WAL grows large.
 
 use std::{
     fs,
@@ -17,33 +16,33 @@ use ourspace_store::{Aside, Reader, StoreError};
 
 use crate::home::Home;
 
-/// Snapshots that are put aside.
+/// Maximum number of snapshots.
 const KEPT: usize = 6;
-/// So long is each.
+/// Lifetime of a snapshot.
 const AGE: Duration = Duration::from_secs(30 * 60);
-/// Bytes of the log of changes, above which there are none.
+/// WAL size in bytes above which all snapshots are dropped.
 const LOG: u64 = 64 << 20;
 
 /// A snapshot.
 #[derive(Debug)]
 struct Before {
     root: Cid,
-    /// Deletions there were.
+    /// The tombstone count at the time.
     deleted: u64,
     since: Instant,
     aside: Option<Aside>,
 }
 
-/// All of them, oldest first.
+/// The retained snapshots, oldest first.
 #[derive(Debug, Default)]
 pub(super) struct Past {
     all: Vec<Before>,
-    /// The newest root for which it was looked whether anything was deleted.
+    /// The last root that was checked for deletions.
     seen: Option<Cid>,
 }
 
 impl Past {
-    /// The block was given. Where it is the own feed's root, its state is put aside.
+    /// Retains a snapshot if the block just served is the root of the user's feed.
     pub(super) fn note(
         &mut self,
         home: &Home,
@@ -67,7 +66,7 @@ impl Past {
         Ok(())
     }
 
-    /// Those that lie close together are the least use.
+    /// Drops the least useful snapshot: the one closest in time to its neighbors.
     fn thin(&mut self) {
         let gaps = self.all.windows(3).map(|three| match three {
             [before, _, after] => after.since.duration_since(before.since),
@@ -77,7 +76,7 @@ impl Past {
         self.all.remove(closest.map_or(0, |(at, _)| at + 1));
     }
 
-    /// Looks for something in the snapshots, the latest first.
+    /// Searches the snapshots, newest first.
     pub(super) fn find<T, E: From<StoreError>>(
         &mut self,
         home: &Home,
@@ -114,7 +113,7 @@ impl Past {
         self.all.clear();
     }
 
-    /// Ends those that are old, and all where the log has grown large.
+    /// Drops expired snapshots, or all of them if the WAL is too large.
     pub(super) fn tidy(&mut self, home: &Home) {
         self.all.retain(|one| one.since.elapsed() < AGE);
         let log = fs::metadata(home.path().join("store.db-wal"));

@@ -1,18 +1,17 @@
-//! Fetching media can wait: on a slow or dear connection, say. Text comes all the same.
+//! Pauses media downloads, for example on a slow or metered connection. Text still syncs.
 
 use ourspace_store::StoreError;
 
 use super::error::MirrorError;
 use crate::home::Home;
 
-/// The setting that holds whether no media are fetched for now.
+/// The setting that pauses media downloads.
 const PAUSED: &str = "node.media_paused";
 
-/// Fetches no media of anybody from now on, or goes on with it. A transfer that is under way
-/// stops within some pieces of its file.
+/// Pauses or resumes all media downloads. A running transfer stops within a few chunks.
 ///
 /// # Errors
-/// [`MirrorError`] of the store.
+/// [`MirrorError`] if the store fails.
 pub fn pause(home: &Home, paused: bool) -> Result<(), MirrorError> {
     home.store().write(|writer| {
         writer.put_setting(PAUSED, &paused)?;
@@ -23,7 +22,6 @@ pub fn pause(home: &Home, paused: bool) -> Result<(), MirrorError> {
     })
 }
 
-/// Whether no media are fetched for now.
 pub(super) fn is_paused(home: &Home) -> Result<bool, StoreError> {
     Ok(home.store().read()?.setting(PAUSED)?.unwrap_or(false))
 }

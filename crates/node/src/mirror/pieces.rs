@@ -1,4 +1,4 @@
-//! Of which pieces a large file is made.
+//! Lists the chunks of a large file.
 
 use ourspace_protocol::{
     dag::{Cid, Codec, file::tsize_of},
@@ -11,15 +11,15 @@ use super::{
     pool::{ask, parts},
 };
 
-/// The pieces of a file with their sizes, in order; none when its nodes are not those of a file of this
-/// size by the profile.
+/// Returns a file's chunks and their sizes in order, or `None` if its nodes do not match the UnixFS
+/// profile for this size.
 pub(crate) async fn pieces(
     (root, size): (Cid, u64),
     session: &mut dyn Session,
 ) -> Result<Option<Vec<(Cid, u64)>>, MirrorError> {
     let most = size.div_ceil(limits::CHUNK_BYTES as u64);
     let mut level = vec![(root, size)];
-    // Three layers of nodes make more than a tebibyte.
+    // Three levels of nodes cover more than 1 TiB.
     for _ in 0..4 {
         if level.iter().all(|(cid, _)| cid.codec() == Codec::Raw) {
             let sum: u64 = level.iter().map(|(_, size)| size).sum();

@@ -1,4 +1,4 @@
-//! The blocks at hand while a tree is fetched, and asking a session for more.
+//! The blocks available during a fetch, and helpers to request more from a session.
 
 use std::{
     cell::RefCell,
@@ -15,17 +15,17 @@ use ourspace_store::Reader;
 use super::{error::MirrorError, serve::made_again};
 use crate::home::Home;
 
-/// Blocks that a session is asked for at once: some megabytes of directories.
+/// Maximum outstanding block requests: a few megabytes of directories.
 const AT_ONCE: usize = 128;
 
-/// What was fetched just now, what was fetched before, and what is kept.
+/// A block source over newly fetched blocks, earlier fetches and the stored feed.
 pub(super) struct Pool<'h> {
     home: &'h Home,
     account: Account,
     fresh: HashMap<Cid, Block>,
-    /// What was read of the feed that is here, where that one has to go.
+    /// Blocks read from the stored feed, if it is being replaced.
     copied: Option<RefCell<HashMap<Cid, Block>>>,
-    /// Given back before anything is waited for: a snapshot must not grow old.
+    /// Released before every await, to keep snapshots short-lived.
     reader: RefCell<Option<Reader<'h>>>,
 }
 
@@ -49,7 +49,7 @@ impl<'h> Pool<'h> {
         }
     }
 
-    /// The same for a feed whose place the tree takes: what is read of it is copied.
+    /// Creates a pool that copies the blocks it reads from a feed that is being replaced.
     pub(super) fn copying(home: &'h Home, account: Account) -> Self {
         Self {
             copied: Some(RefCell::default()),
@@ -57,12 +57,12 @@ impl<'h> Pool<'h> {
         }
     }
 
-    /// Whether the feed that is here has to go.
+    /// Whether the stored feed is being replaced.
     pub(super) fn is_copying(&self) -> bool {
         self.copied.is_some()
     }
 
-    /// What was copied since this was last asked.
+    /// Drains the copied blocks.
     pub(super) fn take_copied(&mut self) -> Vec<Block> {
         let copied = self.copied.as_mut().map(|copied| copied.take());
         copied.unwrap_or_default().into_values().collect()
@@ -72,7 +72,7 @@ impl<'h> Pool<'h> {
         self.home
     }
 
-    /// Does something with a snapshot.
+    /// Runs `work` on the snapshot, opening one if needed.
     pub(super) fn with<T, E: From<ourspace_store::StoreError>>(
         &self,
         work: impl FnOnce(&Reader<'h>) -> Result<T, E>,
@@ -85,8 +85,7 @@ impl<'h> Pool<'h> {
         work(held.insert(reader))
     }
 
-    /// Lets only what is on no deny-list be asked for, and ends the snapshot: what is asked
-    /// for is waited for.
+    /// Checks `wants` against the deny-list, and releases the snapshot before they are awaited.
     ///
     /// # Errors
     /// [`MirrorError::Denied`].
@@ -100,7 +99,7 @@ impl<'h> Pool<'h> {
         Ok(())
     }
 
-    /// Ends the snapshot.
+    /// Releases the snapshot.
     pub(super) fn refresh(&self) {
         self.reader.replace(None);
     }
@@ -117,7 +116,7 @@ impl<'h> Pool<'h> {
             .map_err(|error| failed(error.into()))
     }
 
-    /// Forgets the blocks that were fetched: they are taken, or kept elsewhere.
+    /// Drops the fetched blocks once they are committed or saved elsewhere.
     pub(super) fn clear(&mut self) {
         self.fresh.clear();
         self.refresh();
@@ -157,14 +156,14 @@ impl BlockSource for Pool<'_> {
     }
 }
 
-/// What came of some wants, and the first that is nowhere to be had.
+/// The blocks received for a set of wants, and the first unavailable one.
 pub(super) struct Came {
     pub(super) blocks: Vec<Block>,
     missing: Option<Cid>,
 }
 
 impl Came {
-    /// Fails when one was missing: to be asked when the others are put away.
+    /// Fails if a block was missing. Call this after saving the received blocks.
     ///
     /// # Errors
     /// [`MirrorError::Missing`].
@@ -174,8 +173,7 @@ impl Came {
     }
 }
 
-/// Asks for blocks until all are here, or one is missing: then the others are no longer
-/// wanted.
+/// Requests blocks until all arrive or one is missing, which cancels the rest.
 pub(super) async fn ask(session: &mut dyn Session, wants: Vec<Want>) -> Came {
     let mut came = Came {
         blocks: Vec::with_capacity(wants.len()),
@@ -215,7 +213,7 @@ pub(super) async fn ask(session: &mut dyn Session, wants: Vec<Want>) -> Came {
     }
 }
 
-/// Which of these blocks are to be had: all are asked for before it is given up on any.
+/// Returns which blocks are available, requesting them concurrently.
 pub(super) async fn there(session: &mut dyn Session, cids: &[Cid]) -> HashSet<Cid> {
     let mut there = HashSet::new();
     for some in cids.chunks(AT_ONCE) {
@@ -236,7 +234,7 @@ pub(super) async fn there(session: &mut dyn Session, cids: &[Cid]) -> HashSet<Ci
     there
 }
 
-/// The parts of a file's inner node with their sizes; none when the block is no such node.
+/// Returns the children of a file's inner node with their sizes, or `None` for other blocks.
 pub(super) fn parts(bytes: &[u8]) -> Option<Vec<(Cid, u64)>> {
     let node = PbNode::decode(bytes).ok()?;
     let UnixFs::File(file) = UnixFs::decode(node.data).ok()? else {

@@ -1,4 +1,4 @@
-//! Getting rid of what must not be here.
+//! Deletes unwanted content and adds it to the deny-list.
 
 use ourspace_protocol::{account::Account, dag::Cid};
 use ourspace_store::denied_name;
@@ -6,7 +6,7 @@ use ourspace_store::denied_name;
 use super::{error::MirrorError, space::media_of};
 use crate::home::Home;
 
-/// What is to be gone for good.
+/// Content to remove permanently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purge {
     /// An account: its feed, its records, its media.
@@ -15,15 +15,16 @@ pub enum Purge {
     Cid(Cid),
 }
 
-/// Drops something at once and puts it on the deny-list: it is neither fetched nor kept nor
-/// served again. When this returns, its bytes are in no file of the home, but for a file that
-/// the own feed, or another follow's, has as well when an account is purged; beside a node that
-/// runs they are until it has rewritten its packs, some seconds ([`ourspace_store::Reader::purges`]). What was
-/// dropped before goes with the next [`ourspace_store::Store::free_space`].
+/// Deletes content and adds it to the deny-list, so it is never fetched, stored or served again.
+///
+/// On return its bytes are gone from the data directory, except for a purged account's files that
+/// the user's feed or another follow also uses. If a node is running, they remain for a few seconds
+/// until it rewrites its packs ([`ourspace_store::Reader::purges`]). Content dropped earlier is
+/// erased by the next [`ourspace_store::Store::free_space`].
 ///
 /// # Errors
-/// [`MirrorError::Own`] of the own account, [`MirrorError::OwnFile`] of a file of its posts;
-/// [`MirrorError`]. Nothing was changed then.
+/// [`MirrorError::Own`] for the user's account, [`MirrorError::OwnFile`] for a file in its posts,
+/// or another [`MirrorError`]. Nothing is changed.
 pub fn purge(home: &Home, what: Purge) -> Result<(), MirrorError> {
     let own = home.account()?;
     if what == Purge::Account(own) {
@@ -36,7 +37,7 @@ pub fn purge(home: &Home, what: Purge) -> Result<(), MirrorError> {
     home.store().write(|writer| {
         match what {
             Purge::Account(account) => {
-                // Before they are forgotten: what nobody uses is only dropped, and stays in a pack.
+                // Purge before erasing the feed, which would leave unused files in their packs.
                 for (cid, ..) in media {
                     let (_, others) = writer.uses_of_file(cid, account)?;
                     if !others {
@@ -60,7 +61,7 @@ pub fn purge(home: &Home, what: Purge) -> Result<(), MirrorError> {
     })
 }
 
-/// Takes something off the deny-list again.
+/// Removes an entry from the deny-list.
 ///
 /// # Errors
 /// [`MirrorError::Store`].

@@ -1,23 +1,23 @@
-//! Quotas: how much is kept of the feeds of others, and in all.
+//! Per-account and total storage quotas.
 
 use ourspace_store::StoreError;
 
 use crate::home::Home;
 
-/// How much may be kept of the feeds of others.
+/// Storage limits for mirrored feeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quotas {
-    /// Bytes of media of one account, where its follow says nothing else.
+    /// Bytes of media per account, unless its follow overrides this.
     pub account: u64,
-    /// Bytes of kept files in all, the own ones included.
+    /// Total bytes of stored media, including the user's.
     pub total: u64,
 }
 
-/// The setting that holds the quota in all, where a person has chosen one.
+/// The setting that overrides the default total quota.
 const TOTAL: &str = "node.quota_total";
 
 impl Quotas {
-    /// Those of a home: as they are by default, but for what its person has chosen.
+    /// Loads the user's quotas, falling back to the defaults.
     ///
     /// # Errors
     /// [`StoreError`].
@@ -31,7 +31,7 @@ impl Quotas {
     }
 }
 
-/// Keeps the choice of so many bytes in all; trees are looked at again, for there may be more room.
+/// Saves the total quota in bytes and reopens all trees, since more media may now fit.
 pub(super) fn choose(home: &Home, total: u64) -> Result<(), StoreError> {
     home.store().write(|writer| {
         writer.put_setting(TOTAL, &total)?;
@@ -40,7 +40,7 @@ pub(super) fn choose(home: &Home, total: u64) -> Result<(), StoreError> {
 }
 
 impl Default for Quotas {
-    /// A gibibyte of each, twenty in all.
+    /// 1 GiB per account, 20 GiB in total.
     fn default() -> Self {
         Self {
             account: 1 << 30,

@@ -33,7 +33,7 @@ use crate::{
     publish::{Published, When, publish_as},
 };
 
-/// Puts the feed that a revocation keeps in the place of the one that is here.
+/// Replaces the local feed with the one that a revocation retains.
 pub(super) fn start_over(
     home: &Home,
     writer: &Writer<'_>,
@@ -45,7 +45,7 @@ pub(super) fn start_over(
     let authored = match may_add(writer, identity)? {
         true => writer.authored()?,
         false => {
-            // Nor is it added when another device is taken back later.
+            // Also prevents a later revocation from re-adding these changes.
             writer.forget_authored()?;
             Changes::default()
         }
@@ -73,7 +73,7 @@ pub(super) fn start_over(
     Ok(published)
 }
 
-/// All versions of the posts that are here.
+/// All versions of the stored posts.
 fn posts(
     writer: &Writer<'_>,
     identity: &Identity,
@@ -94,8 +94,8 @@ fn posts(
     Ok(posts)
 }
 
-/// Whether what was written here is added: whoever revoked has allowed this device with the same consent. Where it is not
-/// allowed yet, nothing can be signed, and it is tried again when it is.
+/// Whether to reapply local changes, which requires a grant issued with the revocation. Without a
+/// current grant, signing fails and the merge is retried after reauthorization.
 fn may_add(writer: &Writer<'_>, identity: &Identity) -> Result<bool, StoreError> {
     let heads = writer.heads(identity.account)?;
     let grant = &identity.grant.get().grant;

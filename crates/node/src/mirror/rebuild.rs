@@ -1,7 +1,8 @@
-//! The tree of a merge, made of what is here.
+//! Rebuilds the tree of a merge record from local data.
 //!
-//! Where two devices' versions were both taken in, their union is here, and that is what a device publishes that has merged
-//! them. Then nothing need be fetched, and whoever keeps the feed can give it on also when that device has gone at once.
+//! A mirror that has ingested both devices' versions holds their union, which is what the merging
+//! device publishes. It need not fetch anything, and can serve the merge even if that device goes
+//! offline immediately.
 
 use std::collections::HashMap;
 
@@ -26,13 +27,13 @@ use super::{
 };
 use crate::home::Home;
 
-/// Bytes of text that are rendered for that: some thousand posts.
+/// Maximum bytes of text to render: a few thousand posts.
 const TEXT: usize = 8 << 20;
 
-/// Makes the tree that a merge names of what is here; false where that is another one, or too much work.
+/// Rebuilds a merge record's tree. Returns `false` if the root differs or the feed is too large.
 ///
 /// # Errors
-/// [`MirrorError`] of the store.
+/// [`MirrorError`] if the store fails.
 pub fn rebuild(
     home: &Home,
     record: &Verified<SignedRecord>,
@@ -44,7 +45,7 @@ pub fn rebuild(
     }
     let made = {
         let reader = home.store().read()?;
-        // Who follows one version only has no union.
+        // With only one version stored, there is no union.
         if reader.trees(account)?.len() < 2 && !reader.shows_early(account)? {
             return Ok(false);
         }
@@ -63,7 +64,7 @@ pub fn rebuild(
         if writer.follow(account)?.is_none() || !is_newest || writer.outdated(account)?.is_some() {
             return Ok(false);
         }
-        // Posts that were shown before their time are in the merge, too.
+        // The merge also includes posts shown ahead of their tree.
         let early = Changes {
             items: writer.take_early(account)?,
             ..Changes::default()
@@ -79,7 +80,7 @@ pub fn rebuild(
     })
 }
 
-/// The tree of a feed, with its directories; none where there is too much in it.
+/// Builds a feed's root and directory blocks. Returns `None` if the feed is too large.
 fn tree(feed: &dyn FeedState, account: Account) -> Result<Option<(Link, Vec<Block>)>, MirrorError> {
     let Some(all) = all(feed)? else {
         return Ok(None);
@@ -99,7 +100,7 @@ fn tree(feed: &dyn FeedState, account: Account) -> Result<Option<(Link, Vec<Bloc
     Ok(root.ok().map(|root| (root, blocks)))
 }
 
-/// All that is in a feed, read page by page.
+/// Reads a whole feed, page by page.
 fn all(feed: &dyn FeedState) -> Result<Option<Changes>, MirrorError> {
     let whole = Span {
         after: None,

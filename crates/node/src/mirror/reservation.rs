@@ -16,7 +16,7 @@ pub(crate) struct Reservation<'h> {
 }
 
 impl<'h> Reservation<'h> {
-    /// Of nothing yet.
+    /// Creates an empty reservation.
     pub(crate) fn new(home: &'h Home) -> Self {
         Self {
             home,
@@ -35,15 +35,15 @@ impl<'h> Reservation<'h> {
         self.disk_short
     }
 
-    /// Promises room for one more file, as long as no more than `total` bytes are kept in all,
-    /// or what the home's person has chosen if that is less. Gives whether there is room.
+    /// Reserves space for a file within `total` bytes or the user's quota, whichever is lower.
+    /// Returns whether it fits.
     ///
     /// # Errors
     /// [`StoreError`].
     pub(crate) fn add(&mut self, size: u64, total: u64) -> Result<bool, StoreError> {
         let total = total.min(Quotas::of(self.home)?.total);
         let mut promised = self.home.room().promised();
-        // What is kept after this is still promised: that errs on the side of less.
+        // Files committed after this read are still reserved, so the estimate is conservative.
         let kept = self.home.store().read()?.kept()?.bytes;
         let all = kept.saturating_add(*promised).saturating_add(size);
         if all > for_all(total) {
@@ -54,13 +54,13 @@ impl<'h> Reservation<'h> {
         Ok(true)
     }
 
-    /// Promises room for a file for which older ones will give way when it has come.
+    /// Reserves space unconditionally, for a file that evicts older ones on arrival.
     pub(crate) fn add_at_cost(&mut self, size: u64) {
         *self.home.room().promised() += size;
         self.bytes += size;
     }
 
-    /// The same, where no more than `room` is promised then to all together. Gives whether it is.
+    /// Like `add_at_cost`, but limits all reservations together to `room`. Returns whether it fits.
     pub(crate) fn add_within(&mut self, size: u64, room: u64) -> bool {
         let mut promised = self.home.room().promised();
         let fits = promised.saturating_add(size) <= room;
@@ -71,12 +71,12 @@ impl<'h> Reservation<'h> {
         fits
     }
 
-    /// How much is promised by this.
+    /// Bytes held by this reservation.
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// A file does not come, or is kept.
+    /// Releases the space of a file that was committed or did not arrive.
     pub(crate) fn take_back(&mut self, size: u64) {
         let size = size.min(self.bytes);
         self.bytes -= size;

@@ -1,5 +1,5 @@
-//! Giving any block of any kept feed by its CID: directories, kept files, and the rendered
-//! ones, which are made again when somebody asks for them.
+//! Serves the blocks of stored feeds by CID: directories, media, and rendered files, which are
+//! regenerated on demand.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -27,15 +27,15 @@ use ourspace_store::{Feed, Place, Reader, StoreError};
 use super::past::Past;
 use crate::home::{Home, HomeError};
 
-/// Bytes of rendered blocks that are held: who asked for one mostly asks for the next.
+/// Size of the rendered block cache, in bytes. Peers usually request adjacent blocks.
 const HELD: usize = 8 << 20;
 
-/// The blocks of the own feed and of all public mirrors, for whoever asks: never of what is
-/// followed quietly, and never what a deny-list names.
+/// Serves the user's feed and all public mirrors to any peer. Never serves quiet follows or
+/// deny-listed blocks.
 ///
-/// Of a rendered file only what was compared with its CID is given: where a feed's pages are
-/// not what its sources make, they are not served. Of the own feed also what it was some minutes
-/// ago, for those who have begun with that.
+/// Rendered blocks are checked against their CID, so pages that do not match their sources are not
+/// served. Earlier versions of the user's feed stay available for some minutes, for fetches in
+/// progress.
 #[derive(Debug)]
 pub struct Served {
     home: Arc<Home>,
@@ -44,10 +44,10 @@ pub struct Served {
     past: Mutex<Past>,
 }
 
-/// The blocks that were rendered last.
+/// Cache of recently rendered blocks.
 #[derive(Debug, Default)]
 struct Held {
-    /// The root that each feed had when it was last looked how many deletions there were in it, and how many.
+    /// Each feed's root and tombstone count at the last check.
     seen: HashMap<Account, (Option<Cid>, u64)>,
     blocks: HashMap<Cid, (Account, Arc<[u8]>)>,
     order: VecDeque<Cid>,
@@ -75,7 +75,7 @@ impl Held {
     }
 }
 
-/// Why a block could not be looked for.
+/// A block lookup failed.
 #[derive(Debug, thiserror::Error)]
 enum ServeError {
     #[error(transparent)]
@@ -95,7 +95,7 @@ impl From<ourspace_protocol::feed::state::StateError> for ServeError {
 }
 
 impl Served {
-    /// The blocks of a home.
+    /// Creates a block server for a data directory.
     ///
     /// # Errors
     /// [`HomeError::NoAccount`].
@@ -114,7 +114,7 @@ impl Served {
         if reader.denies(cid)? {
             return Ok(None);
         }
-        // The store checks what it reads of media, which is nearly all that is ever served.
+        // The store already verifies media blocks, which are nearly all of the traffic.
         if cid.codec() == Codec::Raw
             && reader.is_open_file(self.own, cid)?
             && let Some(bytes) = reader.get(cid)?
@@ -139,7 +139,7 @@ impl Served {
         }
     }
 
-    /// A directory, an inner node or a page; not checked yet.
+    /// Looks up a directory, inner node or page, without verifying it.
     fn of_feed(&self, reader: Reader<'_>, cid: &Cid) -> Result<Option<Vec<u8>>, ServeError> {
         if let Some(bytes) = assets().get(cid) {
             return Ok(Some(bytes.clone()));
@@ -167,7 +167,7 @@ impl Served {
         })
     }
 
-    /// What is made again, of the feeds of some accounts.
+    /// Regenerates a block from the feeds of the accounts that `of` accepts.
     fn made(
         &self,
         reader: &Reader<'_>,
@@ -193,12 +193,12 @@ impl Served {
         self.past.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Ends what was put aside for long enough: to be called now and then.
+    /// Drops expired snapshots. Call this periodically.
     pub fn tidy(&self) {
         self.past().tidy(&self.home);
     }
 
-    /// Ends all that was put aside.
+    /// Drops all snapshots.
     pub fn forget_past(&self) {
         self.past().clear();
     }
@@ -208,8 +208,8 @@ impl Served {
         held.blocks.get(cid).cloned()
     }
 
-    /// Whether nothing was deleted in a feed since its blocks were rendered; else they are dropped. To be asked before
-    /// any are rendered, too.
+    /// Whether a feed's cached blocks are still valid. Drops them if an item was deleted since they
+    /// were rendered. Must also be called before rendering.
     fn is_held_rightly(&self, reader: &Reader<'_>, account: Account) -> Result<bool, StoreError> {
         let root = reader.root(account)?.map(|root| root.cid);
         let mut held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
@@ -226,7 +226,7 @@ impl Served {
         Ok(false)
     }
 
-    /// What is kept as bytes.
+    /// Looks up a block that is stored verbatim.
     fn kept(&self, reader: &Reader<'_>, cid: &Cid) -> Result<Option<Vec<u8>>, ServeError> {
         if let Some(bytes) = reader.open_node(cid)? {
             return Ok(Some(bytes));
@@ -253,10 +253,10 @@ impl BlockSource for Served {
     }
 }
 
-/// A block of a rendered file of one feed, made again from what is in it.
+/// Regenerates a block of a rendered file from a feed's items.
 ///
 /// # Errors
-/// [`SourceError`] of the store.
+/// [`SourceError`] if the store fails.
 pub(super) fn made_again(
     reader: &Reader<'_>,
     account: Account,
@@ -307,7 +307,7 @@ pub(crate) fn feed_block(
     Ok(None)
 }
 
-/// The directory of a post and the blocks of its files, as they follow from what is here now.
+/// Renders a post's directory and file blocks from the current state.
 pub(super) fn post_blocks(
     feed: &Feed<'_>,
     account: Account,
@@ -325,7 +325,7 @@ pub(super) fn post_blocks(
     Ok(blocks)
 }
 
-/// The files at a place, by path; a directory without one.
+/// Renders the files at `place`, with their paths. A directory has an empty path.
 fn render(
     reader: &Reader<'_>,
     account: Account,
@@ -354,7 +354,7 @@ fn post(
 ) -> Result<Vec<(String, Vec<u8>)>, ServeError> {
     let versions = feed.versions(id)?;
     let mut files = Vec::new();
-    // In the order of their names.
+    // Sorted by name.
     for name in ["history.json", "index.html"] {
         if versions.len() > 1 || name == "index.html" {
             let path = format!("posts/{id}/{name}");
@@ -379,7 +379,7 @@ fn post(
     Ok(files)
 }
 
-/// What a renderer that is not known has made cannot be made again here.
+/// Treats files from an unknown renderer as absent, since they cannot be regenerated.
 fn known<T>(
     rendered: Result<impl IntoIterator<Item = T>, TreeError>,
 ) -> Result<Vec<T>, ServeError> {

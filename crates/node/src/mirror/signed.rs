@@ -1,9 +1,9 @@
-//! Files of a feed that are kept as their author signed them.
+//! Stores feed files verbatim, as their author signed them.
 //!
-//! What a feed's files are follows from its posts, so they are not kept. But where two devices' versions stand beside each
-//! other, the union of both is here, from which the files of neither follow. So those in which the two differ are
-//! kept until a device has merged them: else whoever comes later could have neither, nor could the device itself that
-//! has to merge them. For so long, they also hold what one of the devices has deleted.
+//! Files are normally regenerated from posts. When two devices' versions diverge, the store holds
+//! their union, from which neither's files can be regenerated. The differing files are therefore
+//! stored until a device merges them; otherwise neither version would be available to new followers
+//! or to the merging device. Until then, they also retain content that one device has deleted.
 
 use std::collections::BTreeSet;
 
@@ -22,32 +22,32 @@ use super::{
 };
 use crate::sources::{ARCHIVE, LIVE};
 
-/// Bytes that are kept of one account: whoever has two devices write without end keeps nothing with that.
+/// Maximum bytes per account, so that endlessly diverging devices cannot fill the disk.
 const MOST: u64 = 32 << 20;
 
-/// Whether another head's tree than this one is here and stays.
+/// Whether the tree of another current head is stored.
 pub(super) fn is_beside(heads: &Heads, trees: &[Tree], root: Cid) -> bool {
     let mut others = current(heads).into_iter().filter(|other| *other != root);
     others.any(|other| is_here(trees, other))
 }
 
-/// Whether whoever fetches a post looks into its directory for older versions.
+/// Whether fetching a post also reads older versions from its directory.
 pub(super) fn has_history(item: &Item) -> bool {
     item.kind.is_post() && (item.edits > 0 || item.written.is_some())
 }
 
-/// Keeps those files as they are now that are different when posts are shown before their time.
+/// Preserves the files that will change when `posts` are shown ahead of their tree.
 pub(super) fn keep_before(
     writer: &Writer<'_>,
     account: Account,
     posts: &[Item],
 ) -> Result<(), MirrorError> {
-    // Those that are shown already are in none of them.
+    // Posts already shown early are not in the signed files.
     let early = writer.take_early(account)?;
     let feed = writer.feed(account)?;
     let mut paths = BTreeSet::from([LIVE.to_owned()]);
     for post in posts {
-        // A page has the name of its first post.
+        // A page is named after its first post.
         let page = feed.page_before(List::Posts, Some(post.key()))?;
         paths.extend(page.map(|page| format!("{ARCHIVE}/{page}.json")));
     }
@@ -65,7 +65,7 @@ pub(super) fn keep_before(
     Ok(())
 }
 
-/// Keeps blocks of such files.
+/// Stores blocks verbatim.
 pub(super) fn keep(
     writer: &Writer<'_>,
     account: Account,

@@ -1,4 +1,4 @@
-//! Room in a home: how much is kept of others, and what gives way to what.
+//! Space accounting and eviction for mirrored media.
 
 use std::{
     cmp::Reverse,
@@ -23,10 +23,10 @@ use super::{
 };
 use crate::home::Home;
 
-/// A kept file: its name, its size, the date of the oldest post that has it.
+/// A stored file: its CID, its size, and the date of the oldest post that uses it.
 pub(super) type Kept = (Cid, u64, Millis);
 
-/// The kept media of a feed's posts, the oldest posts first.
+/// The stored media of a feed's posts, oldest post first.
 pub(super) fn media_of(reader: &Reader<'_>, account: Account) -> Result<Vec<Kept>, MirrorError> {
     let feed = reader.feed(account)?;
     let all = Span {
@@ -67,19 +67,19 @@ pub(super) fn media_of(reader: &Reader<'_>, account: Account) -> Result<Vec<Kept
     Ok(media)
 }
 
-/// A kept file that may make room for others.
+/// An eviction candidate.
 struct Older {
     cid: Cid,
     size: u64,
-    /// Of the newest post that has it, whoever posted that.
+    /// The date of the newest post that uses it, in any feed.
     date: Millis,
     was_read: bool,
-    /// How many others mirror a feed that has it.
+    /// The number of peers that mirror a feed using it.
     mirrors: u32,
 }
 
-/// The kept media of all feeds but the own one and those of pinned follows, in the order in which they make room:
-/// first what was read, of what most others mirror, the oldest first.
+/// Lists stored media in eviction order: read first, then most mirrored, then oldest. Excludes the
+/// user's feed and pinned follows.
 fn others(
     reader: &Reader<'_>,
     mirrors: &dyn Fn(Account) -> u32,
@@ -109,23 +109,23 @@ fn others(
     Ok(all)
 }
 
-/// The room in a home for files of one account, where older ones give way to newer ones.
+/// The space available for an account's files, given that newer files evict older ones.
 #[derive(Debug)]
 pub(crate) struct Space {
     quota: u64,
-    /// Kept media of the account, by date: they stay for whatever is no newer.
+    /// The account's stored media, by date. Only newer files can evict them.
     own: Vec<(Millis, u64)>,
-    /// Nothing of the account gives way.
+    /// Whether the account is exempt from eviction.
     pinned: bool,
-    /// Bytes that were in the home when it was looked through.
+    /// Total bytes stored at the time of the scan.
     kept: u64,
     free: u64,
-    /// Kept media of all, by date.
+    /// Evictable media of all accounts, by date.
     all: Vec<(Millis, u64)>,
 }
 
 impl Space {
-    /// Looks through all feeds.
+    /// Scans all feeds.
     ///
     /// # Errors
     /// [`MirrorError`].
@@ -148,26 +148,26 @@ impl Space {
         })
     }
 
-    /// Whether it may still be counted on: not for what is pinned, once others have kept something.
+    /// Whether the scan is still valid. For a pinned account, any change in usage invalidates it.
     pub(super) fn holds(&self, home: &Home) -> Result<bool, MirrorError> {
         Ok(!self.pinned || home.store().read()?.kept()?.bytes == self.kept)
     }
 
-    /// Bytes that may come of posts of this date: when they are here, older files go.
+    /// Bytes available to posts of this date, counting older files that would be evicted.
     pub(crate) fn at(&self, date: Millis) -> u64 {
         let own = self.own.iter().filter(|(at, _)| self.pinned || *at >= date);
         let left = self.quota.saturating_sub(own.map(|one| one.1).sum());
         left.min(self.in_all(date))
     }
 
-    /// The same of all accounts together, whatever the quota of this one.
+    /// Like `at`, but across all accounts, ignoring this account's quota.
     fn in_all(&self, date: Millis) -> u64 {
         let older = self.all.iter().filter(|(at, _)| *at < date);
         self.free.saturating_add(older.map(|one| one.1).sum())
     }
 
-    /// Bytes that may be on their way to all accounts for another file to come. What is pinned never gives way, so it
-    /// must not count on room that others fill meanwhile; of anything else, what is too much goes again.
+    /// Limit on the bytes in flight for all accounts. Pinned files are never evicted, so they must
+    /// not count on space that others are filling. For other files, any excess is evicted later.
     pub(super) fn under_way(&self, date: Millis) -> u64 {
         match self.pinned {
             true => self.in_all(date),
@@ -176,14 +176,14 @@ impl Space {
     }
 }
 
-/// Bytes that whatever is missing may fill: the rest is for what is new, or a full home would drop and fetch the same
-/// old files again and again.
+/// Bytes that backfill may use. The rest is headroom for new files, without which a full store
+/// would repeatedly evict and refetch the same old ones.
 pub(super) fn for_all(total: u64) -> u64 {
     total - total / 20
 }
 
-/// Drops what is too much after something newer has come: of the account, and of all. Gives the bytes that are left of
-/// the account.
+/// Enforces the account's quota and the total quota after newer files arrive. Returns the bytes
+/// that the account still uses.
 ///
 /// # Errors
 /// [`MirrorError`].
@@ -195,14 +195,14 @@ pub(crate) fn make_room(
     let left = cut(home, account, quota)?;
     let total = total.min(Quotas::of(home)?.total);
     if home.store().read()?.kept()?.bytes > total {
-        // All feeds are looked through for this, so there is some room for the next file, too.
+        // Eviction scans all feeds, so free extra space for the next file.
         evict(home, total - total / 50, &|_| 0)?;
     }
     Ok(left)
 }
 
-/// Looks whether much room has become free since `before` bytes were kept, where there was none: what was left out may
-/// come then. Gives how many are kept now, and whether it is so.
+/// Checks whether a full store has freed enough space, since it held `before` bytes, to retry
+/// skipped files. Returns the current usage and the result.
 ///
 /// # Errors
 /// [`MirrorError`].
@@ -216,8 +216,8 @@ pub fn has_room_again(home: &Home, before: u64) -> Result<(u64, bool), MirrorErr
     Ok((kept, free))
 }
 
-/// Drops what is too much of one account: the oldest first, never portraits, and nothing that another follow's posts
-/// have as well. Gives the bytes that are left.
+/// Evicts an account's media down to `budget`, oldest first, except profile images and files shared
+/// with another follow's posts. Returns the bytes still used.
 ///
 /// # Errors
 /// [`MirrorError`].
@@ -254,24 +254,24 @@ pub(super) fn cut(home: &Home, account: Account, budget: u64) -> Result<u64, Mir
     Ok(used.saturating_sub(dropped))
 }
 
-/// Keeps at most so many bytes of files in all from now on, the own ones included; what is over
-/// that is dropped at once, as by [`evict`].
+/// Sets the total quota in bytes, which includes the user's files, and immediately drops any excess
+/// as [`evict`] does.
 ///
 /// # Errors
 /// [`MirrorError`].
 pub fn limit(home: &Home, total: u64) -> Result<(), MirrorError> {
     choose(home, total)?;
-    // How many others mirror an account is not known here: all count the same.
+    // Mirror counts are not available here, so treat all accounts equally.
     evict(home, total, &|_| 0)?;
     Ok(())
 }
 
-/// Brings kept files down to `total` bytes, as far as others' media go: never the own ones
-/// or those of pinned follows; first what was read of those feeds that most others mirror
-/// (`mirrors` says how many do), oldest first, then what was not. Gives the bytes freed.
+/// Evicts media until at most `total` bytes remain, sparing the user's feed and pinned follows. The
+/// order is read before unread, then most mirrored (per `mirrors`), then oldest. Returns the bytes
+/// freed.
 ///
 /// # Errors
-/// [`MirrorError`]; nothing is dropped then.
+/// [`MirrorError`]; nothing is evicted.
 pub fn evict(
     home: &Home,
     total: u64,

@@ -1,4 +1,4 @@
-//! Records into heads, and which of their trees are to be fetched.
+//! Inserts records into an account's heads and determines which trees to fetch.
 
 use ourspace_protocol::{
     account::Account,
@@ -12,30 +12,30 @@ use ourspace_store::{Reader, StoreError, Tree, TreeState, Writer};
 use super::error::MirrorError;
 use crate::{home::Home, successors};
 
-/// What became of a record.
+/// The outcome of ingesting a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Taken {
-    /// It was taken by the rule of heads.
+    /// The result of inserting it into the account's heads.
     Among(Insert),
-    /// Nobody here follows the account: it was left alone.
+    /// Ignored because the account is not followed.
     NotFollowed,
     /// The account is blocked, or has moved: it was left alone.
     Denied,
 }
 
 impl Taken {
-    /// Whether it is a head that was not known before: then [`wanted`] says what is to be
-    /// done, and whoever forwards records forwards it.
+    /// Whether the record is a new head. If so, it should be forwarded, and [`wanted`] lists the
+    /// trees to fetch.
     #[must_use]
     pub fn is_new(self) -> bool {
         self == Self::Among(Insert::New)
     }
 }
 
-/// Takes verified records, of any accounts, in one change; gives what became of each.
+/// Ingests verified records of any accounts in one transaction and returns each outcome.
 ///
 /// # Errors
-/// [`MirrorError::Store`], [`MirrorError::Home`]; nothing was taken then.
+/// [`MirrorError::Store`], [`MirrorError::Home`]; nothing is stored.
 pub fn take(home: &Home, records: &[Verified<SignedRecord>]) -> Result<Vec<Taken>, MirrorError> {
     let own = home.account()?;
     home.store().write(|writer| {
@@ -44,7 +44,7 @@ pub fn take(home: &Home, records: &[Verified<SignedRecord>]) -> Result<Vec<Taken
     })
 }
 
-/// Takes one record as a part of a larger change.
+/// Ingests one record within a larger transaction.
 pub(super) fn take_one(
     writer: &Writer<'_>,
     own: Account,
@@ -59,7 +59,7 @@ pub(super) fn take_one(
     if account != own && writer.follow(account)?.is_none() {
         return Ok(Taken::NotFollowed);
     }
-    // Most accounts are in their first epoch, and heads are verified whenever they are read.
+    // Reading heads verifies them, so skip that in the common case of the first epoch.
     let before = match record.record().epoch {
         0 => 0,
         _ => writer.heads(account)?.epoch(),
@@ -73,28 +73,28 @@ pub(super) fn take_one(
         if account == own {
             remember_device(writer, record)?;
         } else if writer.outdated(account)?.is_none() {
-            // What an outdated feed has is needed for the one that takes its place.
+            // An outdated feed's blocks are needed to build its replacement.
             promote(writer, account, &heads)?;
         }
     }
     Ok(Taken::Among(insert))
 }
 
-/// The owner's devices know each other by the grants in their records.
+/// Stores a record's grant, which is how the user's devices learn of each other.
 fn remember_device(writer: &Writer<'_>, record: &Verified<SignedRecord>) -> Result<(), StoreError> {
     let Some(granted) = &record.get().grant else {
         return Ok(());
     };
     match verify_grant(&granted.to_bytes(), &mut KnownGrants::new()) {
         Ok(grant) => writer.put_grant(&grant),
-        // The record came verified, so its grant is good.
+        // The record is verified, so its grant is valid.
         Err(_) => Ok(()),
     }
 }
 
-/// What revoked devices have published after the root that is kept leaves the feed: where
-/// the tree here is another than the first of the new epoch, that one takes its place as soon as all of it is here.
-/// Until then the older one is shown and served on: else nobody has any while its author is away.
+/// Discards what revoked devices published after the retained root. If the stored tree is not the
+/// new epoch's first, it is replaced once that tree is fully fetched. Until then it is still shown
+/// and served, so the feed stays available while its author is offline.
 fn revoked(writer: &Writer<'_>, account: Account, heads: &Heads) -> Result<(), StoreError> {
     let kept = heads.newest().map(|head| head.record().root);
     let only = (writer.trees(account)?.iter()).all(|tree| Some(tree.root.cid) == kept)
@@ -102,15 +102,15 @@ fn revoked(writer: &Writer<'_>, account: Account, heads: &Heads) -> Result<(), S
     match writer.root(account)?.map(|root| root.cid) {
         root if only && (root.is_none() || root == kept) => Ok(()),
         _ => {
-            // Of a version that nobody gives in whole nothing stays.
+            // Discard partly fetched versions, which no peer will serve in full.
             writer.forget_fetched(account)?;
             writer.outdate_feed(account, heads.epoch())
         }
     }
 }
 
-/// Makes the tree of the newest head whose tree is here the one that the feed is read and
-/// served by, and lets go of those that no head names any more.
+/// Switches reading and serving to the newest head whose tree is stored, and drops trees that no
+/// head references.
 pub(super) fn promote(
     writer: &Writer<'_>,
     account: Account,
@@ -127,7 +127,7 @@ pub(super) fn promote(
         return Ok(());
     };
     if let [_] = &roots[..] {
-        // What another device had beside it is merged.
+        // The diverged versions have been merged.
         writer.drop_foreign(account)?;
     }
     let stale = |tree: &&Tree| !roots.contains(&tree.root.cid);
@@ -140,9 +140,8 @@ pub(super) fn promote(
     writer.put_tree_state(account, root, state)
 }
 
-/// The heads of an account whose trees are to be fetched, newest first: those that no other
-/// head has merged, and that are neither here nor refused. Of the own account, those of its
-/// other devices.
+/// Returns the heads whose trees must be fetched, newest first: those not merged, stored or
+/// rejected. For the user's account, these are its other devices' heads.
 ///
 /// # Errors
 /// [`MirrorError::Store`].
@@ -157,7 +156,7 @@ pub(super) fn wanted_in(
     let heads = reader.heads(account)?;
     let trees = reader.trees(account)?;
     if let Some(epoch) = reader.outdated(account)? {
-        // What is here counts for nothing: all that is in the feed has to come from the new epoch.
+        // Ignore the stored trees: all content must come from the new epoch.
         if heads.epoch() < epoch {
             return Ok(Vec::new());
         }
@@ -181,7 +180,7 @@ fn missing(heads: &Heads, root: Option<Cid>, trees: &[Tree]) -> Vec<Verified<Sig
     frontier.filter(|head| !known(head)).cloned().collect()
 }
 
-/// The roots of the heads that nobody has merged: the trees that stay.
+/// The roots of the unmerged heads, whose trees are retained.
 pub(super) fn current(heads: &Heads) -> Vec<Cid> {
     heads
         .frontier()

@@ -1,4 +1,4 @@
-//! What is mirrored, as it is shown.
+//! Mirror status for display.
 
 use ourspace_protocol::{account::Account, feed::state::FeedState as _, onion::Onion};
 use ourspace_store::{Tree, TreeState};
@@ -7,75 +7,75 @@ use serde::Serialize;
 use super::{pause::is_paused, quotas::Quotas, take::wanted_in};
 use crate::{home::Home, read::ReadError};
 
-/// All that is mirrored.
+/// The status of all mirrors.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct MirrorsView {
     /// Each account, by address.
     pub accounts: Vec<MirrorView>,
-    /// Bytes of all files that are kept, each once, the own ones and those of web feeds too.
+    /// Bytes of all distinct stored files, including the user's and those of web feeds.
     pub media_bytes: u64,
-    /// So many of them at most.
+    /// The total quota in bytes.
     pub quota: u64,
-    /// Whether no media are fetched for now.
+    /// Whether media downloads are paused.
     pub paused: bool,
 }
 
-/// What of one account is here.
+/// The status of one account's mirror.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct MirrorView {
-    /// Whose.
+    /// The mirrored account.
     pub account: Account,
-    /// The name that they show; may be empty.
+    /// Its display name; may be empty.
     pub display_name: String,
-    /// Whether a whole version of the feed's text is here.
+    /// Whether a complete version of the feed's text is stored.
     pub mirrored: bool,
-    /// Posts that are here.
+    /// The number of stored posts.
     pub posts: u64,
     /// Whether it is served to peers: a quiet follow is not, unless it is a friend.
     pub served: bool,
-    /// Nothing of it makes room for others.
+    /// Whether it is exempt from eviction.
     pub pinned: bool,
-    /// No media are fetched.
+    /// Whether media downloads are disabled for it.
     pub text_only: bool,
-    /// Bytes of media at most.
+    /// Its media quota in bytes.
     pub quota: u64,
     /// Its media.
     #[serde(flatten)]
     pub media: MediaView,
-    /// How far the node has come.
+    /// Its sync state.
     #[serde(flatten)]
     pub state: StateView,
 }
 
-/// How far a node has come with a feed.
+/// The sync state of a feed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct StateView {
-    /// Why nothing came from the web hosts that were named for it.
+    /// Why fetching from its configured web hosts failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trouble: Option<String>,
-    /// The node has tried all that it wants: what is not here was left out.
+    /// Whether the sync has finished, so anything still missing was skipped.
     #[serde(skip)]
     pub settled: bool,
-    /// A newer version is known than is here.
+    /// Whether a version newer than the stored one is known.
     #[serde(skip)]
     pub behind: bool,
 }
 
-/// How much media a feed names, and how much is here.
+/// How much of a feed's media is stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct MediaView {
-    /// Files that the feed names.
+    /// Files that the feed references.
     pub media_files: u64,
-    /// Bytes of these.
+    /// Bytes that the feed references.
     pub media_bytes: u64,
-    /// Files that are here.
+    /// Files stored.
     pub media_files_here: u64,
-    /// Bytes of these.
+    /// Bytes stored.
     pub media_bytes_here: u64,
 }
 
 impl MirrorView {
-    /// Whether all is here that is wanted.
+    /// Whether all wanted content is stored.
     #[must_use]
     pub fn is_whole(&self) -> bool {
         let media = &self.media;
@@ -84,7 +84,7 @@ impl MirrorView {
     }
 }
 
-/// What is mirrored of each account that is followed.
+/// Returns the mirror status of each followed account.
 ///
 /// # Errors
 /// [`ReadError`].

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ourspace_protocol::account::Account;
 use ourspace_store::{Reader, StoreError, Writer};
 
-/// The setting that holds them.
+/// The setting that holds the lists.
 const LISTS: &str = "web.lists";
 /// The most lists.
 const MAX_LISTS: usize = 32;

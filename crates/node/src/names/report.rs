@@ -41,7 +41,7 @@ pub enum Outcome {
 pub struct Step {
     /// What was asked.
     pub source: Source,
-    /// What it said.
+    /// The result of the query.
     pub outcome: Outcome,
     /// The account that it names.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -19,7 +19,7 @@ use tokio::sync::broadcast;
 
 use crate::home::Home;
 
-/// Gives the time.
+/// A source of the current time.
 pub type Clock = Arc<dyn Fn() -> Millis + Send + Sync>;
 
 /// The dependencies of the node runtime.
@@ -51,18 +51,17 @@ impl std::fmt::Debug for Adapters {
     }
 }
 
-/// What comes to a node.
+/// An input to the node runtime.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// News of an account that is followed: verified, not applied.
+    /// A followed account's announcement, verified but not yet applied.
     News(Arc<Announcement>),
-    /// A command has changed something in the home.
+    /// A command modified the data directory.
     Changed,
-    /// There may be more to fetch of everybody: there is more room, or something is no longer
-    /// kept out.
+    /// Recheck all feeds, because space was freed or a restriction was lifted.
     Again,
-    /// A person asks for an account: its newest records are looked for, also at these
-    /// locations, and what is missing of its feed is fetched.
+    /// A user request to resolve an account, also trying these locations, and fetch the missing
+    /// parts of its feed.
     Find(Account, Vec<String>),
 }
 
@@ -77,7 +76,7 @@ pub enum NodeEvent {
     Waiting(Account),
 }
 
-/// Of so many that nobody has heard yet, the oldest are forgotten.
+/// Event buffer capacity. A lagging subscriber loses the oldest events.
 const KEPT: usize = 256;
 
 /// Broadcasts node events to subscribers.
@@ -90,7 +89,7 @@ pub struct EventBus {
 }
 
 impl EventBus {
-    /// Nothing has happened yet.
+    /// Creates an event bus.
     #[must_use]
     pub fn new() -> Self {
         Self {
@@ -100,7 +99,7 @@ impl EventBus {
         }
     }
 
-    /// Tells whoever listens, which may be nobody.
+    /// Sends an event to all subscribers, if any.
     pub fn tell(&self, happened: NodeEvent) {
         if !matches!(happened, NodeEvent::Waiting(_)) {
             self.changes.fetch_add(1, Ordering::SeqCst);
@@ -108,15 +107,14 @@ impl EventBus {
         drop(self.told.send(happened));
     }
 
-    /// What happens from now on.
+    /// Subscribes to future events.
     #[must_use]
     pub fn hear(&self) -> broadcast::Receiver<NodeEvent> {
         self.told.subscribe()
     }
 
-    /// Stands for all that has changed until now: as long as it is the same, nothing has. Who takes it before
-    /// they read the home, and again after they have begun to [hear](Self::hear), knows whether they missed
-    /// something.
+    /// Returns a token that differs after every change. To detect missed events, compare a token
+    /// taken before reading the store with one taken after [subscribing](Self::hear).
     #[must_use]
     pub fn mark(&self) -> String {
         format!("{:x}-{:x}", self.run, self.changes.load(Ordering::SeqCst))

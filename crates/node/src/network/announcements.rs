@@ -10,34 +10,34 @@ use crate::{
     mirror::{self, Applied, MirrorError, Taken},
 };
 
-/// Work for one piece that costs its account a tenth only: several times that for an ordinary post, of
-/// which none must be held, for its author may be gone before it is fetched.
+/// CPU time per announcement that is charged at only 10%. This is several times the cost of an
+/// ordinary post, which must never be held: its author may go offline before it is fetched.
 const ORDINARY: Duration = Duration::from_millis(10);
-/// What a piece is taken to cost that shows nothing, and asks for a fetch.
+/// Extra charge for an announcement that shows nothing and triggers a fetch.
 const FETCH: Duration = Duration::from_millis(50);
 
-/// What became of a piece of news.
+/// The result of applying an announcement.
 #[derive(Debug)]
 pub(super) struct Outcome {
     pub(super) news: Arc<Announcement>,
     pub(super) applied: Result<Applied, MirrorError>,
-    /// What its account is charged for it.
+    /// The cost charged to its account.
     pub(super) cost: Duration,
 }
 
-/// Whether two pieces are taken in one change: those without deltas are, for whoever comes back
-/// after a while hears of hundreds at once.
+/// Whether two announcements can share a transaction. Those without deltas can, because a node that
+/// comes back online receives hundreds at once.
 pub(super) fn go_together(one: &Arc<Announcement>, next: &Arc<Announcement>) -> bool {
     one.delta().is_none() && next.delta().is_none()
 }
 
-/// Takes pieces that [`go_together`]: what cannot be computed is to be fetched.
+/// Applies announcements that [`go_together`]. Trees that cannot be computed must be fetched.
 pub(super) fn apply(home: &Home, news: Vec<Arc<Announcement>>) -> Vec<Outcome> {
     let begin = worked();
     let records: Vec<_> = news.iter().map(|news| news.record().clone()).collect();
     let applied: Vec<_> = match (news.len() > 1).then(|| mirror::take(home, &records)) {
         Some(Ok(taken)) => taken.into_iter().map(|taken| Ok(bare(taken))).collect(),
-        // Each by itself, also where something is wrong with one of them.
+        // Apply them individually, including when the batch failed.
         _ => news.iter().map(|news| one(home, news)).collect(),
     };
     let pieces = u32::try_from(news.len().max(1)).unwrap_or(u32::MAX);
@@ -48,7 +48,7 @@ pub(super) fn apply(home: &Home, news: Vec<Arc<Announcement>>) -> Vec<Outcome> {
         cost: match &applied {
             Ok(Applied::Fetch { early }) if early.is_empty() => each + FETCH,
             Ok(Applied::Fetch { .. } | Applied::Whole { .. }) => each,
-            // Anybody can send an old record again.
+            // Not charged, because any peer can replay an old record.
             Ok(Applied::Nothing(_)) | Err(_) => Duration::ZERO,
         },
         applied,
@@ -56,7 +56,7 @@ pub(super) fn apply(home: &Home, news: Vec<Arc<Announcement>>) -> Vec<Outcome> {
     news.into_iter().zip(applied).map(outcome).collect()
 }
 
-/// How long this thread has worked: to wait for the disk or another writer is nobody's fault.
+/// This thread's CPU time, so that waiting for the disk or another writer is not charged.
 fn worked() -> Duration {
     clock_gettime(ClockId::ThreadCPUTime)
         .try_into()
@@ -72,7 +72,7 @@ fn one(home: &Home, news: &Announcement) -> Result<Applied, MirrorError> {
     Ok(taken.map_or(Applied::Fetch { early: Vec::new() }, bare))
 }
 
-/// What is to be done about a record that came without its delta.
+/// The outcome for a record that arrived without its delta.
 fn bare(taken: Taken) -> Applied {
     match taken.is_new() {
         true => Applied::Fetch { early: Vec::new() },

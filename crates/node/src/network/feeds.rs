@@ -1,5 +1,5 @@
-//! Feeds of the ordinary web: each is asked by itself when it is due. A host that is slow, or a recording that takes
-//! hours, holds up nobody else.
+//! Polls each web feed independently when it is due, so a slow host or an hours-long download does
+//! not block the others.
 
 use std::{
     collections::BTreeMap,
@@ -16,28 +16,28 @@ use crate::{
     webfeeds::{self, WebFeedError},
 };
 
-/// Feeds that are asked at once, and feeds whose recordings come at once.
+/// Concurrency limits for feed polls and for episode downloads.
 const ASKED: usize = 8;
 const FETCHED: usize = 4;
 
-/// Where what a feed said cannot be written, it is not asked again before.
+/// Retry delay after a poll's result could not be stored.
 const LATER: Millis = 10 * 60 * 1000;
 
-/// What is under way.
+/// The polls and downloads in progress.
 #[derive(Clone, Debug)]
 pub(super) struct Feeds {
-    /// Those that are not asked before some time, or not while somebody is at it.
+    /// The earliest next poll of each deferred feed; `Millis::MAX` while one is running.
     busy: Arc<Mutex<BTreeMap<Account, Millis>>>,
     asked: Arc<Semaphore>,
     fetched: Arc<Semaphore>,
     happened: EventBus,
 }
 
-/// One feed, until nothing more is done for it.
+/// Marks a feed as busy until dropped.
 struct Turn {
     feeds: Feeds,
     account: Account,
-    /// Nothing more before then.
+    /// The earliest time of the next poll.
     until: Millis,
 }
 
@@ -51,7 +51,7 @@ impl Feeds {
         }
     }
 
-    /// Asks those that are due and not under way.
+    /// Polls the feeds that are due and not busy.
     pub(super) fn go(&self, parts: &Adapters, now: Millis) {
         let due = webfeeds::due(&parts.home, now).unwrap_or_else(|error| {
             tracing::warn!(%error, "could not check which web feeds are due");
@@ -117,7 +117,6 @@ impl Turn {
     }
 
     fn tell(&self) {
-        // Nobody may be listening.
         self.feeds.happened.tell(NodeEvent::Feed(self.account));
     }
 }
@@ -132,7 +131,7 @@ impl Drop for Turn {
     }
 }
 
-/// Does what reads and writes the disk where that holds up nothing; none when the program ends.
+/// Runs a future that does disk I/O on a blocking thread. Returns `None` on shutdown.
 async fn beside<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> Option<T> {
     let handle = Handle::current();
     spawn_blocking(move || handle.block_on(work)).await.ok()

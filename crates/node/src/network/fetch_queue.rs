@@ -12,44 +12,44 @@ use tokio_util::sync::CancellationToken;
 
 use super::jobs::{Done, Part, Queue, Retry, Tools};
 
-/// Accounts whose trees, and accounts whose media, are fetched at once.
+/// Maximum concurrent jobs per queue.
 const AT_ONCE: usize = 4;
 
-/// Those who wait for one part, and those for whom it is being fetched.
+/// The queued and running jobs for either trees or media.
 #[derive(Debug, Default)]
 struct Line {
     queue: Queue,
     running: JoinSet<Option<Done>>,
 }
 
-/// What is missing, and who is at it.
+/// All queued and running fetch jobs.
 #[derive(Debug, Default)]
 pub(super) struct Work {
     trees: Line,
     media: Line,
-    /// Accounts for which something is being fetched: how often that was tried, and what tells of news.
+    /// Accounts with a running job: its retry state and its announcement signal.
     tried: BTreeMap<Account, (Retry, Arc<Notify>)>,
 }
 
 impl Work {
-    /// Asks for what is missing of an account, at once.
+    /// Schedules an immediate fetch of an account's missing data.
     pub(super) fn push(&mut self, account: Account, now: Millis) {
         self.trees.queue.push(account, now);
-        // Its media come after that, whatever was tried before.
+        // Media is requeued after the trees, regardless of earlier attempts.
         self.media.queue.forget(&account);
         if let Some((retry, _)) = self.tried.get_mut(&account) {
             *retry = Retry::default();
         }
     }
 
-    /// Tells whoever is fetching something of an account that there is news.
+    /// Notifies an account's running job of an announcement.
     pub(super) fn news(&self, account: &Account) {
         if let Some((_, job)) = self.tried.get(account) {
             job.notify_one();
         }
     }
 
-    /// When something can be begun; none where nothing waits or all places are taken.
+    /// When the next job can start, or `None` if nothing is queued or all slots are busy.
     pub(super) fn wake(&self) -> Option<Millis> {
         let busy = |account: &Account| self.tried.contains_key(account);
         let free = |line: &&Line| line.running.len() < AT_ONCE;
@@ -57,7 +57,7 @@ impl Work {
         lines.filter_map(|line| line.queue.wake(busy)).min()
     }
 
-    /// Begins what is due and has a place.
+    /// Starts due jobs in the free slots.
     pub(super) fn begin(
         &mut self,
         now: Millis,
@@ -77,14 +77,14 @@ impl Work {
                 self.tried.insert(account, (retry, Arc::clone(&news)));
                 let run = Box::pin(tools(account, news).run(account, part));
                 let (handle, stop) = (Handle::current(), stop.clone());
-                // A web host may send a film for hours: what has come by then is kept.
+                // A video download can take hours, so allow cancellation. Received data is kept.
                 let run = async move { stop.run_until_cancelled(run).await };
                 line.running.spawn_blocking(move || handle.block_on(run));
             }
         }
     }
 
-    /// The next job that has ended.
+    /// Waits for the next job to finish.
     pub(super) async fn ended(&mut self) -> Result<Option<Done>, JoinError> {
         match (self.trees.running.is_empty(), self.media.running.is_empty()) {
             (true, true) => pending().await,
@@ -95,7 +95,7 @@ impl Work {
         }
     }
 
-    /// Notes what became of a job: what is missing is tried again, and media come after trees.
+    /// Handles a finished job: schedules a retry if incomplete, and media after trees.
     pub(super) fn done(&mut self, done: &Done, now: Millis) {
         let Some((retry, _)) = self.tried.remove(&done.account) else {
             return;
@@ -115,7 +115,7 @@ impl Work {
         }
     }
 
-    /// Ends all that is under way.
+    /// Stops all running jobs.
     pub(super) async fn shutdown(&mut self) {
         self.trees.running.shutdown().await;
         self.media.running.shutdown().await;

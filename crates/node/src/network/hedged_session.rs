@@ -8,8 +8,8 @@ use ourspace_protocol::{
     seams::{Arrival, BoxFuture, Session, Want},
 };
 
-/// After so much silence the next transport is asked as well: who keeps a feed is looked for in
-/// two DHTs, which takes seconds where nobody does, while a web host may have it.
+/// Idle time before the next transport is also tried. A provider lookup in two DHTs takes seconds
+/// if there is no provider, while a web host may have the feed.
 const SILENCE: Duration = Duration::from_millis(750);
 
 /// A block session that hedges requests across several transports.
@@ -20,11 +20,11 @@ pub(crate) struct HedgedSession {
     wanted: HashMap<Cid, Wanted>,
 }
 
-/// A block that is wanted, and who was asked for it.
+/// A wanted block and the sessions it was requested from.
 struct Wanted {
     want: Want,
     asked: Vec<usize>,
-    /// How many of these do not have it.
+    /// How many of them reported it missing.
     missing: usize,
 }
 
@@ -58,7 +58,7 @@ impl HedgedSession {
         }
     }
 
-    /// A session has a block: the others need not bring it too.
+    /// Cancels a received block in the other sessions.
     fn came(&mut self, cid: Cid, from: usize) -> bool {
         let Some(wanted) = self.wanted.remove(&cid) else {
             return false;
@@ -72,7 +72,7 @@ impl HedgedSession {
         true
     }
 
-    /// A session does not have a block. Says whether that goes for all of them.
+    /// Records that a session lacks a block. Returns whether all sessions do.
     fn missing(&mut self, cid: Cid) -> bool {
         let Some(wanted) = self.wanted.get_mut(&cid) else {
             return false;
@@ -85,7 +85,7 @@ impl HedgedSession {
         true
     }
 
-    /// Asks one more session for a block, if there is one.
+    /// Requests a block from the next untried session, if any.
     fn ask_next(&mut self, cid: Cid) -> bool {
         let Some(wanted) = self.wanted.get_mut(&cid) else {
             return false;
@@ -100,7 +100,7 @@ impl HedgedSession {
         true
     }
 
-    /// Nothing has come for a while.
+    /// Hedges all outstanding requests after a stall.
     fn silence(&mut self) {
         let all: Vec<Cid> = self.wanted.keys().copied().collect();
         for cid in all {
@@ -108,13 +108,13 @@ impl HedgedSession {
         }
     }
 
-    /// Whether there is somebody left to ask.
+    /// Whether any block has an untried session.
     fn can_ask(&self) -> bool {
         let all = self.sessions.len();
         self.wanted.values().any(|one| one.asked.len() < all)
     }
 
-    /// What comes next, and of which session; none where nothing does for a while.
+    /// Returns the next arrival and its session's index, or `None` on a stall.
     async fn arrival(&mut self) -> Option<(Arrival, usize)> {
         let patient = !self.can_ask();
         let next = self.sessions.iter_mut().map(|session| session.next());
@@ -194,10 +194,10 @@ mod tests {
 
     use super::*;
 
-    /// What a session was asked for.
+    /// The blocks requested from a session.
     type Asked = Arc<Mutex<Vec<Cid>>>;
 
-    /// A session that brings what it has, says of the rest that it has not, or nothing at all.
+    /// A mock session that returns its blocks and reports others missing, or stays silent.
     struct Scripted {
         has: Vec<Block>,
         silent: bool,
@@ -265,7 +265,7 @@ mod tests {
         assert!(fetch(&mut chain, &two).await);
         assert_eq!(*of_silent.lock().unwrap(), [one.cid()]);
         assert_eq!(*of_other.lock().unwrap(), [one.cid(), two.cid()]);
-        // What it does not have is asked of the first one again; nobody says more of it.
+        // A block it lacks falls back to the first session, which never responds.
         chain.want(vec![Want::block(nowhere.cid())]);
         let next = tokio::time::timeout(SILENCE * 2, chain.next()).await;
         assert!(next.is_err());

@@ -1,4 +1,4 @@
-//! Jobs: fetching what is missing of one account.
+//! Jobs that fetch the missing data of one account.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -29,54 +29,54 @@ use crate::{
     mirror::{self, Fetched, MediaDone, Merged, MirrorError, Quotas},
 };
 
-/// What is fetched of an account.
+/// The part of a feed that a job fetches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
-    /// Its words: the trees that its records name.
+    /// Text: the trees that the account's records point to.
     Trees,
-    /// Pictures, sound and films.
+    /// Images, audio and video.
     Media,
 }
 
-/// What became of a job.
+/// The outcome of a job.
 #[derive(Debug)]
 pub(super) struct Done {
     pub(super) account: Account,
     pub(super) part: Part,
-    /// Whether something new is here.
+    /// Whether anything new was stored.
     pub(super) new: bool,
-    /// Whether something of this part is still missing.
+    /// Whether this part is still incomplete.
     pub(super) missing: bool,
-    /// Whether its media are to be looked at after its trees.
+    /// Whether a media job should follow.
     pub(super) lacks_media: bool,
 }
 
-/// When what could not be had is tried again: after some seconds, then later and later.
+/// Retry state with exponential backoff, starting at a few seconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Retry {
-    /// How often it was tried.
+    /// Attempts so far.
     tries: u32,
-    /// When it is tried next.
+    /// Time of the next attempt.
     at: Millis,
 }
 
 const FIRST: Millis = 3_000;
 const LAST: Millis = 15 * 60 * 1000;
-/// When nothing has come of a tree for so long, a newer one is fetched instead.
+/// After stalling for this long, a fetch is abandoned in favor of a newer tree.
 const STANDSTILL: Duration = Duration::from_secs(2);
-/// A merge of so many posts is made of what is here before anything is fetched, and one of so many where nobody has it.
+/// Maximum posts for rebuilding a merge locally: before fetching, and if no peer has the tree.
 const AT_ONCE: u64 = 500;
 const AT_LAST: u64 = 2_000;
-/// How often it is looked whether media that are under way are still wanted.
+/// Interval for checking that a running media download is still wanted.
 const WANTED_STILL: Duration = Duration::from_secs(1);
 
 impl Retry {
-    /// At once.
+    /// A first attempt, due immediately.
     fn now(now: Millis) -> Self {
         Self { tries: 0, at: now }
     }
 
-    /// After one more failure.
+    /// Backs off after a failure.
     fn later(self, now: Millis) -> Self {
         let pause = LAST.min(FIRST << self.tries.min(16));
         Self {
@@ -86,35 +86,34 @@ impl Retry {
     }
 }
 
-/// Accounts of which something is missing.
+/// Accounts with missing data.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     waiting: BTreeMap<Account, Retry>,
 }
 
 impl Queue {
-    /// Asks for an account at once, whatever was tried before.
+    /// Schedules an account immediately, resetting its backoff.
     pub(super) fn push(&mut self, account: Account, now: Millis) {
         self.waiting.insert(account, Retry::now(now));
     }
 
-    /// The same for one that is not waited for.
+    /// Schedules an account immediately, unless it is already queued.
     pub(super) fn push_new(&mut self, account: Account, now: Millis) {
         self.waiting.entry(account).or_insert(Retry::now(now));
     }
 
-    /// Does not ask for it.
+    /// Removes an account from the queue.
     pub(super) fn forget(&mut self, account: &Account) {
         self.waiting.remove(account);
     }
 
-    /// Asks for it again, later.
+    /// Schedules a retry.
     pub(super) fn again(&mut self, account: Account, before: Retry, now: Millis) {
         self.waiting.entry(account).or_insert(before.later(now));
     }
 
-    /// The account that has waited longest, if it is time for it and it is not being fetched:
-    /// what was asked for meanwhile comes after that.
+    /// Pops the most overdue account. Busy accounts stay queued until their current job ends.
     pub(super) fn pop(
         &mut self,
         now: Millis,
@@ -128,7 +127,7 @@ impl Queue {
         Some((account, retry))
     }
 
-    /// When the next one is due that is not being fetched.
+    /// The earliest due time among accounts that are not busy.
     pub(super) fn wake(&self, busy: impl Fn(&Account) -> bool) -> Option<Millis> {
         let waiting = self.waiting.iter();
         let free = waiting.filter(|(account, _)| !busy(account));
@@ -136,22 +135,22 @@ impl Queue {
     }
 }
 
-/// What a job needs.
+/// A job's dependencies.
 #[derive(Clone)]
 pub(super) struct Tools {
     pub(super) home: Arc<Home>,
     pub(super) transports: Vec<Arc<dyn Transport>>,
     pub(super) ways: Vec<Arc<dyn Resolver>>,
-    /// Locations that a person has named.
+    /// User-supplied locations.
     pub(super) hints: Vec<String>,
     pub(super) now: Millis,
-    /// Tells of news of the account.
+    /// Signaled on an announcement from the account.
     pub(super) news: Arc<Notify>,
     pub(super) happened: EventBus,
 }
 
 impl Tools {
-    /// Fetches what is missing of one part of an account.
+    /// Fetches an account's missing trees or media.
     pub(super) async fn run(self, account: Account, part: Part) -> Done {
         let mut done = Done {
             account,
@@ -163,7 +162,7 @@ impl Tools {
         let result = match part {
             Part::Trees => {
                 let trees = self.trees(account, &mut done.new).await;
-                // Of two devices' versions one may be here: its media do not wait for the other.
+                // One device's version may be stored; its media need not wait for the other's.
                 let none = mirror::names_no_media(&self.home, account);
                 done.lacks_media = none.is_ok_and(|none| !none);
                 trees
@@ -171,7 +170,7 @@ impl Tools {
             Part::Media => self.media_beside_news(account, &mut done).await,
         };
         match result {
-            // A person has thought better of it meanwhile.
+            // The user may have unfollowed or blocked the account meanwhile.
             Ok(()) | Err(MirrorError::NotFollowed(_) | MirrorError::DeniedAccount(_)) => {}
             Err(error) if error.is_the_authors() => {
                 tracing::warn!(%account, %error, "could not mirror a feed");
@@ -195,18 +194,18 @@ impl Tools {
 
     async fn trees(&self, account: Account, new: &mut bool) -> Result<(), MirrorError> {
         let own = self.home.account()? == account;
-        // A record names few parents: what was merged once may be a head all the same.
+        // A record lists only a few parents, so a merged head may remain in the frontier.
         let mut here = BTreeSet::new();
         'news: loop {
             let mut failed = None;
             let wanted = mirror::wanted(&self.home, account)?.into_iter();
             let wanted = wanted.filter(|head| !here.contains(&head.digest()));
             for (at, head) in wanted.enumerate() {
-                // The newest comes first. One tree that nobody has keeps no other away.
+                // Newest first. An unavailable tree must not block the others.
                 match self.tree_or_news(&head, own, at == 0).await {
                     Some(Ok(false)) => {}
                     Some(Err(error)) => failed = failed.or(Some(error)),
-                    // There may be newer ones by now.
+                    // Newer heads may have arrived.
                     Some(Ok(true)) => {
                         *new = true;
                         here.insert(head.digest());
@@ -225,7 +224,7 @@ impl Tools {
         }
     }
 
-    /// Where no tree of an account is here, fetches one that mirrors have; says whether one came.
+    /// If no tree is stored, fetches an older one from mirrors. Returns whether it got one.
     async fn older_tree(&self, account: Account) -> Result<bool, MirrorError> {
         if self.home.store().read()?.root(account)?.is_some() {
             return Ok(false);
@@ -243,8 +242,9 @@ impl Tools {
         Ok(false)
     }
 
-    /// Fetches one tree. None when there is news meanwhile; the newest is left for that only when nothing comes of
-    /// it any more, for devices that merge what others have do not give what they had before.
+    /// Fetches one tree, or returns `None` if an announcement interrupts. The newest tree is
+    /// abandoned only if it also stalls, as happens when a device merges and stops serving its
+    /// earlier tree.
     async fn tree_or_news(
         &self,
         head: &Verified<SignedRecord>,
@@ -278,7 +278,7 @@ impl Tools {
         }
     }
 
-    /// Fetches one tree, or merges it into the own feed; says whether anything is new.
+    /// Fetches one tree, or merges it into the user's feed. Returns whether anything is new.
     async fn tree(
         &self,
         head: &Verified<SignedRecord>,
@@ -309,8 +309,8 @@ impl Tools {
         }
     }
 
-    /// Notes what is wrong with the web hosts of a feed, for whoever asks why nothing comes. Where something is
-    /// missing and nothing else is known, those that a person has named lack it.
+    /// Records a feed's web host error for diagnostics. If data is missing with no known error,
+    /// reports that the user-supplied hosts lack it.
     fn say(
         &self,
         account: Account,
@@ -328,7 +328,7 @@ impl Tools {
         let said = match (trouble, known) {
             (Some(trouble), _) => Some(trouble),
             (None, None) if missing => Some(lacking),
-            // All has come: what was wrong is mended, or does not matter.
+            // Everything arrived, so the earlier error is fixed or irrelevant.
             (None, Some(_)) if !missing => None,
             (None, _) => return Ok(()),
         };
@@ -337,8 +337,8 @@ impl Tools {
             .write(|writer| Ok(writer.locations_said(account, said.as_deref())?))
     }
 
-    /// Fetches media. That may take long, also because nobody has some of them: trees of which there is news
-    /// meanwhile do not wait for it, and it ends when nobody wants them any more.
+    /// Fetches media, which can be slow, especially if some is unavailable. Also fetches trees
+    /// announced in the meantime, and stops if the media is no longer wanted.
     async fn media_beside_news(
         &self,
         account: Account,
@@ -358,7 +358,7 @@ impl Tools {
                     if !mirror::wants_media(&self.home, account)? {
                         return Ok(());
                     }
-                    // Who had the newest posts was perhaps away for a moment only.
+                    // The peer with the newest posts may have been offline only briefly.
                     if lacks_trees && tried.elapsed() >= pause {
                         lacks_trees = self.trees_again(account, done).await;
                         (tried, pause) = (Instant::now(), pause * 2);
@@ -368,7 +368,7 @@ impl Tools {
         }
     }
 
-    /// Says whether a tree is still missing.
+    /// Retries the trees. Returns whether any is still missing.
     async fn trees_again(&self, account: Account, done: &mut Done) -> bool {
         let mut new = false;
         let trees = self.trees(account, &mut new).await;
@@ -379,7 +379,7 @@ impl Tools {
         trees.is_err()
     }
 
-    /// Fetches media; says whether some are still missing.
+    /// Fetches media. Returns whether any is still missing.
     async fn media(&self, account: Account) -> Result<bool, MirrorError> {
         if mirror::names_no_media(&self.home, account)? {
             return Ok(false);
@@ -392,7 +392,7 @@ impl Tools {
         let mut session = self.session(account, Part::Media, &locations);
         let mut told = 0;
         let mut watch = |media: MediaDone| {
-            // A picture that has come looks different in an open page.
+            // Refresh open pages to show the new image.
             if media.files > told {
                 told = media.files;
                 self.happened.tell(NodeEvent::Feed(account));
@@ -402,12 +402,12 @@ impl Tools {
         let media = mirror::media(&self.home, account, quotas, &mut session, &mut watch).await;
         let missing = media.as_ref().is_ok_and(|media| media.missing > 0);
         let trouble = session.trouble();
-        // Who had to ask nobody has learnt nothing of the hosts.
+        // If no request was made, nothing was learned about the hosts.
         if trouble.is_some() || media.as_ref().is_ok_and(|media| missing || media.files > 0) {
             self.say(account, (trouble, missing))?;
         }
         match media {
-            // Whoever resumes has all looked at again.
+            // Resuming rechecks all feeds.
             Err(MirrorError::Paused) => Ok(false),
             media => Ok(media?.missing > 0),
         }

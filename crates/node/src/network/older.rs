@@ -1,5 +1,5 @@
-//! Older trees. Who posts and goes leaves a record whose tree nobody has: until they are back,
-//! mirrors offer the last one that they have whole, and who has none takes that.
+//! Fallback to older trees. An author who posts and goes offline can leave a record whose tree no
+//! peer has. Until they return, mirrors offer their last complete tree to nodes that have none.
 
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -16,13 +16,13 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::home::Home;
 
-/// What the way by mirrors is called.
+/// The name of the resolver that queries mirrors.
 const SWARM: &str = "swarm";
 /// Timeout for responses from mirrors; `HEARD` limits the number of records.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 const HEARD: usize = 64;
 
-/// The record of the tree that is here, where a newer one is known that does not revoke it.
+/// Returns the stored tree's record, if a newer record supersedes it without revoking it.
 pub(super) fn here(
     home: &Home,
     account: Account,
@@ -34,7 +34,7 @@ pub(super) fn here(
         .filter(|one| is_older(one, &heads)))
 }
 
-/// What mirrors offer in place of these heads, the newest first.
+/// Returns the older records that mirrors offer in place of these heads, newest first.
 pub(super) async fn offered(
     ways: &[Arc<dyn Resolver>],
     (account, heads): (Account, &Heads),
@@ -53,7 +53,7 @@ pub(super) async fn offered(
         let Ok(Some(candidate)) = timeout_at(until, lookup.next()).await else {
             break;
         };
-        // One of each, so that nobody crowds out the others: its heads come before it.
+        // One offer per peer, so none can crowd out the rest. A peer sends its heads first.
         if let Ok(one) = verify(&candidate.bytes, context, &mut grants)
             && is_older(&one, heads)
         {

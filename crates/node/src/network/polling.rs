@@ -30,45 +30,45 @@ use crate::{
     mirror::{self, Quotas},
 };
 
-/// Between two looks at somebody who is followed in secret, half of it at least.
+/// Mean polling interval for a quiet follow, with 50% jitter.
 const QUIET_AGAIN: Millis = 15 * 60 * 1000;
-/// Between two looks at the web hosts that a person has named for a feed, half of it at least.
+/// Mean polling interval for a feed's user-supplied web hosts, with 50% jitter.
 const NAMED_AGAIN: Millis = 15 * 60 * 1000;
-/// The longest that a lookup may take.
+/// Timeout for a lookup.
 const LONGEST: Duration = Duration::from_secs(30);
-/// Posts whose pages are put into the index at once.
+/// Post pages indexed per batch.
 const PAGES: usize = 256;
-/// Between two looks at how much is kept.
+/// Interval between quota checks.
 const EVICT_AGAIN: Millis = 10 * 60 * 1000;
-/// What the way by web hosts is called.
+/// The name of the resolver that queries web hosts.
 const WEB: &str = "http";
-/// Locations of one account that a person has named.
+/// Maximum user-supplied locations per account.
 const HINTS: usize = 8;
 
-/// What is asked for, and when.
+/// The polling schedule.
 #[derive(Debug)]
 pub(super) struct Rounds {
     quiet: BTreeMap<Account, Millis>,
-    /// Where people have said that feeds are, and when it is looked there again.
+    /// Each feed's user-supplied locations and next poll time.
     named: BTreeMap<Account, (Vec<String>, Millis)>,
     rng: Rng,
     inputs: mpsc::WeakSender<Input>,
     web_feeds: Feeds,
-    /// A round of chores is under way.
+    /// Whether maintenance is running.
     busy: Arc<AtomicBool>,
     evict_at: Millis,
-    /// Packs are rewritten from then on: after a failure not at once.
+    /// The earliest time to rewrite packs; postponed after a failure.
     free_at: Arc<AtomicU64>,
-    /// Bytes that were kept when it was last looked.
+    /// Bytes stored at the last check.
     kept: Arc<AtomicU64>,
-    /// The root of the own feed when its follows were taken over.
+    /// The root of the user's feed when its follows were last applied.
     pub(super) seen: Option<Cid>,
 }
 
 impl Rounds {
     pub(super) fn new(inputs: &mpsc::Sender<Input>, happened: EventBus) -> Self {
         let mut seed = [0; 8];
-        // Without randomness the times are the same after each start, and no worse.
+        // If this fails, the only harm is the same jitter on every start.
         getrandom::fill(&mut seed).unwrap_or_default();
         Self {
             quiet: BTreeMap::new(),
@@ -84,7 +84,7 @@ impl Rounds {
         }
     }
 
-    /// Says who is followed in secret.
+    /// Sets the quiet follows to poll.
     pub(super) fn set_quiet(&mut self, quiet: BTreeSet<Account>, now: Millis) {
         self.quiet.retain(|account, _| quiet.contains(account));
         for account in quiet {
@@ -92,12 +92,12 @@ impl Rounds {
         }
     }
 
-    /// Who is followed in secret.
+    /// The quiet follows being polled.
     pub(super) fn quiet(&self) -> impl Iterator<Item = &Account> {
         self.quiet.keys()
     }
 
-    /// Says where people have said that feeds are.
+    /// Sets the user-supplied feed locations.
     pub(super) fn set_named(&mut self, mut all: BTreeMap<Account, Named>, now: Millis) {
         self.named.retain(|account, _| all.contains_key(account));
         for (account, (urls, at)) in &mut self.named {
@@ -111,14 +111,14 @@ impl Rounds {
         self.named.extend(new);
     }
 
-    /// Where a person has said that a feed is.
+    /// A feed's user-supplied locations.
     pub(super) fn hints(&self, account: Account) -> Vec<String> {
         self.named
             .get(&account)
             .map_or_else(Vec::new, |(urls, _)| urls.clone())
     }
 
-    /// Looks for the newest records of an account; what is found comes as news.
+    /// Looks up an account's newest records and delivers them as announcements.
     pub(super) fn find(
         &mut self,
         parts: &Adapters,
@@ -176,7 +176,7 @@ impl Rounds {
         });
     }
 
-    /// Asks for what is due. Gives who was looked for of those who are followed in secret.
+    /// Starts the polls that are due. Returns the quiet follow that was polled, if any.
     pub(super) fn go(&mut self, parts: &Adapters, now: Millis) -> Option<Account> {
         let due = self.quiet.iter_mut().find(|(_, at)| **at <= now);
         let quiet = due.map(|(account, at)| {
@@ -197,7 +197,7 @@ impl Rounds {
         quiet
     }
 
-    /// Pages that are not found by their CIDs yet, files that are too many: one round of these at a time.
+    /// Indexes pending pages and evicts excess files, unless a previous run is still active.
     fn chores(&mut self, parts: &Adapters, now: Millis) {
         if self.busy.swap(true, Ordering::AcqRel) {
             return;
@@ -243,7 +243,7 @@ impl Rounds {
     }
 }
 
-/// Notes what was wrong with the web hosts of a feed, for whoever asks why nothing comes.
+/// Records a feed's web host error for diagnostics.
 fn note_trouble(home: Arc<Home>, account: Account, trouble: Option<String>) {
     tokio::task::spawn_blocking(move || {
         let note = |writer: &Writer<'_>| writer.locations_said(account, trouble.as_deref());

@@ -18,22 +18,22 @@ use ourspace_protocol::{
     verify::Verified,
 };
 
-/// Microseconds that an account may take: a fiftieth of the time, and three seconds at once.
+/// Per-account budget in microseconds: 2% of the time, with a 3 s burst.
 const SHARE: Rate = Rate {
     burst: 3_000_000,
     second: 20_000,
 };
-/// No piece counts for more, so that no debt lasts longer than a minute.
+/// Maximum charge per announcement, so that no debt lasts over a minute.
 const DEAREST: u64 = 1_000_000;
-/// So long records are held.
+/// How long records are held.
 const HOLD: Millis = 3_000;
 
-/// The shares of all accounts but the own one.
+/// The budgets of all accounts except the user's.
 #[derive(Debug)]
 pub(super) struct Shares {
     own: Account,
     taken: BTreeMap<Account, Bucket>,
-    /// The newest records that were not applied, and since when there are any.
+    /// The newest unapplied records, and when the first was held.
     held: BTreeMap<Account, (Heads, Millis)>,
 }
 
@@ -46,8 +46,8 @@ impl Shares {
         }
     }
 
-    /// Whether news with this record is applied now; else the record is held. What follows a held one
-    /// is held too: its delta changes a tree that is not here.
+    /// Returns whether to apply this record's announcement now, and holds the record otherwise.
+    /// Records after a held one are held too, since their deltas apply to a missing tree.
     pub(super) fn admits(&mut self, record: &Verified<SignedRecord>, now: Millis) -> bool {
         let account = record.record().account;
         if !self.owes(account, now) && !self.held.contains_key(&account) {
@@ -58,7 +58,7 @@ impl Shares {
         false
     }
 
-    /// A piece of an account's news has taken so long.
+    /// Charges an account for processing an announcement.
     pub(super) fn charge(&mut self, account: Account, took: Duration, now: Millis) {
         if account != self.own && !self.owes(account, now) {
             let micros = u64::try_from(took.as_micros()).unwrap_or(DEAREST);
@@ -75,7 +75,7 @@ impl Shares {
         taken.is_some_and(|taken| taken.overdrawn(now).is_some())
     }
 
-    /// The records that have been held long enough.
+    /// Removes and returns the records whose hold has expired.
     pub(super) fn release(&mut self, now: Millis) -> Vec<Verified<SignedRecord>> {
         self.taken.retain(|_, taken| !taken.has_drained(now));
         let due = self
@@ -109,7 +109,8 @@ mod tests {
         Shares::new(TestKey::named("own").address())
     }
 
-    /// Ten pieces a second for a minute, each of which takes so long; how many are applied.
+    /// Sends ten announcements per second for a minute, each costing `millis`. Returns how many are
+    /// applied.
     fn minute(shares: &mut Shares, name: &str, millis: u64) -> usize {
         let applied = (NOW..NOW + 60_000).step_by(100).filter(|now| {
             let record = signed(name, *now);

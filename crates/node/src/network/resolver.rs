@@ -18,19 +18,19 @@ use tokio::{sync::mpsc, task::JoinSet};
 
 /// A resolver that is silent for this long is abandoned.
 const RESOLVER_TIMEOUT: Duration = Duration::from_secs(20);
-/// Records that wait for whoever asked.
+/// Capacity of the result channel.
 const WAITING: usize = 64;
 
-/// What was found.
+/// A record found by a lookup.
 #[derive(Clone, Debug)]
 pub struct Found {
-    /// The record. It is new, or newer than what was found before.
+    /// The record, which is either the first or newer than earlier results.
     pub record: Verified<SignedRecord>,
-    /// By which way it came.
+    /// The resolver that returned it.
     pub source: &'static str,
-    /// From whom: a peer id, a URL.
+    /// The sender: a peer ID or URL.
     pub from: String,
-    /// After how long.
+    /// Time since the lookup started.
     pub elapsed: Duration,
 }
 
@@ -61,8 +61,8 @@ pub enum ResolverKind {
     },
 }
 
-/// Asks all ways at once; what they say comes as it comes, and the channel ends when all have
-/// ended. `known` is what is known already: it is not told again.
+/// Queries all resolvers concurrently and streams their results, skipping `known` records. The
+/// channel closes when all have finished.
 pub fn resolve(
     ways: &[Arc<dyn Resolver>],
     account: Account,
@@ -92,7 +92,7 @@ struct Judge {
     begin: Instant,
 }
 
-/// What is said of a way on which nothing came: of web hosts, which they were.
+/// Formats a resolver's timeout message, naming the hosts for HTTP.
 fn silence(source: &str, locations: &str) -> String {
     let silence = format!(
         "timed out after {} s without data",
@@ -128,7 +128,7 @@ async fn run(
                     Err(_) => break Some(silence(source, &asked)),
                 }
             };
-            // Whoever asked may have heard enough.
+            // The caller may have stopped listening.
             drop(found.send((source, Err(why))).await);
         });
     }

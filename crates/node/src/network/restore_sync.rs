@@ -16,17 +16,17 @@ use crate::{
     restore_guard::Behind,
 };
 
-/// Between two looks.
+/// Interval between lookups.
 const AGAIN: Duration = Duration::from_secs(10);
-/// Those who keep the own feed tell of their newest record when they are met: after so long it is here.
+/// How long to wait for the newest record, which a mirror of the user's feed sends on connecting.
 const HEARD: Duration = Duration::from_secs(15);
-/// For so long others are asked for somebody who keeps it.
+/// How long to search for a mirror.
 const NOBODY: Duration = Duration::from_mins(2);
-/// For so long it is waited for what is known of, and nobody gives.
+/// How long to wait for a known tree that no peer serves.
 const LONGEST: Duration = Duration::from_mins(10);
 
-/// When it was looked last, and since when there is somebody to ask, and somebody who keeps the own feed. Who reaches
-/// nobody learns nothing, however long that is.
+/// The time of the last lookup, and since when a peer and a mirror have been connected. Time
+/// without peers does not count, since nothing can be learned then.
 #[derive(Debug, Default)]
 pub(super) struct Returning {
     last: Option<Instant>,
@@ -35,7 +35,7 @@ pub(super) struct Returning {
 }
 
 impl Returning {
-    /// Begins, where there is a reason to.
+    /// Starts a search if one is needed.
     ///
     /// # Errors
     /// [`HomeError`].
@@ -44,7 +44,7 @@ impl Returning {
         Ok((is_unsynced || restore_guard::behind(&parts.home)?.is_some()).then(Self::default))
     }
 
-    /// Whether it is time to look again.
+    /// Whether the next lookup is due.
     pub(super) fn is_due(&mut self) -> bool {
         let is_long = self
             .connected
@@ -102,7 +102,7 @@ impl Returning {
     }
 }
 
-/// Whether newer posts are known of, by whoever may have signed them.
+/// Whether any known head is unfetched. For `Behind::Own`, only this device's head counts.
 fn lacks(home: &Home, own: Account) -> Result<bool, mirror::MirrorError> {
     let mut wanted = mirror::wanted(home, own)?.into_iter();
     if restore_guard::behind(home)? == Some(Behind::Others) {

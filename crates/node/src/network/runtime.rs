@@ -1,4 +1,4 @@
-//! The loop of a node.
+//! The node's event loop.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -33,19 +33,18 @@ use crate::{
     replication_status, restore_guard, webfeeds,
 };
 
-/// How often it is looked whether a command has changed something. A command says so, too;
-/// this is for those that were killed before they could.
+/// Polling interval for changes by commands that were killed before they could notify the node.
 const LOOK: Duration = Duration::from_secs(2);
-/// News that is applied together.
+/// Announcements applied per batch.
 const TOGETHER: usize = 64;
-/// Announcements that are taken out of the outbox together.
+/// Announcements read from the outbox per batch.
 const OUTGOING: usize = 64;
-/// Records that could not be written, and are written later.
+/// Maximum records buffered for retry after a failed write.
 const UNWRITTEN: usize = 4_096;
-/// Inputs that wait.
+/// Capacity of the input channel.
 const INPUTS: usize = 1024;
 
-/// A node.
+/// The state of the node's event loop.
 #[derive(Debug)]
 pub struct Runtime {
     parts: Adapters,
@@ -57,15 +56,14 @@ pub struct Runtime {
     work: Work,
     rounds: Rounds,
     shares: Shares,
-    /// News that could not be written, the newest last.
+    /// Records that could not be written, newest last.
     unwritten: Vec<Verified<SignedRecord>>,
-    /// What was published after the backup that this home is from is looked for.
+    /// The search for posts newer than a restored backup.
     returning: Option<Returning>,
 }
 
 impl Runtime {
-    /// A node that does not run yet; the second part takes what comes to it, the third one
-    /// tells what happens.
+    /// Creates a runtime without starting it. Also returns its input sender and event bus.
     ///
     /// # Errors
     /// [`HomeError`].
@@ -88,11 +86,11 @@ impl Runtime {
         Ok((runtime, give, happened))
     }
 
-    /// Runs until it is told to stop. What was begun is begun again at the next start. When the
-    /// home cannot be read for a while, a full disk say, it goes on and tries again.
+    /// Runs until canceled. Unfinished work restarts on the next run. Transient storage errors,
+    /// such as a full disk, are retried.
     ///
     /// # Errors
-    /// [`HomeError`] when the home cannot be read at the start.
+    /// [`HomeError`] if the data directory cannot be read at startup.
     pub async fn run(mut self, stop: CancellationToken) -> Result<(), HomeError> {
         self.look().await?;
         let mut look = tokio::time::interval(LOOK);
@@ -163,14 +161,14 @@ impl Runtime {
                 .outdated(self.own)?
                 .is_some()
             {
-                // This device was allowed anew, say.
+                // For example, this device was reauthorized.
                 self.work.push(self.own, self.now());
             }
         }
         Ok(())
     }
 
-    /// Applies news in the order in which it came, as far as each account's share goes.
+    /// Applies announcements in arrival order, within each account's rate limit.
     async fn admit(&mut self, news: &[Arc<Announcement>]) {
         for some in news.chunk_by(announcements::go_together) {
             let (now, mut admitted) = (self.now(), Vec::new());
@@ -228,7 +226,7 @@ impl Runtime {
         self.work.push(account, self.now());
     }
 
-    /// Takes the records that were held, or told when nothing could be written: the network thinks that they are here.
+    /// Applies records that were held or could not be written. Peers consider them delivered.
     async fn make_up(&mut self) {
         let mut records = std::mem::take(&mut self.unwritten);
         records.extend(self.shares.release(self.now()));
@@ -245,14 +243,14 @@ impl Runtime {
         };
         if returning.is_over(&self.parts).await {
             self.returning = None;
-            // What other devices have was not merged until now.
+            // Merging other devices' changes was deferred until now.
             self.work.push(self.own, self.now());
         } else if returning.is_due() {
             self.find(self.own, Vec::new());
         }
     }
 
-    /// Notes that somebody else has the newest of the own posts.
+    /// Records whether a peer has the user's newest posts.
     async fn reach(&mut self) {
         let (home, mirrors) = (
             Arc::clone(&self.parts.home),
@@ -275,8 +273,8 @@ impl Runtime {
         self.work.push(account, self.now());
     }
 
-    /// Goes on fetching what is missing of somebody who is followed in secret, and only that: who has all asks
-    /// nobody.
+    /// Resumes fetching a quiet follow only if data is missing, so a complete one sends no
+    /// requests.
     fn go_on(&mut self, quiet: Option<Account>) {
         let home = &self.parts.home;
         let lacks = |account: &Account| mirror::is_missing(home, *account).unwrap_or(true);
@@ -285,7 +283,7 @@ impl Runtime {
         }
     }
 
-    /// Looks again whether something is missing of those who are followed.
+    /// Rechecks all follows for missing data.
     fn again(&mut self) {
         let now = self.now();
         for account in self.joined.keys().chain(self.rounds.quiet()) {
@@ -293,7 +291,7 @@ impl Runtime {
         }
     }
 
-    /// Looks what commands have changed: whom this person follows, what they have published.
+    /// Picks up follows and posts that commands have changed.
     async fn look(&mut self) -> Result<(), HomeError> {
         let home = Arc::clone(&self.parts.home);
         let (seen, now) = (self.rounds.seen, self.now());
@@ -325,7 +323,7 @@ impl Runtime {
             numbers.push(number);
         }
         self.happened.tell(NodeEvent::Feed(self.own));
-        // It is in the node's hands now; the DHT is asked again and again whether it has it.
+        // The node now owns delivery, and keeps checking that the DHT has the record.
         let home = Arc::clone(&self.parts.home);
         let removed = tokio::task::spawn_blocking(move || {
             let remove = |number| home.store().write(|writer| writer.announced(number));
@@ -371,7 +369,7 @@ impl Runtime {
         self.work.begin(now, stop, |account, news| Tools {
             home: Arc::clone(&parts.home),
             transports: parts.transports.clone(),
-            // Who is followed in secret is asked about in rounds only.
+            // Quiet follows are resolved only on their polling schedule.
             ways: match self.joined.contains_key(&account) {
                 true => parts.ways.clone(),
                 false => Vec::new(),
@@ -412,11 +410,11 @@ struct Looked {
     pushed: BTreeMap<Account, bool>,
     /// The other quiet follows, which are polled.
     quiet: BTreeSet<Account>,
-    /// Where people have said that feeds are.
+    /// User-supplied feed locations.
     named: BTreeMap<Account, Named>,
-    /// The root of the own feed.
+    /// The root of the user's feed.
     root: Option<Cid>,
-    /// What is still to be announced, by number.
+    /// Pending announcements, with their outbox numbers.
     outgoing: Vec<(i64, Arc<Announcement>)>,
 }
 
@@ -430,7 +428,7 @@ fn look(home: &Home, seen: Option<Cid>, now: Millis) -> Result<Looked, HomeError
     let follows = {
         let reader = home.store().read()?;
         let web = reader.web_feeds()?.into_iter();
-        // Nobody publishes under the accounts that feeds of the ordinary web have here.
+        // Web feeds have synthetic accounts, which never publish.
         let web: BTreeSet<Account> = web.map(|feed| feed.account).collect();
         let mut follows = reader.follows()?;
         follows.retain(|follow| !web.contains(&follow.account));
@@ -449,7 +447,7 @@ fn look(home: &Home, seen: Option<Cid>, now: Millis) -> Result<Looked, HomeError
         (reader.locations()?, reader.outbox(OUTGOING)?)
     };
     let outgoing = waiting.into_iter().filter_map(|outgoing| {
-        // What was stored went together when it was signed.
+        // The stored record and delta matched when they were signed.
         let news = Announcement::of(outgoing.record, outgoing.delta).ok()?;
         Some((outgoing.number, Arc::new(news)))
     });
@@ -462,7 +460,7 @@ fn look(home: &Home, seen: Option<Cid>, now: Millis) -> Result<Looked, HomeError
     })
 }
 
-/// What cannot be followed is not: that is said, and keeps nobody from anything else.
+/// Applies the public follow list. Failures are logged and block nothing else.
 fn reconcile(home: &Home, now: Millis) {
     if let Err(error) = follows::reconcile(home) {
         tracing::warn!(%error, "could not apply your public follows");

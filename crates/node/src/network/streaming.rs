@@ -18,10 +18,10 @@ use crate::{
     mirror::{self, MirrorError},
 };
 
-/// Pieces that are asked for ahead of the one that is played.
+/// Read-ahead, in chunks.
 const AHEAD: usize = 4;
 
-/// Opens files that are not here yet.
+/// Opens files that are not downloaded yet.
 #[derive(Clone)]
 pub struct Player {
     home: Arc<Home>,
@@ -38,7 +38,7 @@ impl std::fmt::Debug for Player {
 pub struct Playing {
     session: HedgedSession,
     path: Arc<str>,
-    /// Each with its size and where in the file it begins.
+    /// Each chunk's CID, size and offset.
     pieces: Vec<(Cid, u64, u64)>,
     size: u64,
     asked: HashSet<Cid>,
@@ -54,7 +54,7 @@ impl std::fmt::Debug for Playing {
 }
 
 impl Player {
-    /// One that asks whom the node asks.
+    /// Creates a player that uses the node's transports.
     #[must_use]
     pub fn new(parts: &Adapters) -> Self {
         Self {
@@ -63,11 +63,11 @@ impl Player {
         }
     }
 
-    /// Opens the file at a path of an account's tree, whose CID and size the tree says. None where it is on a
-    /// deny-list, or no such file.
+    /// Opens a file in an account's tree, given its path, CID and size. Returns `None` if it is
+    /// deny-listed or is not a valid file of that size.
     ///
     /// # Errors
-    /// [`MirrorError::Missing`] when nobody has it who is there.
+    /// [`MirrorError::Missing`] if no reachable provider has it.
     pub async fn open(
         &self,
         account: Account,
@@ -110,16 +110,16 @@ impl Player {
 }
 
 impl Playing {
-    /// Bytes of the whole file.
+    /// The file size in bytes.
     #[must_use]
     pub fn size(&self) -> u64 {
         self.size
     }
 
-    /// The bytes from `at` to the end of their piece; none behind the end of the file.
+    /// Reads from `at` to the end of its chunk. Returns `None` past the end of the file.
     ///
     /// # Errors
-    /// [`MirrorError::Missing`] when nobody has them any more.
+    /// [`MirrorError::Missing`] if the chunk is no longer available.
     pub async fn read(&mut self, at: u64) -> Result<Option<Vec<u8>>, MirrorError> {
         let holds = |(_, size, start): &(Cid, u64, u64)| (*start..start + size).contains(&at);
         let Some(first) = self.pieces.iter().position(holds) else {

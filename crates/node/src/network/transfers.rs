@@ -1,5 +1,5 @@
-//! What came over which transport since the node runs, and of whom something is coming now. It counts for
-//! people who ask; nothing is decided by it.
+//! Transfer statistics: bytes received per transport since startup, and active downloads. For
+//! display only.
 
 use std::{
     collections::BTreeMap,
@@ -12,29 +12,29 @@ use ourspace_protocol::{
     seams::{Arrival, BoxFuture, Session, Transport, Want},
 };
 
-/// What news is called that came by itself, beside the [names](Transport::name) of the transports.
+/// The key for bytes received in announcements, alongside the transport [names](Transport::name).
 pub const NEWS: &str = "news";
 
 /// The name under which blocks are counted that came through Tor, with any transport.
 pub const TOR: &str = "tor";
 
-/// What came of one account.
+/// Transfer statistics for one account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Transfer {
-    /// Bytes by the name of the transport, or of [`NEWS`].
+    /// Bytes received, by transport name or [`NEWS`].
     pub brought: BTreeMap<&'static str, u64>,
-    /// Sessions that are open: more is coming, or looked for.
+    /// Open sessions, whether downloading or searching.
     pub open: usize,
 }
 
-/// What came of everybody.
+/// Transfer statistics for all accounts.
 #[derive(Debug, Default)]
 pub struct Transfers {
     accounts: Mutex<BTreeMap<Account, Transfer>>,
 }
 
 impl Transfers {
-    /// A transport whose blocks are counted.
+    /// Wraps a transport to count its blocks.
     #[must_use]
     pub fn over(self: &Arc<Self>, transport: Arc<dyn Transport>) -> Arc<dyn Transport> {
         Arc::new(Counted {
@@ -43,14 +43,14 @@ impl Transfers {
         })
     }
 
-    /// Notes so many bytes of an account.
+    /// Records bytes received for an account.
     pub fn came(&self, account: Account, way: &'static str, bytes: usize) {
         let mut accounts = self.accounts();
         let brought = accounts.entry(account).or_default().brought.entry(way);
         *brought.or_default() += u64::try_from(bytes).unwrap_or(u64::MAX);
     }
 
-    /// What came until now.
+    /// Returns the statistics so far.
     #[must_use]
     pub fn all(&self) -> BTreeMap<Account, Transfer> {
         self.accounts().clone()
@@ -96,7 +96,7 @@ impl Counted {
     }
 }
 
-/// A session of which is counted what comes.
+/// A session that counts received bytes.
 struct Coming {
     session: Box<dyn Session>,
     account: Account,

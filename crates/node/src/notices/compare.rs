@@ -1,7 +1,7 @@
-//! Comparing mailboxes with a peer's: what either misses is exchanged.
+//! Reconciles mailboxes with a peer, in both directions.
 //!
-//! The sums of the parts go first, then the marks of the parts that differ, then the notices.
-//! What this home keeps for an account is given to whoever asks: it was sent to be found.
+//! Peers exchange bucket checksums, then the notice IDs in differing buckets, then the notices.
+//! Mailboxes are served to any peer, since notices are meant to be found.
 
 use std::collections::BTreeSet;
 
@@ -18,23 +18,23 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Reader, StoreError};
 
-/// Notices that are sent at once; the rest comes when the mailboxes are compared again.
+/// Maximum notices per exchange. The rest follow in the next reconciliation.
 const AT_ONCE: usize = 256;
 
-/// The sum of a mailbox, if anything is in it.
+/// A mailbox's checksum, or `None` if it is empty.
 pub(super) fn sum(reader: &Reader<'_>, target: Account) -> Result<Option<Short>, StoreError> {
     let mailbox = reader.mailbox(target)?;
     Ok((!mailbox.is_empty()).then(|| mailbox.sum()))
 }
 
-/// The sums of its parts, to begin with.
+/// The opening message, with the bucket checksums.
 pub(super) fn sums(reader: &Reader<'_>, target: Account) -> Result<Mail, StoreError> {
     let sums = reader.mailbox(target)?.sums();
     Ok(Mail::Sums { target, sums })
 }
 
-/// A peer has said what the sum of its mailbox is. The one with the smaller id goes on, and
-/// whoever has nothing, for nothing was heard of it.
+/// Handles a peer's mailbox checksum. On a mismatch, the peer with the lower ID continues, as does
+/// one with an empty mailbox, since it sent no checksum.
 pub(super) fn differs(
     reader: &Reader<'_>,
     target: Account,
@@ -47,7 +47,7 @@ pub(super) fn differs(
     Ok(goes_on.then_some(Mail::Sums { target, sums }))
 }
 
-/// A peer has said what the sums of the parts are.
+/// Responds to bucket checksums with the notice IDs in the buckets that differ.
 pub(super) fn marks(
     reader: &Reader<'_>,
     target: Account,
@@ -64,7 +64,7 @@ pub(super) fn marks(
     Ok((parts != 0).then_some(said))
 }
 
-/// A peer has said what it has in some parts: what it misses, and what is wanted of it.
+/// Responds to a peer's notice IDs: sends the notices it lacks and requests those missing here.
 pub(super) fn exchange(
     reader: &Reader<'_>,
     target: Account,
@@ -74,7 +74,7 @@ pub(super) fn exchange(
     let mailbox = reader.mailbox(target)?;
     let (missed, wanted) = mailbox.compare(parts, theirs);
     let mut out = notices(reader, target, missed, now)?;
-    // By chance: else what is refused again and again would hide the rest.
+    // Sample randomly, so that repeatedly rejected notices cannot starve the rest.
     let wanted = Rng::new(now).take(wanted, AT_ONCE);
     if !wanted.is_empty() {
         let marks = wanted;
@@ -83,7 +83,7 @@ pub(super) fn exchange(
     Ok(out)
 }
 
-/// A peer wants some.
+/// Responds to a request for notices.
 pub(super) fn wanted(
     reader: &Reader<'_>,
     target: Account,
@@ -107,7 +107,7 @@ fn notices(
     now: Millis,
 ) -> Result<Vec<Mail>, StoreError> {
     let mut out = Vec::new();
-    // One record may speak of several items.
+    // One record may cover several items.
     let mut sent = BTreeSet::new();
     for key in Rng::new(now).take(keys, AT_ONCE) {
         if let Some(kept) = reader.notice(target, key)?

@@ -1,4 +1,4 @@
-//! What others have made of an item, as far as it is known here.
+//! Counts the locally known replies and reactions to an item.
 
 use std::collections::BTreeSet;
 
@@ -11,25 +11,25 @@ use ourspace_store::Reader;
 
 use crate::{mailbox::Desk, read::ReadError};
 
-/// Items about one item that are looked at.
+/// Maximum responses examined per item.
 const MOST: usize = 500;
 
-/// What has become of an item. Figures are of what is known here, and rank nothing.
+/// An item's locally known reply and reaction counts. Never used for ranking.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Echo {
-    /// Answers to it.
+    /// The number of replies.
     pub replies: u64,
-    /// How often it was passed on, with or without a word.
+    /// The number of reposts and quotes.
     pub passed_on: u64,
-    /// How many like it.
+    /// The number of accounts that like it.
     pub likes: u64,
-    /// The own like.
+    /// The user's like.
     pub own_like: Option<ItemId>,
-    /// The own repost.
+    /// The user's repost.
     pub own_repost: Option<ItemId>,
 }
 
-/// What has become of an item, for the person of `own`.
+/// Counts an item's replies and reactions, as seen by the account `own`.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -51,7 +51,7 @@ pub fn echo(
                 echo.own_repost = echo.own_repost.or(own);
             }
             Reason::Like => {
-                // With several emoji it is still one who likes it.
+                // Several emoji from one account count as one like.
                 echo.likes += u64::from(fans.insert(by));
                 echo.own_like = echo.own_like.or(own);
             }
@@ -61,7 +61,7 @@ pub fn echo(
     Ok(echo)
 }
 
-/// An item of a feed that is here, or of a notice.
+/// Finds an item in a stored feed or a notice.
 ///
 /// # Errors
 /// [`ReadError`].

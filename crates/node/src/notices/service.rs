@@ -26,34 +26,34 @@ use crate::{
     network::{Clock, EventBus, NodeEvent},
 };
 
-/// How often it is looked what is to be done.
+/// Interval for checking for pending work.
 const LOOK: Duration = Duration::from_secs(1);
-/// How often it is looked whose mailboxes are kept.
+/// Interval for refreshing the set of mailboxes that this node holds.
 const KEPT_AGAIN: Millis = 10_000;
-/// Letters that wait.
+/// Capacity of the input channel.
 const LETTERS: usize = 1024;
-/// Letters that are taken together.
+/// Messages processed per batch.
 const TOGETHER: usize = 256;
 
-/// What comes to a mailroom.
+/// An input to the notice service.
 #[derive(Clone, Debug)]
 pub enum Letter {
-    /// A message about mailboxes: nothing of it is verified.
+    /// An unverified mailbox message.
     Mail {
         /// The peer who sent it.
         from: String,
-        /// Stands for the part of the network that the peer is in.
+        /// Identifies the peer's subnet.
         origin: u64,
-        /// What.
+        /// The message.
         mail: Mail,
     },
-    /// Somebody who is followed has published something.
+    /// An announcement from a followed account.
     News(Arc<Announcement>),
-    /// A peer keeps the mailboxes of these accounts.
+    /// A peer holds the mailboxes of these accounts.
     Met {
-        /// Who.
+        /// The peer.
         peer: String,
-        /// Whose.
+        /// The mailbox owners.
         accounts: Vec<Account>,
     },
 }
@@ -72,12 +72,12 @@ pub struct NoticeService {
     desk: Arc<Desk>,
 }
 
-/// What taking notices needs beside the home.
+/// State for ingesting notices.
 struct Desk {
-    /// For the rows of the DHT that are here: they tell of revocations.
+    /// Stored DHT entries, used to detect revocations.
     memory: Arc<NetworkStore>,
     known: std::sync::Mutex<KnownGrants>,
-    /// Bytes that came since all were bounded.
+    /// Bytes received since the total size limit was last enforced.
     came: std::sync::atomic::AtomicU64,
 }
 
@@ -90,8 +90,8 @@ impl std::fmt::Debug for NoticeService {
 }
 
 impl NoticeService {
-    /// A mailroom that does not run yet; the second part takes what comes to it. What
-    /// happens is told to `happened`.
+    /// Creates the service without starting it, and returns its input sender. Events are published
+    /// to `happened`.
     #[must_use]
     pub fn new(
         home: Arc<Home>,
@@ -102,7 +102,7 @@ impl NoticeService {
     ) -> (Self, mpsc::Sender<Letter>) {
         let (give, letters) = mpsc::channel(LETTERS);
         let mut seed = [0; 8];
-        // Without randomness the choices are the same after each start, and no worse.
+        // If this fails, the only harm is the same choices on every start.
         getrandom::fill(&mut seed).unwrap_or_default();
         let rng = Rng::new(u64::from_le_bytes(seed));
         let now = clock();
@@ -125,7 +125,7 @@ impl NoticeService {
         (room, give)
     }
 
-    /// Runs until it is told to stop. What fails, on a full disk for example, is tried again.
+    /// Runs until canceled. Failures, such as a full disk, are retried.
     pub async fn run(mut self, stop: CancellationToken) {
         let mut look = tokio::time::interval(LOOK);
         look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
@@ -140,7 +140,7 @@ impl NoticeService {
                     _ => self.open(std::mem::take(&mut letters)).await,
                 },
                 _ = look.tick() => self.look().await,
-                // What was published just now may be about others.
+                // A new post may have notices to deliver.
                 Ok(NodeEvent::Feed(whose)) = happened.recv() => {
                     match Some(whose) == own {
                         true => self.hand_over(self.now()).await,
@@ -168,7 +168,7 @@ impl NoticeService {
         self.go_round(now).await
     }
 
-    /// Opens what came.
+    /// Processes a batch of inputs.
     async fn open(&mut self, letters: Vec<Letter>) -> Result<(), HomeError> {
         let mut mail = Vec::new();
         for letter in letters {
@@ -188,8 +188,8 @@ impl NoticeService {
         self.take(mail).await
     }
 
-    /// News of somebody who is followed may be about others whose mailboxes are kept here: it is taken as if its
-    /// author had handed it over, who may have gone since.
+    /// Treats a followed account's announcement as a notice for any local mailboxes it concerns,
+    /// since its author may go offline before delivering one.
     fn heard(&self, news: &Announcement) -> Result<Vec<take::Came>, HomeError> {
         let Ok(notice) = Notice::of(news.clone()) else {
             return Ok(Vec::new());
@@ -208,7 +208,7 @@ impl NoticeService {
             record: news.record().get().to_bytes(),
             delta: news.delta().unwrap_or_default().to_vec(),
         };
-        // Where it came from is its author, who is followed: nobody crowds out others.
+        // Use the followed author as the origin, so that authors cannot crowd each other out.
         let mut origin = [0; 8];
         origin.copy_from_slice(&sha256(&sender.0)[..8]);
         let origin = u64::from_be_bytes(origin);
@@ -217,8 +217,7 @@ impl NoticeService {
             .collect())
     }
 
-    /// Sends what each peer can be expected to take now; the rest comes when mailboxes are
-    /// compared again.
+    /// Sends messages within each peer's rate limit. The next reconciliation covers the rest.
     async fn send(&mut self, all: Vec<(String, Mail)>) {
         let (now, own) = (self.now(), self.mailer.own());
         for (peer, mail) in all {

@@ -1,4 +1,4 @@
-//! Threads: answers put together from the feeds that are here, and from notices.
+//! Assembles threads from stored feeds and notices.
 
 use std::collections::{HashMap, HashSet};
 
@@ -14,57 +14,57 @@ use serde::Serialize;
 
 use crate::{home::Home, mailbox::Desk, read::ReadError, view::ItemView};
 
-/// Answers of a thread that are shown.
+/// Maximum replies shown per thread.
 const THREAD: usize = 1_000;
 
 /// A thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ThreadView {
-    /// Its first item.
+    /// The thread's root.
     pub root: Target,
-    /// That item, where it is here.
+    /// The root item, if it is stored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub item: Option<ItemView>,
-    /// Answers, each below what it answers: people near its author first, then by date.
+    /// Replies, each after its parent: accounts near the thread's author first, then by date.
     pub replies: Vec<ThreadEntry>,
 }
 
-/// An answer in a thread.
+/// A reply in a thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ThreadEntry {
-    /// How deep it stands: 1 for what answers the first item.
+    /// Nesting depth: 1 for a direct reply to the root.
     pub depth: usize,
     /// Whether its author is within two hops of the public follows of the thread's author.
     pub near: bool,
-    /// The answer.
+    /// The reply.
     pub item: ItemView,
 }
 
-/// Which items a thread has, without what is in them.
+/// A thread's structure, without item contents.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outline {
-    /// Its first item.
+    /// The thread's root.
     pub root: Named,
-    /// Answers by date, each below what it answers.
+    /// Replies by date, each after its parent.
     pub replies: Vec<Branch>,
 }
 
-/// Where an answer stands in a thread.
+/// A reply's position in a thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Branch {
-    /// How deep it stands: 1 for what answers the first item.
+    /// Nesting depth: 1 for a direct reply to the root.
     pub depth: usize,
-    /// Whose answer, and which.
+    /// The reply's author and ID.
     pub key: Named,
 }
 
-/// Why there is no thread to show.
+/// An error loading a thread.
 #[derive(Debug, thiserror::Error)]
 pub enum ThreadError {
     /// See [`ReadError`].
     #[error(transparent)]
     Read(ReadError),
-    /// Nothing is known of the item.
+    /// The item is unknown.
     #[error(
         "post {1} by {0} was not found here, nor any replies to it; run `ourspace follow {0}` to sync them"
     )]
@@ -77,7 +77,7 @@ impl<E: Into<ReadError>> From<E> for ThreadError {
     }
 }
 
-/// The thread in which an item stands, as far as it is known here.
+/// Returns the locally known part of the thread that contains an item.
 ///
 /// # Errors
 /// [`ThreadError`].
@@ -125,7 +125,7 @@ pub(crate) fn filtered_thread(
     })
 }
 
-/// The order of the thread in which an item stands, as far as it is known here.
+/// Returns the locally known structure of the thread that contains an item.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -135,7 +135,7 @@ pub fn outline(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<Outl
     Ok(Outline { root, replies })
 }
 
-/// The first item of the thread in which an item stands. A quote begins one of its own.
+/// Returns the root of an item's thread. A quote starts a new thread.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -155,10 +155,10 @@ pub fn first_of_thread(
     )
 }
 
-/// Answers, each with what it answers and its date.
+/// Maps each reply to its parent and date.
 type Answers = HashMap<Named, (Named, Millis)>;
 
-/// All answers below an item. One that answers something that is not here stands below the first item.
+/// Collects all replies below `root`. Those with a missing parent are attached to the root.
 fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
     let mut found = Answers::new();
     let mut placed = HashSet::new();
@@ -172,7 +172,7 @@ fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
             placed.insert(answer.by);
         }
     }
-    // Of what strangers say to each other a notice tells only in which thread it stands.
+    // For replies between strangers, a notice gives only the thread, not the parent.
     let loose = found.keys().filter(|key| !placed.contains(*key));
     let loose: Vec<Named> = loose.copied().collect();
     let mut desk = Desk::new(reader);
@@ -189,7 +189,7 @@ fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
     Ok(found)
 }
 
-/// Each answer below what it answers; of several those that are not `late` first, then by date.
+/// Orders replies depth-first. Siblings sort by date, with the `late` ones last.
 pub(crate) fn in_order(root: Named, found: Answers, late: impl Fn(Named) -> bool) -> Vec<Branch> {
     let mut below: HashMap<Named, Vec<(bool, Millis, Named)>> = HashMap::new();
     for (key, (parent, date)) in found {
@@ -199,7 +199,7 @@ pub(crate) fn in_order(root: Named, found: Answers, late: impl Fn(Named) -> bool
             .push((late(key), date, key));
     }
     for answers in below.values_mut() {
-        // The last one is taken first.
+        // Reversed, because they are popped from the end.
         answers.sort_by_key(|(late, date, (whose, id))| {
             std::cmp::Reverse((*late, *date, *id, *whose))
         });

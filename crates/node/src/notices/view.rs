@@ -1,4 +1,4 @@
-//! What a person sees of notices.
+//! Presents notices as notifications.
 
 use ourspace_protocol::{
     account::Account,
@@ -17,26 +17,26 @@ use crate::{
 
 use ourspace_protocol::carrier::REQUEST;
 
-/// The setting that says up to when notifications were read.
+/// The setting that holds the time up to which notifications are read.
 pub(crate) const READ: &str = "notices.read";
 
-/// Something that concerns the own account.
+/// A notification for the user's account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NotificationView {
-    /// `reply`, `quote`, `repost`, `like`, `vote`, `thread` (an answer deeper in a thread of
-    /// yours), `mention`, `follow`.
+    /// `reply`, `quote`, `repost`, `like`, `vote`, `thread` (a nested reply in one of your
+    /// threads), `mention` or `follow`.
     pub reason: &'static str,
-    /// Who.
+    /// The sender.
     pub account: Account,
-    /// What they call themselves, where their feed is here; may be empty.
+    /// Their display name, if known; may be empty.
     pub display_name: String,
     /// Whether they are within two hops of your public follows.
     pub near: bool,
     /// When it was written (RFC 3339).
     pub date: String,
-    /// Whether it came after the last time that notifications were marked as read.
+    /// Whether it arrived after notifications were last marked as read.
     pub unread: bool,
-    /// Its place among them, for whoever wants the older ones.
+    /// Cursor for fetching older notifications.
     pub cursor: String,
     /// Your item that it is about.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -46,7 +46,7 @@ pub struct NotificationView {
     pub item: Option<ItemView>,
 }
 
-/// What concerns the own account, the newest first or from a place on, at most `limit`.
+/// Returns up to `limit` notifications, newest first, optionally from a cursor.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -108,8 +108,8 @@ fn cursor(kept: &KeptNotice) -> Cursor {
     Cursor::new(account, ItemKey { date, id })
 }
 
-/// Those that were not read, in the order in which they came, at most `limit`; and what to
-/// [mark](mark_read) when these were read.
+/// Returns up to `limit` unread notifications in arrival order, and the time with which to
+/// [mark](mark_read) them as read.
 ///
 /// # Errors
 /// [`ReadError`].
@@ -118,13 +118,13 @@ pub fn unread(home: &Home, limit: usize) -> Result<(Vec<NotificationView>, Milli
     filtered_unread(&home.store().read()?, own, limit, all)
 }
 
-/// Notices that are looked at for a count.
+/// Maximum notices scanned for the unread count.
 const COUNTED: usize = 1_000;
 
-/// How many were not read that are `shown`, `most` of them: by the name of the reason, and by whose item.
+/// Counts up to `most` unread notifications that `shown` accepts, given their reason and item.
 ///
 /// # Errors
-/// [`ReadError`], and those of `shown`.
+/// [`ReadError`], or any error from `shown`.
 pub fn count_unread<E: From<ReadError>>(
     reader: &Reader<'_>,
     own: Account,
@@ -183,12 +183,12 @@ fn views(
     Ok(views)
 }
 
-/// Marks notifications as read: those that came up to `until`, or all that are here.
+/// Marks notifications as read: those received up to `until`, or all of them.
 ///
 /// # Errors
-/// [`ReadError`]; nothing is changed then.
+/// [`ReadError`]; nothing is changed.
 pub fn mark_read(home: &Home, until: Option<Millis>) -> Result<(), ReadError> {
-    // By when they came here, whatever another program's clock says.
+    // Use the stored arrival times, since another process's clock may differ.
     let reader = home.store().read()?;
     let last = reader
         .last_notice(home.account()?)?
@@ -204,7 +204,7 @@ pub fn mark_read(home: &Home, until: Option<Millis>) -> Result<(), ReadError> {
     Ok(marked?)
 }
 
-/// One item: of a feed that is here, or of a notice.
+/// Finds an item in a stored feed or a notice.
 ///
 /// # Errors
 /// [`ReadError`].

@@ -1,4 +1,4 @@
-//! What has to be right before a change is taken in, and what is remembered of it.
+//! Precondition checks and bookkeeping before a change is applied.
 
 use ourspace_protocol::feed::{
     check,
@@ -24,7 +24,7 @@ pub(super) fn check_changes(changes: &Changes) -> Result<(), PublishError> {
     Ok(())
 }
 
-/// What is published stands on what this device has published last, and on the feed of the newest epoch.
+/// Ensures that a change builds on this device's last record and on the newest epoch's feed.
 pub(super) fn check_current(writer: &Writer<'_>, identity: &Identity) -> Result<(), PublishError> {
     if behind_in(writer)? == Some(Behind::Own) {
         return Err(PublishError::Behind);
@@ -36,13 +36,13 @@ pub(super) fn check_current(writer: &Writer<'_>, identity: &Identity) -> Result<
     }
 }
 
-/// Remembers what was authored here.
+/// Records the changes authored on this device.
 pub(super) fn remember(
     writer: &Writer<'_>,
     feed: &Feed<'_>,
     changes: &Changes,
 ) -> Result<(), PublishError> {
-    // The other fields are as somebody else may have left them.
+    // Unchanged fields may have been written by another device.
     let profile = match &changes.profile {
         Some(profile) => Some(changed_fields(profile.clone(), &feed.profile()?)),
         None => None,

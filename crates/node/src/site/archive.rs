@@ -1,4 +1,4 @@
-//! A site as one file, for a person to keep or to unpack on a web host.
+//! Exports a site as a ZIP file, to keep or to unpack on a web host.
 
 use std::{
     fs::{self, File},
@@ -11,8 +11,8 @@ use zip::{CompressionMethod, ZipWriter, write::SimpleFileOptions};
 use super::{error::ExportError, export::Watch, folder::FileError, start::export};
 use crate::home::Home;
 
-/// Exports the feed of a home and packs the site into a ZIP file. That has no name, and is gone when it is
-/// closed; it lies in `scratch`, which is not in the home, and where there is room for the site twice.
+/// Exports the user's feed to an anonymous ZIP file, which is deleted on close. It is created in
+/// `scratch`, which must be outside the data directory and have space for two copies of the site.
 ///
 /// # Errors
 /// As [`export`].
@@ -44,7 +44,7 @@ fn pack(to: &mut ZipWriter<File>, folder: &Path, name: &str) -> io::Result<()> {
             pack(to, &entry.path(), &format!("{name}/"))?;
             continue;
         }
-        // Pictures, sound and video are as small as they get.
+        // Media is already compressed.
         let method = match name.starts_with("media/") {
             true => CompressionMethod::Stored,
             false => CompressionMethod::Deflated,

@@ -1,5 +1,4 @@
-//! The blocks of a feed's tree that are no files: directories, shards, and the inner
-//! nodes of large files.
+//! The structural blocks of a feed's tree: directories, shards and inner nodes of large files.
 
 use ourspace_protocol::dag::{
     Block, BlockSink, BlockSource, Cid, Codec, DagError, FileBuilder, FileDag, Leaf, Link, load,
@@ -8,23 +7,23 @@ use ourspace_protocol::dag::{
 
 use super::error::ExportError;
 
-/// What is found in the directories of a tree.
+/// An element visited during a tree walk.
 #[derive(Debug)]
 pub enum Part<'a> {
     /// A directory or shard.
     Block(&'a Block),
-    /// A file, or the directory of one post, by its path; what is below is not visited.
+    /// A file or post directory, with its path. Its children are not visited.
     Entry(&'a str, Link),
 }
 
-/// Visits the directories of a feed's tree from the root on, but for those of single
-/// posts (`posts/ID`), which nobody keeps: they follow from the files in them.
+/// Walks a feed's directories from the root, except post directories (`posts/ID`), which are
+/// derived from their files and never stored.
 ///
-/// The tree is one of ours; a stranger's is read by `protocol::dag::entries`, which
-/// checks much more.
+/// Only for locally built trees. Read untrusted ones with `protocol::dag::entries`, which validates
+/// much more.
 ///
 /// # Errors
-/// [`DagError`] of a block, or what `visit` fails with.
+/// [`DagError`] for a bad block, or any error from `visit`.
 pub fn each_part<E: From<DagError>>(
     source: &dyn BlockSource,
     root: Cid,
@@ -108,7 +107,7 @@ impl<E: From<DagError>> Walk<'_, E> {
     }
 }
 
-/// Whether a path of a feed's tree is a directory of many things.
+/// Whether a path is a collection directory, which the walk descends into.
 fn is_folder(path: &str) -> bool {
     let depth = path.split('/').count();
     match path.split('/').next() {
@@ -118,7 +117,7 @@ fn is_folder(path: &str) -> bool {
     }
 }
 
-/// Hands all blocks of a file to `take`.
+/// Passes each block of a file to `take`.
 pub(super) fn build(bytes: &[u8], take: &mut Take<'_>) -> Result<FileDag, ExportError> {
     let mut sink = Taker(take);
     let mut builder = FileBuilder::new();

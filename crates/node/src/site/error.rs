@@ -1,4 +1,4 @@
-//! Why a feed was not exported, and where it may be exported for.
+//! Export errors and base URL validation.
 
 use std::{fmt, path::PathBuf};
 
@@ -13,13 +13,13 @@ use ourspace_store::StoreError;
 use super::folder::FileError;
 use crate::home::HomeError;
 
-/// A feed was not exported, or not to its end; what was there before is still served.
+/// An export failed or was interrupted. Any previous export remains valid.
 #[derive(Debug, thiserror::Error)]
 pub enum ExportError {
     /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// The store says no.
+    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// A file of the site cannot be written.
@@ -36,7 +36,7 @@ pub enum ExportError {
         "there is no signed feed yet: publish something first, for example with `ourspace post`"
     )]
     NotSigned,
-    /// The folder is in the home.
+    /// The folder is inside the data directory.
     #[error(
         "{folder} is inside the data directory {home}, so uploading it to a web host could expose your keys; choose a folder outside it (nothing was changed)",
         folder = .folder.display(), home = .home.display()
@@ -44,10 +44,10 @@ pub enum ExportError {
     InHome {
         /// The folder.
         folder: PathBuf,
-        /// The home.
+        /// The data directory.
         home: PathBuf,
     },
-    /// The folder holds other things.
+    /// The folder contains unrelated files.
     #[error(
         "{} is not empty and is not a previous export of this feed; choose an empty or new folder (nothing was changed)",
         .0.display()
@@ -61,10 +61,10 @@ pub enum ExportError {
     OtherAccount {
         /// The folder.
         folder: PathBuf,
-        /// Whose feed it holds.
+        /// The account whose feed it holds.
         owner: Account,
     },
-    /// The folder holds a version of the feed that is after the one of this home.
+    /// The folder holds a newer version of the feed than the data directory.
     #[error(
         "{folder} contains a newer version of your feed (signed at {}) than this data directory ({}); run `ourspace import {folder}` before exporting, or choose an empty folder (nothing was changed)",
         rfc3339(*.there), rfc3339(*.own), folder = .folder.display()
@@ -72,12 +72,12 @@ pub enum ExportError {
     Newer {
         /// The folder.
         folder: PathBuf,
-        /// When the record there was signed.
+        /// When the folder's record was signed.
         there: Millis,
-        /// When the home's was.
+        /// When the local record was signed.
         own: Millis,
     },
-    /// The folder holds something that this home does not have.
+    /// The folder has content that the data directory lacks.
     #[error(
         "exporting would remove content in {folder} that this data directory does not have ({what}); run `ourspace import {folder}` before exporting, or choose an empty folder (nothing was changed)",
         folder = .folder.display()
@@ -85,16 +85,16 @@ pub enum ExportError {
     Unknown {
         /// The folder.
         folder: PathBuf,
-        /// What it is.
+        /// A summary of that content.
         what: Unknown,
     },
-    /// Another export writes into the folder.
+    /// Another export is writing to the folder.
     #[error("another export is writing to {}; wait for it to finish", .0.display())]
     Busy(PathBuf),
-    /// A picture, sound or video is not in the store.
+    /// A media file is missing from the store.
     #[error("the feed's file {0} is missing from the data directory; restore from a backup")]
     Missing(String),
-    /// The store's tree is not the one that its items make.
+    /// The stored tree does not match the stored items.
     #[error(
         "the stored items do not match the signed feed; run `ourspace verify` for details (any previous export is still valid)"
     )]
@@ -104,18 +104,18 @@ pub enum ExportError {
     Stopped,
 }
 
-/// What lies in a folder that a home does not know.
+/// Content of an exported site that the data directory lacks.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Unknown {
     /// Posts, likes and votes.
     pub items: u64,
-    /// Versions of items that the home has otherwise.
+    /// Unknown versions of known items.
     pub edits: u64,
     /// Deletions.
     pub deletions: u64,
-    /// Whether the profile says something newer.
+    /// Whether the site's profile is newer.
     pub profile: bool,
-    /// Whether the follows do.
+    /// Whether the site's follows are newer.
     pub follows: bool,
 }
 
@@ -138,20 +138,20 @@ impl fmt::Display for Unknown {
     }
 }
 
-/// Why an address is no base of a feed. It is not repeated where it may hold a password.
+/// An invalid base URL. The message omits the URL, which may contain a password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the base URL {0}; enter the URL where the folder will be hosted, such as https://example.org/blog/"
 )]
 pub struct BaseUrlError(&'static str);
 
-/// Where on the web an export will lie.
+/// The URL at which an export will be hosted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BaseUrl(String);
 
 impl BaseUrl {
-    /// Reads one: `http://` or `https://`, no user, query or fragment; a slash at its end is
-    /// added where it is missing.
+    /// Parses an `http://` or `https://` URL without user info, query or fragment. Adds a trailing
+    /// slash if needed.
     ///
     /// # Errors
     /// [`BaseUrlError`].
@@ -163,14 +163,14 @@ impl BaseUrl {
         Ok(Self(format!("{text}{slash}")))
     }
 
-    /// The address, with a slash at its end.
+    /// The URL, with a trailing slash.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 }
 
-/// What is wrong with an address as the base of a feed.
+/// Returns the reason a base URL is invalid, if any.
 fn unfit(text: &str) -> Option<&'static str> {
     let rest = text
         .strip_prefix("https://")

@@ -1,9 +1,8 @@
-//! Writing a feed into a folder, in an order in which it is never wrong.
+//! Writes a feed to a folder, keeping the site consistent at every step.
 //!
-//! Whoever reads by the record finds every block either in the file at its path or in
-//! `blocks/`, at every instant: blocks of the new version come first, the bytes that a
-//! file had are lent to `blocks/` before they are replaced, the record comes last, and
-//! only then goes what belongs to the old version alone.
+//! Every block of the current record is always available, in its file or in `blocks/`. New blocks
+//! are written first, and a file's old content is copied to `blocks/` before it is replaced. The
+//! record is written last, and only then are obsolete files removed.
 
 use std::{io, ops::ControlFlow};
 
@@ -30,32 +29,32 @@ use super::{
     sums::Sums,
 };
 
-/// Bytes of a page that are held in memory to be kept reachable.
+/// Maximum bytes of an old page to load in order to preserve its blocks.
 const PAGE_MOST: u64 = 2 * limits::JSON_BYTES as u64;
 
-/// What was exported.
+/// The result of an export.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Exported {
-    /// Whose feed.
+    /// The feed's account.
     pub account: Account,
     /// Root of its tree.
     pub root: Cid,
     /// When the record was signed.
     pub timestamp: Millis,
-    /// Files of the tree.
+    /// The number of files in the tree.
     pub files: u64,
-    /// Bytes of them.
+    /// Their total size in bytes.
     pub bytes: u64,
-    /// Files written, blocks and records too.
+    /// Files written, including blocks and records.
     pub written: u64,
     /// Files removed.
     pub removed: u64,
 }
 
-/// How far an export has come.
+/// A progress event of an export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step<'a> {
-    /// This many posts, likes, tombstones and media files will be gone through.
+    /// The number of posts, likes, tombstones and media files to process.
     Total(u64),
     /// One of them is done.
     Done,
@@ -65,8 +64,7 @@ pub enum Step<'a> {
     Remove(&'a str),
 }
 
-/// Whoever wants to know how far an export has come; [`ControlFlow::Break`] stops it
-/// before the step that it is told of.
+/// Progress callback. Returning [`ControlFlow::Break`] stops the export before the reported step.
 pub type Watch<'w> = dyn FnMut(Step<'_>) -> ControlFlow<()> + 'w;
 
 pub(super) struct Export<'e, 'w> {
@@ -77,7 +75,7 @@ pub(super) struct Export<'e, 'w> {
     pub(super) sums: Sums,
     pub(super) previous: Option<&'e Previous>,
     pub(super) seen: Seen,
-    /// What the successor of a lost account says, encoded.
+    /// The encoded succession statement.
     pub(super) succession: Option<Vec<u8>>,
     pub(super) done: Exported,
 }
@@ -203,7 +201,7 @@ impl Export<'_, '_> {
         }
     }
 
-    /// Directory blocks, and all media.
+    /// Writes the directory blocks and all media.
     fn directories(&mut self) -> Result<(), ExportError> {
         let reader = self.reader;
         each_part(reader, self.done.root, &mut |part| match part {
@@ -239,7 +237,7 @@ impl Export<'_, '_> {
         Ok(())
     }
 
-    /// A kept file and its inner nodes.
+    /// Writes a media file and its inner nodes.
     fn media(&mut self, path: &str, cid: Cid) -> Result<(), ExportError> {
         let missing = || ExportError::Missing(path.to_owned());
         let mut stack = vec![cid];
@@ -256,7 +254,7 @@ impl Export<'_, '_> {
         self.seen.largest = self.seen.largest.max(kept.size());
         self.seen.has_episodes |= podcast::is_episode_path(path);
         self.lists.want(path)?;
-        // The path says what is in it, and it was written whole or not at all.
+        // The path is content-addressed and writes are atomic, so checking the size is enough.
         let there = matches!(self.folder.find(path)?, Found::File(_, size) if size == kept.size());
         if !there {
             self.begin_write(path)?;
@@ -266,7 +264,7 @@ impl Export<'_, '_> {
         Ok(())
     }
 
-    /// The files of a page, or all those of one post.
+    /// Writes the files of a page or post.
     fn files(&mut self, files: &[(String, Vec<u8>)]) -> Result<(), ExportError> {
         let mut links = Vec::with_capacity(files.len());
         for (path, bytes) in files {
@@ -283,7 +281,7 @@ impl Export<'_, '_> {
         self.tell(Step::Done)
     }
 
-    /// A rendered file; inner nodes, if it has any, come before it.
+    /// Writes a rendered file, preceded by any inner nodes.
     fn page(&mut self, path: &str, bytes: &[u8]) -> Result<FileDag, ExportError> {
         let dag = build(bytes, &mut |cid, bytes| match cid.codec() {
             Codec::Raw => Ok(()),
@@ -294,14 +292,14 @@ impl Export<'_, '_> {
         Ok(dag)
     }
 
-    /// The files at the top change with every version, so their blocks lie in `blocks/`
-    /// as well: whoever copies a site file by file finds them there whatever comes first.
+    /// Copies a top-level file's blocks to `blocks/`. These files change with every version, and
+    /// this keeps them available in whatever order the site is copied.
     fn live_blocks(&mut self, bytes: &[u8]) -> Result<(), ExportError> {
         build(bytes, &mut |cid, bytes| self.block(cid, bytes))?;
         Ok(())
     }
 
-    /// A file with just these bytes.
+    /// Writes a file unless it already has this content.
     fn put(&mut self, path: &str, bytes: &[u8]) -> Result<(), ExportError> {
         self.lists.want(path)?;
         match self.folder.find(path)? {
@@ -317,11 +315,11 @@ impl Export<'_, '_> {
         Ok(self.folder.put(path, bytes)?)
     }
 
-    /// Keeps what a file holds reachable until the new record is there, and until the next
-    /// export: whoever copies the folder elsewhere copies it with the new version, and
-    /// there the old record may still be in place.
+    /// Preserves a file's old content in `blocks/` until the next export. It is needed until the
+    /// new record is written, and when the folder is copied to a host that still has the old
+    /// record.
     fn lend(&mut self, path: &str, size: u64) -> Result<(), ExportError> {
-        // What is larger than any page is nothing that an export has written.
+        // A file larger than any page did not come from an export.
         if path.starts_with(".well-known/") || path == ABSOLUTE || size > PAGE_MOST {
             return Ok(());
         }
@@ -350,7 +348,7 @@ impl Export<'_, '_> {
         Ok(self.folder.put(&path, bytes)?)
     }
 
-    /// Whether a block is there; its bytes are what its name says, as it came whole.
+    /// Whether a block exists. Writes are atomic, so its content need not be checked.
     fn is_block(&self, path: &str, bytes: &[u8]) -> Result<bool, ExportError> {
         if self.previous.and_then(|previous| previous.size(path)) == Some(bytes.len() as u64) {
             return Ok(true);
@@ -371,7 +369,7 @@ impl Export<'_, '_> {
         self.done.bytes += bytes;
     }
 
-    /// Removes what only older versions have.
+    /// Removes files that only older versions use.
     fn sweep(&mut self) -> Result<(), ExportError> {
         let Self {
             folder,

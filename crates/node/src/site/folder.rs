@@ -1,8 +1,7 @@
-//! A folder in which files are read and written by their paths below it, and never
-//! outside of it: no symbolic link is followed, nothing but regular files is opened.
+//! File access confined to a folder: follows no symbolic links and opens only regular files.
 //!
-//! Every name on the way is opened by itself, relative to the folder before it, so what
-//! somebody does to the folder meanwhile leads nowhere else either.
+//! Each path component is opened relative to its parent, so concurrent changes cannot redirect
+//! access outside the folder either.
 
 use std::{
     fs::File,
@@ -19,27 +18,27 @@ use rustix::{
 
 use crate::sources::Files;
 
-/// Where a new file is written before it gets its name. A crash leaves this one file.
+/// Temporary path for atomic writes. A crash leaves at most this file behind.
 const FRESH: &str = ".well-known/ourspace/new";
 
-/// Something went wrong with a file of the folder.
+/// A file operation failed.
 #[derive(Debug, thiserror::Error)]
 #[error("could not {doing} {}: {source}", path.display())]
 pub struct FileError {
-    /// What was tried.
+    /// The attempted operation.
     pub doing: &'static str,
     /// The file.
     pub path: PathBuf,
-    /// What the system says.
+    /// The underlying error.
     pub source: io::Error,
 }
 
-/// What lies at a path.
+/// The kind of entry at a path.
 #[derive(Debug)]
 pub enum Found {
-    /// Nothing.
+    /// The path does not exist.
     Nothing,
-    /// A regular file, opened to be read, and its size in bytes.
+    /// A regular file, open for reading, and its size in bytes.
     File(File, u64),
     /// A folder.
     Folder,
@@ -63,10 +62,10 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// Opens a folder. The path to it may hold symbolic links: it is the person's own.
+    /// Opens a folder. The user chose `path`, so it may contain symbolic links.
     ///
     /// # Errors
-    /// [`FileError`]: it is not there, not a folder, or not to be read.
+    /// [`FileError`] if it is missing, unreadable or not a folder.
     pub fn open(path: &Path) -> Result<Self, FileError> {
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
         let root = fs::openat(CWD, path, flags, Mode::empty());
@@ -85,17 +84,16 @@ impl Folder {
         })
     }
 
-    /// Where it is.
+    /// The folder's path.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Holds the folder for one writer until what is given back is dropped; `None` when
-    /// another one holds it.
+    /// Locks the folder exclusively until the result is dropped. Returns `None` if already locked.
     ///
     /// # Errors
-    /// [`FileError`] of the system.
+    /// [`FileError`] on I/O failure.
     pub fn lock(&self) -> Result<Option<OwnedFd>, FileError> {
         let fail = |errno| self.failed("lock", "", errno);
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
@@ -107,16 +105,16 @@ impl Folder {
         }
     }
 
-    /// Looks at a path; `path` itself is never followed if it is a symbolic link.
+    /// Looks up `path` without following symbolic links.
     ///
     /// # Errors
-    /// [`FileError`] of the system.
+    /// [`FileError`] on I/O failure.
     pub fn find(&self, path: &str) -> Result<Found, FileError> {
         let fail = |errno| self.failed("read", path, errno);
         let Some((parent, name)) = self.place(path).map_err(fail)? else {
             return Ok(Found::Nothing);
         };
-        // Without O_NONBLOCK a pipe would be waited for.
+        // Without O_NONBLOCK, opening a pipe would block.
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let file = match fs::openat(&parent, name, flags, Mode::empty()) {
             Ok(file) => file,
@@ -147,10 +145,10 @@ impl Folder {
         })
     }
 
-    /// A small file whole; `None` when there is no file of at most `most` bytes.
+    /// Reads a whole file. Returns `None` if it is missing or larger than `most` bytes.
     ///
     /// # Errors
-    /// [`FileError`] of the system.
+    /// [`FileError`] on I/O failure.
     pub fn read(&self, path: &str, most: u64) -> Result<Option<Vec<u8>>, FileError> {
         let Found::File(file, size) = self.find(path)? else {
             return Ok(None);
@@ -161,15 +159,15 @@ impl Folder {
         let mut bytes = Vec::new();
         let read = file.take(most.saturating_add(1)).read_to_end(&mut bytes);
         read.map_err(|error| self.io("read", path, error))?;
-        // It may have grown since it was looked at.
+        // The file may have grown since the size check.
         Ok((u64::try_from(bytes.len()).is_ok_and(|len| len <= most)).then_some(bytes))
     }
 
-    /// Calls `visit` with every name in a folder, in no order; names that are not UTF-8
-    /// come as the system shows them and with `false`.
+    /// Calls `visit` with each name in a folder, in arbitrary order. Names that are not UTF-8 are
+    /// passed in display form, with `false`.
     ///
     /// # Errors
-    /// [`FileError`] of the system, or what `visit` fails with.
+    /// [`FileError`] on I/O failure, or any error from `visit`.
     pub fn names<E: From<FileError>>(
         &self,
         path: &str,
@@ -191,12 +189,11 @@ impl Folder {
         Ok(())
     }
 
-    /// Writes a file by a temporary name, so that at its path there is always the old
-    /// file or the whole new one. Makes the folders it needs. What is at the path already
-    /// is replaced, whatever it is, but for a folder.
+    /// Writes a file atomically by renaming a temporary one, creating parent folders as needed.
+    /// Replaces any existing entry except a folder.
     ///
     /// # Errors
-    /// [`FileError`]; the path is then as it was.
+    /// [`FileError`]; the path is left unchanged.
     pub fn write(
         &self,
         path: &str,
@@ -206,7 +203,7 @@ impl Folder {
         let (from, fresh) = self
             .made(FRESH)
             .map_err(|errno| self.barred(FRESH, errno))?;
-        // What a crash has left, or somebody has put there.
+        // Remove any file left by a crash or placed by another program.
         match fs::unlinkat(&from, fresh, AtFlags::empty()) {
             Ok(()) | Err(Errno::NOENT) => {}
             Err(errno) => return Err(fail(errno)),
@@ -221,7 +218,7 @@ impl Folder {
         fs::renameat(&from, fresh, &to, name).map_err(fail)
     }
 
-    /// As [`write`](Self::write), with bytes that are at hand.
+    /// Like [`write`](Self::write), but takes a byte slice.
     ///
     /// # Errors
     /// As [`write`](Self::write).
@@ -229,10 +226,10 @@ impl Folder {
         self.write(path, &mut |file| file.write_all(bytes))
     }
 
-    /// Gives a file another name, replacing what is there.
+    /// Renames a file, replacing the destination.
     ///
     /// # Errors
-    /// [`FileError`] of the system.
+    /// [`FileError`] on I/O failure.
     pub fn rename(&self, from: &str, to: &str) -> Result<(), FileError> {
         let fail = |errno| self.failed("rename", from, errno);
         let (old, old_name) = self.made(from).map_err(fail)?;
@@ -240,10 +237,10 @@ impl Folder {
         fs::renameat(&old, old_name, &new, new_name).map_err(fail)
     }
 
-    /// Opens a file to write at its end, making it if it is not there.
+    /// Opens a file for appending, creating it if needed.
     ///
     /// # Errors
-    /// [`FileError`] of the system, also when it is a symbolic link.
+    /// [`FileError`] on I/O failure or if it is a symbolic link.
     pub fn append(&self, path: &str) -> Result<File, FileError> {
         let fail = |errno| self.failed("write", path, errno);
         let (parent, name) = self.made(path).map_err(|errno| self.barred(path, errno))?;
@@ -257,11 +254,10 @@ impl Folder {
         Ok(File::from(file))
     }
 
-    /// Removes a file or symbolic link, and the folders that are empty then. Says whether
-    /// it was there.
+    /// Removes a file or symbolic link, and any parents left empty. Returns whether it existed.
     ///
     /// # Errors
-    /// [`FileError`] of the system, also when it is a folder.
+    /// [`FileError`] on I/O failure or if it is a folder.
     pub fn remove(&self, path: &str) -> Result<bool, FileError> {
         let fail = |errno| self.failed("remove", path, errno);
         let Some((parent, name)) = self.place(path).map_err(fail)? else {
@@ -285,18 +281,17 @@ impl Folder {
         Ok(there)
     }
 
-    /// Waits until everything that was written is on the disk, where the system can do
-    /// that for one file system.
+    /// Flushes all writes to disk, on platforms that can sync a single file system.
     ///
     /// # Errors
-    /// [`FileError`] of the system.
+    /// [`FileError`] on I/O failure.
     pub fn sync(&self) -> Result<(), FileError> {
         #[cfg(target_os = "linux")]
         fs::syncfs(&self.root).map_err(|errno| self.failed("sync", "", errno))?;
         Ok(())
     }
 
-    /// An error with a file of this folder.
+    /// Builds an error for a file in this folder.
     pub(crate) fn io(&self, doing: &'static str, path: &str, source: io::Error) -> FileError {
         FileError {
             doing,
@@ -309,7 +304,7 @@ impl Folder {
         self.io(doing, path, errno.into())
     }
 
-    /// Why a file cannot be written: what stands on the way to it, if something does.
+    /// Builds a write error that names the obstructing path component, if any.
     fn barred(&self, path: &str, errno: Errno) -> FileError {
         for (end, _) in path.match_indices('/') {
             let on_the_way = path.get(..end).unwrap_or_default();
@@ -328,7 +323,7 @@ impl Folder {
         self.failed("write", path, errno)
     }
 
-    /// The folder at `path`; `None` if there is none or something else is on the way.
+    /// Opens the folder at `path`. Returns `None` if any component is missing or not a folder.
     fn below(&self, path: &str, make: bool) -> Result<Option<OwnedFd>, Errno> {
         let mut at = Walk::Root(self.root.as_fd());
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
@@ -353,7 +348,7 @@ impl Folder {
         }
     }
 
-    /// The folder that a path lies in, if there is one, and the path's last name.
+    /// Opens a path's parent folder, if it exists, and returns it with the file name.
     fn place<'p>(&self, path: &'p str) -> Result<Option<(OwnedFd, &'p str)>, Errno> {
         let (parent, name) = split(path);
         if !is_name(name) {
@@ -362,7 +357,7 @@ impl Folder {
         Ok(self.below(parent, false)?.map(|parent| (parent, name)))
     }
 
-    /// As [`place`](Self::place), making the folder.
+    /// Like [`place`](Self::place), but creates the folder.
     fn made<'p>(&self, path: &'p str) -> Result<(OwnedFd, &'p str), Errno> {
         let (parent, name) = split(path);
         if !is_name(name) {
@@ -406,12 +401,12 @@ impl Walk<'_> {
     }
 }
 
-/// An error of the system, in words.
+/// Gives an OS error a custom message.
 pub(super) fn in_words(errno: Errno, words: &'static str) -> io::Error {
     io::Error::new(io::Error::from(errno).kind(), words)
 }
 
-/// The folder of a path, empty for the topmost, and the last name.
+/// Splits a path into its parent (empty at the top level) and file name.
 fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }

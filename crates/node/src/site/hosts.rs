@@ -1,10 +1,9 @@
-//! Files that a web host may want beside a feed and that are no part of it.
+//! Web host files that are allowed alongside a feed.
 //!
-//! A site is the feed and nothing besides, so that nobody puts an unsigned page among the
-//! signed ones; but a host needs some files for itself (`spec/07-static-site.md`, 7.1).
+//! A site may contain only the feed, so that unsigned pages cannot hide among signed ones. The
+//! exceptions are files that a host needs (`spec/07-static-site.md`, 7.1).
 
-/// Names at the top of a site that mean something to a web host, a crawler or a browser.
-/// Names that begin with a dot are the host's as well.
+/// Top-level names used by web hosts, crawlers or browsers. Dotfiles are allowed too.
 const NAMES: [&str; 12] = [
     "404.html",
     "CNAME",
@@ -20,8 +19,8 @@ const NAMES: [&str; 12] = [
     "vercel.json",
 ];
 
-/// Whether something at the top of a site may be the host's own.
+/// Whether a top-level entry may belong to the host.
 pub(crate) fn is_of_host(name: &str) -> bool {
-    // Our own folder beside the tree is looked at for itself.
+    // `.well-known` holds our metadata and is checked separately.
     (name.starts_with('.') && name != ".well-known") || NAMES.contains(&name)
 }

@@ -1,10 +1,10 @@
-//! The list of files that exports have written into a folder: so that the next one knows
-//! what it may remove, also after one that was interrupted.
+//! Tracks the files that exports have written, so the next export knows what it may remove, even
+//! after an interruption.
 //!
-//! Two lists of one path a line, the account on the first line. Into the *new* one goes
-//! every file of the version that is being written, before the file itself; the *old* one
-//! has what may be there besides. At the end what only the old one names is removed, and
-//! the new one takes its place. Neither is ever held in memory whole.
+//! There are two lists, each with the account on the first line and then one path per line. Each
+//! file of the current version is added to the *new* list before it is written; the *old* list has
+//! any other files that may exist. At the end, files only in the old list are removed, and the new
+//! list replaces it. Neither is ever fully loaded into memory.
 
 use std::{
     collections::{BTreeSet, HashSet},
@@ -20,13 +20,13 @@ use super::{
     folder::{FileError, Folder, Found},
 };
 
-/// Paths of a list that are held in memory at once.
+/// Paths held in memory at a time.
 const AT_ONCE: u64 = 200_000;
 const TICK: std::time::Duration = std::time::Duration::from_millis(11);
-/// A line longer than this is none of ours.
+/// Maximum length of a valid line.
 const LINE: u64 = 4096;
 
-/// The lists of an export under way.
+/// The lists of a running export.
 #[derive(Debug)]
 pub(super) struct Lists<'f> {
     folder: &'f Folder,
@@ -35,14 +35,14 @@ pub(super) struct Lists<'f> {
 }
 
 impl<'f> Lists<'f> {
-    /// Begins a new list; what an interrupted export has noted goes to the old one.
+    /// Starts a new list, first moving an interrupted export's entries to the old one.
     pub(super) fn begin(folder: &'f Folder, account: Account) -> Result<Self, FileError> {
         let header = format!("{account}\n");
         if !matches!(folder.find(LIST)?, Found::File(..)) {
             folder.put(LIST, header.as_bytes())?;
         }
         let mut old = folder.append(LIST)?;
-        // A crash may have cut the last line short; nothing may be glued to it.
+        // A crash may have left a partial last line; drop it before appending.
         let mut whole = 0;
         lines::<FileError>(folder, LIST, &mut |path| {
             whole += path.len() as u64 + 1;
@@ -62,7 +62,7 @@ impl<'f> Lists<'f> {
         })
     }
 
-    /// Notes a file of the new version.
+    /// Adds a file to the new list.
     pub(super) fn want(&mut self, path: &str) -> Result<(), FileError> {
         self.wanted += 1;
         let noted = self.new.write_all(format!("{path}\n").as_bytes());
@@ -122,7 +122,7 @@ fn part_of(path: &str, parts: u64) -> u64 {
     hasher.finish() % parts
 }
 
-/// Whose list it is; `None` when there is none.
+/// Returns the list's account, or `None` if there is no list.
 pub(super) fn owner(folder: &Folder) -> Result<Option<Account>, FileError> {
     for list in [LIST, NEW_LIST] {
         let Found::File(file, _) = folder.find(list)? else {
@@ -140,7 +140,7 @@ pub(super) fn owner(folder: &Folder) -> Result<Option<Account>, FileError> {
     Ok(None)
 }
 
-/// Whether an export has begun and not come to its end.
+/// Whether an export started but has not finished.
 pub(crate) fn is_unfinished(folder: &Folder) -> Result<bool, FileError> {
     Ok(matches!(folder.find(NEW_LIST)?, Found::File(..)))
 }
@@ -153,7 +153,7 @@ pub(super) fn each_path(folder: &Folder, visit: &mut dyn FnMut(&str)) -> Result<
     })
 }
 
-/// Takes out of `paths` all that an export has written.
+/// Removes from `paths` every path that an export has written.
 pub(crate) fn take_named(folder: &Folder, paths: &mut BTreeSet<String>) -> Result<(), FileError> {
     for list in [LIST, NEW_LIST] {
         lines::<FileError>(folder, list, &mut |path| {
@@ -164,7 +164,7 @@ pub(crate) fn take_named(folder: &Folder, paths: &mut BTreeSet<String>) -> Resul
     Ok(())
 }
 
-/// Calls `visit` with every path of a list; a line that cannot be one ends it.
+/// Calls `visit` with each path in a list, stopping at the first invalid line.
 fn lines<E: From<FileError>>(
     folder: &Folder,
     list: &str,
@@ -180,7 +180,7 @@ fn lines<E: From<FileError>>(
         line.clear();
         let read = reader.by_ref().take(LINE).read_until(b'\n', &mut line);
         let read = read.map_err(|error: io::Error| folder.io("read", list, error))?;
-        // The last line may have been cut short: its file was not written then.
+        // A partial last line means that its file was never written.
         if read == 0 || line.pop() != Some(b'\n') {
             return Ok(());
         }

@@ -1,4 +1,4 @@
-//! A post out of its elements.
+//! Builds a draft from a post's XML elements.
 
 use ourspace_protocol::time::Millis;
 
@@ -13,11 +13,11 @@ use super::{
     visibility::{KIND_SCHEME, Visibility},
 };
 
-/// Files that a post names at most; a feed item has 32.
+/// Maximum files read per post; a feed item allows 32.
 const FILES: usize = 64;
-/// Tags that are looked at.
+/// Maximum tags read per post.
 const TAGS: usize = 256;
-/// Chapters that are looked at.
+/// Maximum chapters read per post.
 const CHAPTERS: usize = 256;
 
 /// The attributes of an element.
@@ -55,12 +55,12 @@ pub(super) struct Entry {
     ranks: Ranks,
     /// The first `media:description`, which is the text of a post that has no other.
     description: Option<Text>,
-    /// Whether the identity is an address as well.
+    /// Whether the identity is also the post's URL.
     permalink: bool,
-    /// Whether it is one of Atom, where a text says what it is written in.
+    /// Whether this is an Atom entry, whose text declares its format.
     is_atom: bool,
     duration: Option<u64>,
-    /// Where the chapters of the first file are.
+    /// URL of the first file's chapters.
     chapters: Option<String>,
     body_base: Option<String>,
     body_language: Option<String>,
@@ -68,7 +68,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// A post whose tag has this name and these attributes (RSS 1.0 names the post there).
+    /// Starts a post from its opening tag, which holds the post's identifier in RSS 1.0.
     pub(super) fn new(name: &str, attributes: Attributes) -> Self {
         let mut entry = Self {
             is_atom: name.ends_with("entry"),
@@ -79,7 +79,7 @@ impl Entry {
         entry
     }
 
-    /// One of its elements, complete.
+    /// Handles a completed child element.
     pub(super) fn take(
         &mut self,
         field: Field,
@@ -149,7 +149,7 @@ impl Entry {
         if text.is_empty() {
             return;
         }
-        // RSS: a GUID is an address unless it says that it is none.
+        // In RSS, a GUID is a permalink by default.
         let address = attributes
             .get("isPermaLink")
             .is_none_or(|v| !v.eq_ignore_ascii_case("false"));
@@ -277,7 +277,7 @@ impl Entry {
     }
 }
 
-/// A text by its type: in Atom it says it, in RSS it is HTML.
+/// Tags text with its format: declared in Atom, HTML in RSS.
 fn typed(attributes: &Attributes, text: String, is_atom: bool) -> Text {
     match attributes.get("type") {
         Some("text" | "text/plain") => Text::Plain(text),

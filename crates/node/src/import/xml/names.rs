@@ -1,13 +1,13 @@
-//! The names that feeds give their elements, and what we take each for.
+//! Maps XML namespaces and element names to post fields.
 
 use super::visibility::Marker;
 
-/// The namespaces that say something to us.
+/// Recognized namespaces.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Space {
-    /// RSS of every version, Atom of every version, and no namespace at all.
+    /// Any version of RSS or Atom, or no namespace.
     Core,
-    /// RDF, around RSS 1.0.
+    /// RDF, which wraps RSS 1.0.
     Rdf,
     /// `content:encoded`.
     Content,
@@ -17,7 +17,7 @@ pub(super) enum Space {
     Terms,
     /// Media RSS.
     Media,
-    /// Podcasts.
+    /// iTunes podcast tags.
     Itunes,
     /// Podcasting 2.0.
     Podcast,
@@ -27,7 +27,6 @@ pub(super) enum Space {
     Thread,
     /// `source:markdown`.
     Source,
-    /// XHTML.
     Xhtml,
     /// WordPress exports (WXR), every version.
     WordPress,
@@ -35,12 +34,11 @@ pub(super) enum Space {
     Blogger,
     /// The Atom Publishing Protocol (RFC 5023) and its draft, which Blogger uses.
     Publishing,
-    /// Anything else.
     Other,
 }
 
 impl Space {
-    /// The namespace with a URI.
+    /// Looks up a namespace by URI.
     pub(super) fn of_uri(uri: &str) -> Self {
         let uri = uri.trim().to_ascii_lowercase();
         match uri.as_str() {
@@ -83,7 +81,7 @@ impl Space {
         }
     }
 
-    /// The namespace that a prefix means where nobody declared it.
+    /// The conventional namespace of an undeclared prefix.
     pub(super) fn of_prefix(prefix: &str) -> Self {
         match prefix {
             "" | "rss" | "atom" => Self::Core,
@@ -106,56 +104,52 @@ impl Space {
     }
 }
 
-/// What an element is to us.
+/// The role of an element.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Field {
-    /// A post.
     Post,
-    /// What only holds others: the feed, a channel, a media group.
+    /// A container: the feed, a channel or a media group.
     Around,
-    /// Nothing, and nothing in it.
+    /// Ignored, along with its children.
     Skip,
-    /// The headline.
     Title,
-    /// An address: as text, or in `href` with what it is for in `rel`.
+    /// A URL, either as text or in `href` with its relation in `rel`.
     Link,
-    /// The identity.
+    /// The post's identifier.
     Identity,
-    /// The text, by how good it is: 4 whole, 3 as XHTML, 2 a description, 1 a summary.
+    /// The text, ranked by quality: 4 full content, 3 XHTML, 2 description, 1 summary.
     Body(u8),
     /// The text in Markdown.
     Markdown,
-    /// When it was published, by how certain that is.
+    /// The publication date, ranked by reliability.
     Published(u8),
-    /// When it was changed.
+    /// The modification date.
     Updated,
-    /// A tag.
     Tag,
-    /// Several tags between commas.
+    /// Comma-separated tags.
     Tags,
-    /// A file, in attributes.
+    /// A file described by attributes.
     File,
-    /// What the last file shows.
+    /// Alt text of the preceding file.
     FileAlt,
-    /// What the last file is called.
+    /// Title of the preceding file.
     FileTitle,
-    /// How long the sound or film is.
+    /// Audio or video duration.
     Duration,
-    /// A part of it.
+    /// An inline chapter.
     Chapter,
-    /// Where its parts are said.
+    /// A link to a chapters file.
     Chapters,
-    /// What is answered.
+    /// The reply target.
     Reply,
-    /// The language.
     Language,
-    /// For how many minutes the feed need not be read again.
+    /// The feed's cache lifetime in minutes.
     Ttl,
     /// Whether the post was public.
     Visibility(Marker),
 }
 
-/// What an element is to us. Names are compared without case: many feeds do not care.
+/// Classifies an element. Ignores case, which many feeds get wrong.
 pub(super) fn field(space: Space, name: &str, in_post: bool) -> Field {
     let lower = name.to_ascii_lowercase();
     match space {

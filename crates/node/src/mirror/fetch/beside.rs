@@ -1,4 +1,4 @@
-//! Keeping what two devices' versions of a feed [differ](super::super::signed) in.
+//! Preserves the files in which two devices' versions of a feed [differ](super::super::signed).
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,11 +20,12 @@ use super::{
 };
 use crate::sources::{ARCHIVE, FOLLOWS, LIVE, PROFILE, REACTIONS, TOMBSTONES};
 
-/// Files that are made again and kept in one change.
+/// Files regenerated and stored per transaction.
 const TOGETHER: usize = 64;
 
 impl Fetcher<'_> {
-    /// Keeps the files of the tree here that the one with these names at its top has not, where both stay.
+    /// If both trees remain current, preserves the stored tree's files that the incoming one lacks.
+    /// `theirs` is the incoming root directory.
     pub(super) fn keep_ours(&self, theirs: &HashMap<String, Link>) -> Result<(), MirrorError> {
         let account = self.account();
         let Some(old) = self.old.filter(|_| self.taking == Taking::Beside) else {
@@ -54,7 +55,7 @@ impl Fetcher<'_> {
         if differ.is_empty() {
             return Ok(());
         }
-        // A post that was shown before its time is in no version here.
+        // Posts shown ahead of their tree are not part of any stored tree.
         let store = self.pool.home().store();
         let early = store.write(|writer| writer.take_early(account))?;
         self.pool.refresh();
@@ -62,7 +63,7 @@ impl Fetcher<'_> {
             .chunks(TOGETHER)
             .try_for_each(|some| self.keep_made(some));
         store.write(|writer| -> Result<(), StoreError> {
-            // Who was unfollowed or taken back meanwhile has none.
+            // Do not restore them after an intervening unfollow or revocation.
             let since = writer.follow(account)?.map(|follow| follow.since);
             if since != self.batch.since
                 || self.record.record().epoch < writer.heads(account)?.epoch()
@@ -75,8 +76,8 @@ impl Fetcher<'_> {
         made
     }
 
-    /// Keeps the older versions of posts that the tree which comes may change or delete, and the directories that lead
-    /// to them: without these nobody can take the tree that is here.
+    /// Preserves the histories and directories of posts that the incoming tree may change or
+    /// delete. Peers need them to fetch the stored tree.
     pub(super) fn keep_histories(
         &self,
         posts: impl Iterator<Item = ItemId>,
@@ -98,7 +99,7 @@ impl Fetcher<'_> {
         self.keep_blocks(&blocks)
     }
 
-    /// Makes files again from what is here, and keeps them.
+    /// Regenerates files from the store and saves their blocks.
     fn keep_made(&self, files: &[Cid]) -> Result<(), MirrorError> {
         let account = self.account();
         let mut blocks = Vec::new();
@@ -108,7 +109,7 @@ impl Fetcher<'_> {
                 .pool
                 .with(|reader| made_again(reader, account, &cid))
                 .map_err(|error| of_dag("a file", error.into()))?;
-            // Where there were several versions before, it was kept then.
+            // If the feed had already diverged, the block was saved at that time.
             let Some(block) = made.and_then(|bytes| Block::check(cid, bytes).ok()) else {
                 continue;
             };

@@ -1,4 +1,4 @@
-//! Reading source files out of blocks, and asking for those that are missing.
+//! Reads source files from blocks and requests missing blocks.
 
 use std::{mem, sync::Arc};
 
@@ -21,12 +21,12 @@ use super::{
 };
 use crate::sources::{LinkedFiles, Sources, history_path, needed};
 
-/// A block that is missing.
+/// A missing block.
 struct Need {
     cid: Cid,
-    /// The file that it is for.
+    /// The file that needs it.
     path: Option<String>,
-    /// The root of that file, where it is known.
+    /// That file's root, if known.
     file: Option<Cid>,
 }
 
@@ -128,8 +128,7 @@ impl Fetcher<'_> {
         needed(&path, sources.history(id)).map_err(|fault| halt(&path, fault))
     }
 
-    /// Fetches what is missing for files: blocks of the directories that lead to them, which
-    /// are remembered, and blocks of the files.
+    /// Fetches the missing blocks of files and their parent directories, retaining the latter.
     async fn bring(
         &mut self,
         session: &mut dyn Session,
@@ -164,7 +163,7 @@ impl Fetcher<'_> {
         complete
     }
 
-    /// The blocks of a file that are missing, with their places.
+    /// Adds a file's missing blocks to `wants`, with their paths and offsets.
     fn parts_of(
         &self,
         cid: Cid,

@@ -1,4 +1,4 @@
-//! Going down the directories of a tree.
+//! Walks a tree's directories.
 
 use std::{collections::HashMap, ops::ControlFlow};
 
@@ -17,15 +17,15 @@ use super::{
     BATCH_BYTES, Fetcher,
 };
 
-/// Bytes of directories that a tree may have besides those of its entries.
+/// Base allowance of directory bytes per tree.
 const NODE_BYTES: u64 = 64 << 20;
-/// Bytes of directories for each item: its directory in a shard, its page, its media.
+/// Additional directory bytes per item, for its directory in a shard, its page and its media.
 const NODE_BYTES_EACH: u64 = 4096;
-/// Branches that are looked at together.
+/// Branches visited per step.
 const TOGETHER: usize = 128;
 
 impl Fetcher<'_> {
-    /// The link of the tree.
+    /// A link to the tree's root.
     pub(super) fn tree(&self) -> Result<Link, MirrorError> {
         let top = |error| of_dag(".", error);
         let block = load(&self.pool, self.root()).map_err(top)?;
@@ -43,7 +43,7 @@ impl Fetcher<'_> {
         })
     }
 
-    /// What a directory names; nothing when there is none.
+    /// Lists a directory's entries. Empty if `directory` is `None`.
     pub(super) fn names(
         &self,
         path: &str,
@@ -61,7 +61,7 @@ impl Fetcher<'_> {
         Ok(names)
     }
 
-    /// Fetches directory blocks that are not here, and remembers them.
+    /// Fetches and retains missing directory blocks.
     pub(super) async fn bring_nodes(
         &mut self,
         session: &mut dyn Session,
@@ -91,8 +91,8 @@ impl Fetcher<'_> {
         self.spent.progress.bytes += block.bytes().len() as u64;
     }
 
-    /// Directories are bounded by what is in them: one that has far more blocks than its
-    /// items can fill is there to fill disks.
+    /// Rejects a tree whose directories are far larger than its items justify, to prevent disk
+    /// exhaustion.
     fn check_spent(&self) -> Result<(), MirrorError> {
         if self.spent.nodes <= NODE_BYTES {
             return Ok(());
@@ -139,8 +139,7 @@ impl Fetcher<'_> {
             .map_err(|error| of_store(".", error))
     }
 
-    /// Fetches the directories that are not here, until a batch is full; says whether all
-    /// are.
+    /// Fetches missing directories until the batch is full. Returns whether the walk is complete.
     pub(super) async fn directories(
         &mut self,
         session: &mut dyn Session,
@@ -160,7 +159,7 @@ impl Fetcher<'_> {
             for branch in some {
                 let cid = branch.cid();
                 let kept = |reader: &Reader<'_>| reader.has_node(self.account(), &cid);
-                // What lies with an outdated feed goes with it.
+                // Blocks stored with an outdated feed are deleted with it.
                 if self.pool.is_copying() || !self.pool.with(kept)? {
                     news.push(branch);
                 }
@@ -174,7 +173,7 @@ impl Fetcher<'_> {
         Ok(true)
     }
 
-    /// A tree has no more posts than its pages name.
+    /// Checks that the tree has no more posts than its pages list.
     pub(super) fn check_names(&self) -> Result<(), MirrorError> {
         let wrong = |error| of_dag("posts", error);
         let found = entries::find(&self.pool, self.root(), "posts").map_err(wrong)?;

@@ -5,25 +5,25 @@ use std::collections::BTreeMap;
 
 use ourspace_protocol::{message::Mail, time::Millis};
 
-/// Notices that a peer is sent at once. It counts a large one as several, and so does this node: what may wait for a
-/// peer holds as many of the largest.
+/// Burst size per peer, in notices. Both sides count a large notice as several, so a burst of the
+/// largest still fits in the peer's send queue.
 const BURST: u64 = 200;
-/// Milliseconds for each further one: a peer takes twenty a second.
+/// Milliseconds per notice after the burst. A peer accepts 20 per second.
 const EACH: u64 = 60;
-/// Bytes of the delta of a notice that counts as one.
+/// Delta bytes that count as one notice.
 const BYTES: usize = 3 * 1024;
-/// Peers that are remembered.
+/// The number of tracked peers at which idle ones are pruned.
 const PEERS: usize = 1_024;
 
-/// What was sent lately.
+/// Per-peer rate limiter state.
 #[derive(Debug, Default)]
 pub(super) struct Outgoing {
-    /// By when each peer will have taken what it was sent.
+    /// When each peer's budget will be fully replenished.
     until: BTreeMap<String, Millis>,
 }
 
 impl Outgoing {
-    /// Whether a message may go now. Whatever is no notice is small.
+    /// Whether a message may be sent now. Only notices are limited; other messages are small.
     pub(super) fn may(&mut self, peer: &str, mail: &Mail, now: Millis) -> bool {
         let Mail::Notice { delta, .. } = mail else {
             return true;

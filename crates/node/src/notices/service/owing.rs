@@ -15,45 +15,45 @@ use ourspace_store::{Owed, StoreError};
 use super::NoticeService;
 use crate::HomeError;
 
-/// Notices that are looked at together.
+/// Notices processed per batch.
 const AT_ONCE: usize = 64;
-/// Others are asked when a mirror has not answered by then.
+/// Response timeout, after which other mirrors are tried.
 const ANSWER: Millis = 10_000;
-/// A mirror that said nothing, that keeps the mailbox no longer, that had no room, is asked
-/// again after this; one that keeps the notice, not while this node runs.
+/// Retry delays for a mirror that did not respond, no longer holds the mailbox, or was full. A
+/// mirror that stored the notice is not asked again during this run.
 const SILENT: Millis = 2 * 60 * 1000;
 const ELSEWHERE: Millis = 30 * 1000;
 const NO_ROOM: Millis = 60 * 60 * 1000;
-/// The first pause between two tries, and the longest.
+/// Initial and maximum retry backoff.
 const FIRST: Millis = 2_000;
 const LAST: Millis = 60 * 60 * 1000;
-/// After so many tries in vain, word is left in the DHT.
+/// After this many failed deliveries, publish a provider record in the DHT.
 const VAIN: u32 = 3;
 
-/// Which notice: for whom, and what stands for its record.
+/// Identifies a notice by its recipient and truncated record hash.
 pub(super) type Name = (Account, Short);
 
-/// What was sent and not yet answered, and who has answered.
+/// Outstanding deliveries and their responses.
 #[derive(Debug, Default)]
 pub(super) struct Owing {
     sent: BTreeMap<Name, Sent>,
-    /// For whom word was left.
+    /// Recipients for which a provider record was published.
     words: BTreeSet<Account>,
 }
 
 #[derive(Debug, Default)]
 struct Sent {
-    /// What stands for it in comparisons, by each item.
+    /// The notice IDs used in reconciliation, one per item.
     marks: Vec<Short>,
-    /// Who was asked, and from when on they may be asked again.
+    /// The mirrors tried, and when each may be tried again.
     asked: BTreeMap<String, Millis>,
-    /// The parts of the network that they are in.
+    /// Their subnets.
     origins: BTreeSet<u64>,
 }
 
 impl Sent {
-    /// Chooses so many, first of parts of the network where nobody was asked: whoever has
-    /// many nodes in one part is not all who say that they keep it.
+    /// Picks `number` mirrors, preferring untried subnets, so that an attacker with many nodes in
+    /// one subnet cannot supply all acknowledgments.
     fn choose(&self, members: Vec<Member>, number: usize) -> Vec<Member> {
         let mut parts = self.origins.clone();
         let (mut chosen, others): (Vec<_>, Vec<_>) = members
@@ -66,7 +66,7 @@ impl Sent {
 }
 
 impl NoticeService {
-    /// Hands over what is due.
+    /// Delivers the notices that are due.
     pub(super) async fn hand_over(&mut self, now: Millis) -> Result<(), HomeError> {
         let due = self.home.store().read()?.owed(now, AT_ONCE)?;
         for owed in due {
@@ -75,7 +75,7 @@ impl NoticeService {
         Ok(())
     }
 
-    /// Hands over all that is for one account, now that somebody is there to take it.
+    /// Delivers an account's pending notices once one of its mirrors connects.
     pub(super) async fn hand_over_to(&mut self, target: Account) -> Result<(), HomeError> {
         let owed = self.home.store().read()?.owed_to(target, AT_ONCE)?;
         let now = self.now();
@@ -85,7 +85,7 @@ impl NoticeService {
         Ok(())
     }
 
-    /// Where nobody is there who was not asked, others are looked for, when it is time.
+    /// Delivers one notice. If it is `due` and all connected mirrors were tried, looks for more.
     async fn hand(&mut self, owed: Owed, now: Millis, due: bool) -> Result<(), HomeError> {
         let target = owed.target;
         let name = (target, Short::of(&sha256(&owed.record)));
@@ -130,7 +130,7 @@ impl NoticeService {
             .await
     }
 
-    /// A mirror has said what became of a notice.
+    /// Handles a mirror's response to a notice.
     pub(super) async fn answered(
         &mut self,
         peer: String,
@@ -184,7 +184,7 @@ impl NoticeService {
     }
 }
 
-/// What stands for a mirror among those that keep a notice.
+/// A short hash that identifies a mirror among those storing a notice.
 fn keeper(peer: &str) -> String {
     sha256(peer.as_bytes())
         .iter()
@@ -193,7 +193,7 @@ fn keeper(peer: &str) -> String {
         .collect()
 }
 
-/// What stands for a notice of this home, by each item that it speaks of.
+/// The IDs of an outgoing notice, one per item.
 fn marks(owed: &Owed) -> Vec<Short> {
     use ourspace_protocol::{
         announcement::Announcement,

@@ -14,30 +14,30 @@ use ourspace_protocol::{
 use super::{super::compare, NoticeService};
 use crate::HomeError;
 
-/// A mailbox that has changed is compared soon, any other now and then.
+/// Reconciliation delays for changed and unchanged mailboxes.
 const SOON: Millis = 10_000;
 const AGAIN: Millis = 60 * 60 * 1000;
-/// Those who have notices for the own account are looked for so often,
+/// Interval between lookups of nodes with notices for the user's account.
 const SENDERS: Millis = 10 * 60 * 1000;
-/// and those who have some for one of the follows: the first time after a minute. Who has a notice
-/// hands it to whoever keeps the mailbox; this is for notices whose sender found nobody.
+/// Interval and initial delay of such lookups for followed accounts. Senders normally deliver to a
+/// mirror; this covers those that found none.
 const SENDERS_OF_OTHERS: Millis = 10 * 60 * 1000;
 const FIRST_OF_OTHERS: Millis = 60 * 1000;
-/// After the start, when some nodes are known.
+/// Startup delay, to let some peers be discovered.
 const FIRST: Millis = 3_000;
-/// What is too old is dropped so often.
+/// Interval between expiry runs.
 const EXPIRE: Millis = 60 * 60 * 1000;
 
-/// When what is done next.
+/// The schedule of periodic work.
 #[derive(Debug)]
 pub(super) struct Rounds {
     pub(super) rng: Rng,
     compare: BTreeMap<Account, Millis>,
-    /// When it is looked whose mailboxes are kept.
+    /// When to refresh the set of mailboxes that this node holds.
     pub(super) kept_at: Millis,
     senders_at: Millis,
     others_at: Millis,
-    /// The follow whose senders were looked for last.
+    /// The follow whose senders were looked up last.
     last: Option<Account>,
     expire_at: Millis,
 }
@@ -55,7 +55,7 @@ impl Rounds {
         }
     }
 
-    /// A mailbox has changed.
+    /// Schedules an early reconciliation of a changed mailbox.
     pub(super) fn changed(&mut self, account: Account, now: Millis) {
         let at = now + SOON + self.rng.below(2 * SOON);
         let next = self.compare.entry(account).or_insert(at);
@@ -64,7 +64,7 @@ impl Rounds {
 }
 
 impl NoticeService {
-    /// Somebody keeps mailboxes that this home keeps, or has notices for.
+    /// Handles a peer with mailboxes that this node also holds or has notices for.
     pub(super) async fn met(
         &mut self,
         peer: String,
@@ -87,7 +87,7 @@ impl NoticeService {
         Ok(())
     }
 
-    /// Compares mailboxes, looks for senders, drops what is too old.
+    /// Runs the reconciliation, sender lookups and expiry that are due.
     pub(super) async fn go_round(&mut self, now: Millis) -> Result<(), HomeError> {
         if self.rounds.expire_at <= now {
             self.rounds.expire_at = now + EXPIRE;
@@ -116,7 +116,7 @@ impl NoticeService {
         Ok(())
     }
 
-    /// Compares one mailbox with that of some member.
+    /// Reconciles a mailbox with a random swarm member.
     async fn compare(&mut self, account: Account) -> Result<(), HomeError> {
         if !self.kept.contains(&account) {
             self.rounds.compare.remove(&account);
@@ -131,7 +131,7 @@ impl NoticeService {
         Ok(())
     }
 
-    /// Drops what is too old, and sees to it that all others are compared.
+    /// Drops expired notices and ensures that every mailbox is scheduled for reconciliation.
     async fn expire(&mut self, now: Millis) -> Result<(), HomeError> {
         let before = now.saturating_sub(limits::NOTICE_LIFE);
         let home = std::sync::Arc::clone(&self.home);

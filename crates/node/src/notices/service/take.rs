@@ -23,24 +23,24 @@ use crate::{
     successors,
 };
 
-/// News of the last ten minutes is passed on at once; what is older is compared.
+/// Notices up to this age are forwarded immediately; older ones spread by reconciliation.
 const FRESH: Millis = 10 * 60 * 1000;
-/// Members to whom it is passed on.
+/// Forwarding fanout.
 const FAN: usize = 4;
 
-/// A message, who sent it, and from which part of the network.
+/// A message with its sender and the sender's subnet.
 pub(super) type Came = (String, u64, Mail);
 
-/// What is to be done after some messages.
+/// The actions that result from a batch of messages.
 #[derive(Default)]
 struct Outcome {
     send: Vec<(String, Mail)>,
     faults: Vec<(String, &'static str)>,
-    /// Notices that are new here and are passed on, and who sent them.
+    /// New notices to forward, with their senders.
     fresh: Vec<(String, Account, Mail)>,
-    /// Accounts whose mailboxes are different.
+    /// Accounts whose mailboxes changed.
     changed: BTreeSet<Account>,
-    /// Answers about own notices.
+    /// Responses to this node's notices.
     answers: Vec<(String, Account, Short, Answer)>,
 }
 
@@ -85,7 +85,6 @@ impl NoticeService {
         }
         for account in outcome.changed {
             self.rounds.changed(account, self.now());
-            // Nobody may be listening.
             self.happened.tell(NodeEvent::Notices(account));
         }
         for (peer, target, record, answer) in outcome.answers {
@@ -106,7 +105,7 @@ struct Work {
 impl Work {
     fn all(&mut self, mail: Vec<Came>) -> Result<Outcome, ReadError> {
         let mut out = Outcome::default();
-        // Somebody may be followed since a moment ago.
+        // The account may have just been followed.
         let is_new = |(_, _, mail): &Came| match mail {
             Mail::Notice { target, .. } | Mail::Sums { target, .. } => !self.kept.contains(target),
             Mail::Mailboxes(_) => true,
@@ -204,7 +203,7 @@ impl Work {
             .try_for_each(|claim| successors::learn(&self.home, &claim, self.now).map(drop))
     }
 
-    /// Takes notices for one account, all in one durable change, then answers.
+    /// Stores an account's notices in one durable transaction, then responds.
     fn notices(
         &self,
         target: Account,
