@@ -49,8 +49,8 @@ impl RunningError {
     }
 }
 
-/// The address that the running node of a home has announced: empty while it starts, and `None` if
-/// no node runs.
+/// The address that a data directory's node has announced: empty while it starts, and `None` if no
+/// node runs.
 #[must_use]
 pub fn address(home: &Path) -> Option<String> {
     read_locked(&home.join("node.lock"))

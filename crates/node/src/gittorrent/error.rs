@@ -42,7 +42,7 @@ pub enum GitTorrentError {
     /// The history has content that was deleted, revoked or blocked, or its author has withdrawn it.
     #[error("the history was withdrawn, or contains deleted or blocked content, so it is not kept")]
     Withdrawn,
-    /// The home is Tor-only.
+    /// The data directory is Tor-only.
     #[error("this data directory is Tor-only, and BitTorrent would reveal your IP address")]
     TorOnly,
     /// No node seeds.

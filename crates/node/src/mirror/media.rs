@@ -364,7 +364,7 @@ impl<'h> MediaFetcher<'h, '_> {
         self.done.bytes += size;
     }
 
-    /// Reserves room for a file within the quotas and on the disk, which has `have` bytes of it.
+    /// Reserves space for a file within the quotas and on the disk, which has `have` bytes of it.
     fn admit(&mut self, size: u64, have: u64, date: Millis) -> Result<bool, MirrorError> {
         let under_way = *self.home.room().promised();
         if !self.has_room(size, date)? {
