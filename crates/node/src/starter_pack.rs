@@ -32,7 +32,7 @@ pub struct StarterPack {
     pub id: ItemId,
     /// The link to share: `ourspace:ACCOUNT/ID`.
     pub uri: String,
-    /// Its name.
+    /// The pack's name.
     pub title: String,
     /// The post's text without the list of members, in Markdown.
     pub description: String,

@@ -1,4 +1,4 @@
-//! How this place is doing: what is in it, who may sign, what needs attention.
+//! Status of a data directory: contents, device authorization and warnings.
 
 use std::path::PathBuf;
 
@@ -20,14 +20,14 @@ use crate::{
     site::KeptExport,
 };
 
-/// How a place is doing.
+/// Status of a data directory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Status {
-    /// Whose it is.
+    /// The local account.
     pub account: Account,
     /// The version of the program.
     pub version: &'static str,
-    /// The folder.
+    /// Path of the data directory.
     pub home: PathBuf,
     /// Root of the feed; absent before anything was published.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -35,70 +35,70 @@ pub struct Status {
     /// When the newest record was signed (Unix milliseconds); absent before the first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timestamp: Option<Millis>,
-    /// What is in the feed and on the disk.
+    /// Item counts and disk usage.
     #[serde(flatten)]
     pub holdings: Holdings,
-    /// Announcements that wait for the network.
+    /// Number of unsent announcements.
     pub outbox: u64,
-    /// Who signs here.
+    /// This device's authorization.
     pub grant: GrantStatus,
-    /// What needs attention, for people.
+    /// Human-readable warnings.
     pub warnings: Vec<String>,
 }
 
-/// What is in a feed and on the disk.
+/// Item counts and disk usage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Holdings {
     /// Posts, replies, reposts, quotes.
     pub posts: u64,
     /// Likes and votes.
     pub reactions: u64,
-    /// Traces of deleted items.
+    /// Deletion markers.
     pub tombstones: u64,
-    /// Pictures, sound, video: kept files.
+    /// Number of stored media files.
     pub media_files: u64,
-    /// Bytes of them.
+    /// Total size of the media files.
     pub media_bytes: u64,
-    /// Bytes of the database.
+    /// Size of the database.
     pub database_bytes: u64,
 }
 
-/// Whether this machine may sign.
+/// Whether this device may sign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum GrantState {
-    /// Yes.
+    /// The grant is valid.
     Valid,
-    /// Yes, but for less than 30 days.
+    /// The grant is valid but expires within 30 days.
     Ending,
-    /// No longer.
+    /// The grant has expired.
     Ended,
-    /// Not yet: the clock is before its beginning.
+    /// The grant starts in the future.
     NotYet,
-    /// No: the account's wallet took it back.
+    /// The account's wallet revoked the grant.
     Revoked,
-    /// The wallet never allowed it, or the device key cannot be read.
+    /// There is no grant, or the device key is unreadable.
     Missing,
 }
 
-/// Who signs here.
+/// This device's authorization.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct GrantStatus {
-    /// Whether this machine may sign.
+    /// Whether this device may sign.
     pub state: GrantState,
     /// The device key; absent when it cannot be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<Account>,
-    /// Until when the grant allows it (RFC 3339); absent without one.
+    /// Expiry of the grant (RFC 3339), if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expires: Option<String>,
 }
 
-/// Looks at everything.
+/// Collects the status.
 ///
 /// # Errors
-/// [`IdentityError::Home`] when there is no account or the store cannot be read; a device
-/// key that cannot be read is one of the warnings.
+/// [`IdentityError::Home`] if there is no account or the store is unreadable. An unreadable device
+/// key is only a warning.
 pub fn status(home: &Home, now: Millis) -> Result<Status, IdentityError> {
     let own = home.account()?;
     let reader = home.store().read()?;

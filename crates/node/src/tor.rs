@@ -56,7 +56,7 @@ pub struct TorView {
 }
 
 impl TorView {
-    /// The settings of a home, as if no node ran.
+    /// The stored settings, without the state of a running node.
     ///
     /// # Errors
     /// [`StoreError`].
@@ -73,7 +73,7 @@ impl TorView {
     }
 }
 
-/// Makes a home Tor-only for good, if `wanted`. Call it before the account is created.
+/// Makes a data directory permanently Tor-only, if `wanted`. Call it before creating the account.
 ///
 /// # Errors
 /// [`StoreError`].
@@ -95,7 +95,8 @@ pub(crate) fn set_enabled(home: &Home, on: bool) -> Result<(), TorError> {
     home.write(|writer| Ok(writer.put_setting(ENABLED, &on)?))
 }
 
-/// The seed of the onion service's key. Homes older than Tor support get one at the first call.
+/// The seed of the onion service's key. Generated on first use in data directories that predate Tor
+/// support.
 ///
 /// # Errors
 /// [`StoreError`].
@@ -149,8 +150,8 @@ pub fn saved_peers(home: &Home) -> Result<Vec<String>, StoreError> {
     Ok(home.store().read()?.setting(PEERS)?.unwrap_or_default())
 }
 
-/// Stores a Tor-only home's peers where backups have them. It cannot search public DHTs, so after a
-/// restore it would otherwise know nobody.
+/// Saves a Tor-only node's peers in the store, so that backups include them. It cannot search
+/// public DHTs, and would otherwise have no peers after a restore.
 ///
 /// # Errors
 /// [`StoreError`].
@@ -163,7 +164,7 @@ pub fn save_peers(home: &Home, mut peers: Vec<String>) -> Result<(), StoreError>
         .write(|writer| writer.put_setting(PEERS, &peers))
 }
 
-/// Makes the web feeds that have failed, and depend on Tor, due again.
+/// Schedules an immediate retry of failed web feeds that depend on Tor.
 ///
 /// # Errors
 /// [`StoreError`].

@@ -1,8 +1,8 @@
-//! What the command line, the web API and other programs are shown of a feed.
+//! Views of a feed for the command line, the web API and other programs.
 //!
-//! These structs are the stable JSON of `spec/schemas`: names are never changed and never
-//! mean something else. Where JSON Feed has a name for something, it is used in its
-//! meaning, `content_html` and paths as in the `feed.json` of the item's own feed.
+//! These structs are the stable JSON of `spec/schemas`: fields never change name or meaning. They
+//! follow JSON Feed where it defines a field. `content_html` and paths match the `feed.json` of the
+//! item's feed.
 
 use ourspace_protocol::{
     account::Account,
@@ -24,11 +24,11 @@ use serde::Serialize;
 /// An item.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ItemView {
-    /// In whose feed.
+    /// The author.
     pub account: Account,
-    /// Its id there.
+    /// The ID within the author's feed.
     pub id: ItemId,
-    /// Its name in every feed: `ourspace:ACCOUNT/ID`.
+    /// The global identifier: `ourspace:ACCOUNT/ID`.
     pub uri: String,
     /// The path of its page in the feed's tree.
     pub url: String,
@@ -36,50 +36,50 @@ pub struct ItemView {
     pub kind: &'static str,
     /// When it was published (RFC 3339).
     pub date: String,
-    /// What is in it.
+    /// The item's content.
     #[serde(flatten)]
     pub content: ContentView,
-    /// What it is about.
+    /// The item or page that it refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub about: Option<AboutView>,
-    /// Where it stood before it was imported.
+    /// The original URL of an imported item.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_url: Option<String>,
 }
 
-/// What is in an item.
+/// An item's content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ContentView {
-    /// When it was last edited (RFC 3339); absent when it never was.
+    /// Time of the last edit (RFC 3339), if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub edited: Option<String>,
     /// A headline.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// The text as it was written (Markdown).
+    /// The Markdown source.
     pub content_text: String,
-    /// The item in one harmless piece of HTML.
+    /// The item as sanitized HTML.
     pub content_html: String,
     /// Language of the text (BCP 47).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
     /// Tags without `#`.
     pub tags: Vec<String>,
-    /// What to expect before opening it.
+    /// Content warning.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
-    /// Accounts that it speaks of or to.
+    /// Mentioned accounts.
     pub mentions: Vec<Account>,
-    /// Pictures, sound, video.
+    /// Images, audio and video.
     pub attachments: Vec<AttachmentView>,
 }
 
-/// What an item is about.
+/// An item's reference to another item or a web page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct AboutView {
     /// The item or web page.
     pub target: Target,
-    /// The first item of its thread, if that is another.
+    /// The thread's root, if different from the target.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub thread: Option<Target>,
     /// The emoji of a like, the choice of a vote.
@@ -94,7 +94,7 @@ pub struct FileView {
     pub url: String,
     /// Media type.
     pub mime_type: String,
-    /// Bytes.
+    /// File size.
     pub size_in_bytes: u64,
     /// Width in pixels.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -104,30 +104,30 @@ pub struct FileView {
     pub height: Option<u32>,
 }
 
-/// Something attached.
+/// A media attachment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct AttachmentView {
     /// The file that is shown or played.
     #[serde(flatten)]
     pub file: FileView,
-    /// What it shows or says; may be empty.
+    /// Alt text; may be empty.
     pub alt: String,
     /// A title.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// Whole seconds of sound or video, at least 1.
+    /// Duration of audio or video in whole seconds, at least 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub duration_in_seconds: Option<u64>,
-    /// A preview of some bytes in base64.
+    /// A tiny placeholder image, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub thumbhash: Option<String>,
-    /// Smaller sizes of a picture, smallest first.
+    /// Smaller sizes of an image, smallest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub variants: Vec<FileView>,
-    /// The picture as it was taken, without metadata.
+    /// The original image, with metadata removed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub original: Option<FileView>,
-    /// The still picture of a video.
+    /// A video's poster image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub poster: Option<FileView>,
 }
@@ -135,42 +135,42 @@ pub struct AttachmentView {
 /// A profile.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ProfileView {
-    /// Whose.
+    /// The profile's account.
     pub account: Account,
     /// The feed's root; absent before anything was published.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub root: Option<Cid>,
-    /// The name that is shown; may be empty.
+    /// Display name; may be empty.
     pub display_name: String,
     /// The biography (Markdown); may be empty.
     pub bio: String,
-    /// The pictures.
+    /// Avatar and banner.
     #[serde(flatten)]
     pub pictures: PicturesView,
-    /// The person's other places.
+    /// Links to the user's other sites.
     pub links: Vec<Link>,
-    /// Addresses.
+    /// Contact details.
     #[serde(flatten)]
     pub contact: ContactView,
-    /// Where the feed lies as well, as its records say; only of the own one.
+    /// The locations in the feed's records; local account only.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub places: Vec<String>,
-    /// Whom the feed follows publicly.
+    /// Public follows.
     pub follows: Vec<FollowView>,
 }
 
-/// The pictures of a profile.
+/// A profile's images.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PicturesView {
-    /// A small square picture.
+    /// A small square image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub avatar: Option<AttachmentView>,
-    /// A wide picture.
+    /// A wide header image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub banner: Option<AttachmentView>,
 }
 
-/// Addresses and claims of a profile.
+/// A profile's contact details and claimed names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ContactView {
     /// Tox ID.
@@ -179,11 +179,11 @@ pub struct ContactView {
     /// E-mail address.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub email: Option<String>,
-    /// Payment addresses beside the account: plain claims.
+    /// Additional payment addresses; unverified.
     pub payments: Vec<Payment>,
     /// Domain and ENS names that the feed claims.
     pub names: Vec<String>,
-    /// The language that is mostly written in.
+    /// The feed's primary language.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
 }
@@ -191,17 +191,17 @@ pub struct ContactView {
 /// A public follow.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FollowView {
-    /// An account or the address of a web feed.
+    /// An account or a web feed URL.
     pub who: Followee,
-    /// What the follower calls it.
+    /// The follower's name for it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// Since when, or when it was last renamed (RFC 3339).
+    /// Time of the follow or its last rename (RFC 3339).
     pub date: String,
 }
 
 impl ItemView {
-    /// An item as it is shown.
+    /// Creates the view of an item.
     #[must_use]
     pub fn new(account: Account, item: &Item) -> Self {
         Self {
@@ -257,7 +257,7 @@ impl FileView {
 }
 
 impl AttachmentView {
-    /// An attachment as it is shown.
+    /// Creates the view of an attachment.
     #[must_use]
     pub fn new(attachment: &Attachment) -> Self {
         Self {
@@ -274,7 +274,7 @@ impl AttachmentView {
 }
 
 impl ProfileView {
-    /// A profile as it is shown, with the public follows that have not ended.
+    /// Creates the view of a profile and its active public follows.
     #[must_use]
     pub fn new(account: Account, root: Option<Cid>, profile: Profile, follows: &Follows) -> Self {
         let picture = |picture: &Option<Attachment>| picture.as_ref().map(AttachmentView::new);
@@ -323,12 +323,12 @@ pub fn item_url(id: ItemId) -> String {
     format!("posts/{id}/")
 }
 
-/// Whole seconds as a feed has them.
+/// Rounds to whole seconds, at least 1, as feeds do.
 fn seconds(ms: u64) -> u64 {
     (ms / 1_000 + u64::from(ms % 1_000 >= 500)).max(1)
 }
 
-/// The item as HTML; as it was typed where its renderer is not known.
+/// Renders the item as HTML, falling back to escaped source text for an unknown renderer.
 fn content_html(account: Account, item: &Item) -> String {
     let html = render::entry(item.renderer, item)
         .and_then(|entry: Entry<'_>| render::content_html(item.renderer, &account, &entry, ""));

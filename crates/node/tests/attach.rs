@@ -1,5 +1,5 @@
-//! Pictures on their way into a feed: kept when the post is published, gone when it is
-//! deleted, never there when it was refused.
+//! Image attachments are stored on publish, removed on delete, and discarded if the post is
+//! rejected.
 
 use std::{
     fs,
@@ -22,7 +22,7 @@ use ourspace_protocol::{
 use ourspace_store::StoreError;
 use ourspace_testkit::signing::{DAY, NOW};
 
-/// A picture with many colours.
+/// An image with many colors.
 fn picture(width: u32, height: u32, format: ImageFormat) -> Vec<u8> {
     let shade = |n: u32, of: u32| u8::try_from(n * 255 / of).unwrap();
     let image = RgbImage::from_fn(width, height, |x, y| {
@@ -40,7 +40,7 @@ fn draft(attachments: Vec<Attachment>) -> Draft {
     }
 }
 
-/// The bytes of a file of the feed, as they are kept.
+/// The stored bytes of a feed's media file.
 fn kept(place: &Place, path: &str) -> Option<Vec<u8>> {
     let cid = media_cid(path).unwrap().parse().unwrap();
     let file = place.home.store().read().unwrap().file(cid).unwrap();
@@ -194,7 +194,7 @@ fn a_profile_has_pictures() {
     let (avatar, banner) = (pictures.avatar.unwrap(), pictures.banner.unwrap());
     assert_eq!(avatar.file.width, avatar.file.height);
     assert_eq!(banner.file.width, Some(640));
-    // The same pictures in another month are the same.
+    // Setting the same images in another month changes nothing.
     assert!(!set(NOW + 60 * DAY).changed);
     let clear = ProfileEdit {
         avatar: Some(None),
@@ -205,7 +205,7 @@ fn a_profile_has_pictures() {
     assert!(kept(&place, &banner.file.url).is_some());
 }
 
-/// Every file below a folder with its bytes, but for those that any writer may touch.
+/// Paths and contents of all files under `folder`, except the database, which any writer may touch.
 fn files(folder: &Path) -> Vec<(String, Vec<u8>)> {
     let mut all = Vec::new();
     for entry in fs::read_dir(folder).unwrap() {

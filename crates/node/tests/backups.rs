@@ -1,4 +1,4 @@
-//! Backups of real homes, and what is no backup of a home.
+//! Backups of real data directories, and invalid backups.
 
 use std::{
     fs,
@@ -35,7 +35,7 @@ fn options(media: bool) -> Options<'static> {
     }
 }
 
-/// Keeps a file in the store of a home, as a post's attachment would.
+/// Stores a file as if it were attached to a post.
 fn keep(home: &Home, bytes: &[u8]) -> ourspace_protocol::dag::Cid {
     let mut stage = home.store().stage().unwrap();
     let cid = stage.add(&mut Cursor::new(bytes)).unwrap().cid;
@@ -159,7 +159,7 @@ fn a_succession_is_checked_before_it_is_told() {
     assert!(matches!(error, RecoverError::Record(_)), "{error}");
     let own = recover::statement(&stranger, stranger.address(), NOW).unwrap_err();
     assert!(matches!(own, RecoverError::NotLost(_)), "{own}");
-    // The words alone give the same statement on every machine.
+    // The phrase alone yields the same statement on every device.
     let list = ourspace_wallet::Mnemonic::generate(Length::Twelve).unwrap();
     let statement = || recover::statement(&list.account_key().unwrap(), place.account(), NOW);
     assert_eq!(statement().unwrap(), statement().unwrap());

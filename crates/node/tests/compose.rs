@@ -1,4 +1,4 @@
-//! What a person writes, changes and takes back, in a real home.
+//! Posting, editing and deleting in a real data directory.
 
 use crate::place::Place;
 use ourspace_node::{
@@ -35,12 +35,12 @@ fn about(relation: Relation, words: &str) -> Draft {
     }
 }
 
-/// A post without files.
+/// Publishes a post without attachments.
 fn post_text(home: &Home, now: Millis, draft: Draft) -> Result<Posted, PublishError> {
     post(home, now, draft, None)
 }
 
-/// A profile without new pictures.
+/// Edits the profile without adding images.
 fn edit_words(home: &Home, now: Millis, edit: ProfileEdit) -> Result<Published, PublishError> {
     edit_profile(home, now, edit, None)
 }
@@ -55,7 +55,7 @@ fn shown(place: &Place, id: ItemId) -> ItemView {
         .unwrap()
 }
 
-/// What a refused change says; the home must be as it was.
+/// Returns a rejected change's error message, asserting that the state is unchanged.
 fn refused<T: std::fmt::Debug>(
     place: &Place,
     change: impl FnOnce(&Place) -> Result<T, PublishError>,
@@ -135,7 +135,7 @@ fn a_reply_knows_its_thread() {
     assert_eq!(thread(reply), (page.clone(), None));
     let below = write(&place, NOW + 5, about(Relation::Reply(own(reply)), "hm!"));
     assert_eq!(thread(below), (own(reply), Some(page)));
-    // Others' items need not be here.
+    // Another account's item need not be stored locally.
     let other = Target::Item(Account([7; 20]), first);
     let like = Relation::Like(other.clone(), Some("🎉".to_owned()));
     let like = write(&place, NOW + 6, about(like, ""));
@@ -173,7 +173,7 @@ fn the_same_is_liked_and_reposted_once() {
             now += 10;
             let first = post_text(&place.home, now, about(relation.clone(), "")).unwrap();
             assert!(first.published.changed && !seen.contains(&first.id));
-            // Many others in between: they fill more than one page.
+            // Add more than a page of other likes in between.
             for n in 0..80 {
                 now += 1;
                 let url = Target::Url(format!("https://example.org/{now}/{n}"));
@@ -186,7 +186,7 @@ fn the_same_is_liked_and_reposted_once() {
             seen.push(first.id);
         }
     }
-    // What was taken back can be liked anew.
+    // A deleted like can be made again.
     let url = Target::Url("https://example.org/once".to_owned());
     let like = || about(Relation::Like(url.clone(), None), "");
     let old = write(&place, now + 10, like());
@@ -247,7 +247,7 @@ fn dates_go_back_and_clocks_do_not() {
         .collect();
     assert_eq!(order, [now, old]);
     assert_eq!(shown(&place, old).content.edited, None);
-    // A little back is drift, and records stay in order; far back is a wrong clock.
+    // A small step back is drift, and records stay ordered. A large one is a clock error.
     let drift = post_text(&place.home, NOW - 60_000, text("drift")).unwrap();
     assert_eq!(drift.published.timestamp, NOW + 2);
     let error = refused(&place, |p| post_text(&p.home, NOW - DAY, text("wrong")));
@@ -286,7 +286,7 @@ fn an_edit_keeps_what_it_does_not_name() {
     assert_eq!(view.content.title.as_deref(), Some("Title"));
     assert_eq!(view.content.content_text, "two #come");
     assert_eq!(view.content.tags, ["kept", "come"]);
-    // Later than what it replaces, whatever the clock says.
+    // An edit is dated after the version it replaces, regardless of the clock.
     assert_eq!(
         view.content.edited,
         Some("2025-11-24T16:00:00.001Z".to_owned())
@@ -385,7 +385,7 @@ fn items_are_found_by_what_people_type() {
             .to_string(),
         "https://example.org/posts/abcdefgh23456722/%C3%BC"
     );
-    // Enough posts that two ids begin alike in one character at least.
+    // Enough posts that two IDs share their first character.
     let many: Vec<ItemId> = (0..40)
         .map(|n| write(&place, NOW + n, text("more")))
         .collect();

@@ -1,4 +1,4 @@
-//! Accounts and their devices: made, interrupted, joined, renewed, revoked.
+//! Account creation, including interruptions, and device linking, renewal and revocation.
 
 use ourspace_node::{
     Home,
@@ -20,7 +20,7 @@ use ourspace_testkit::signing::{DAY, NOW};
 use ourspace_wallet::{KeystoreError, SecretKey, join, keystore, successor::Successor};
 use tempfile::TempDir;
 
-/// A home of an account whose wallet is elsewhere: no password, so it is quick.
+/// A data directory with an external wallet. It needs no password, so setup is fast.
 struct Place {
     _folder: TempDir,
     home: Home,
@@ -62,7 +62,7 @@ impl Place {
         post(&self.home, now, text(words)).map(|_| root(&self.home))
     }
 
-    /// Lets another home join.
+    /// Authorizes another device.
     fn allow(&self, other: &Home, now: Millis) -> String {
         let request = devices::ask_to_join(other).unwrap();
         let draft = devices::draft(&self.home, request.device(), false, now).unwrap();
@@ -101,7 +101,7 @@ fn device(home: &Home) -> Account {
     Identity::load(home).unwrap().device.address()
 }
 
-/// The newest records of an account at one home are told to another.
+/// Copies the account's heads from one device to another.
 fn tell(from: &Home, to: &Home) {
     let account = from.account().unwrap();
     let heads = from.store().read().unwrap().heads(account).unwrap();
@@ -128,7 +128,7 @@ fn an_interrupted_init_is_finished_and_nothing_is_lost() {
         account::leftover(&home).unwrap(),
         Leftover::Nothing
     ));
-    // Interrupted before the words were shown: nothing of worth is there.
+    // Interrupted before the recovery phrase was shown: nothing needs saving.
     let first = account::prepare(&home, &wallet, Some(successor), NOW).unwrap();
     assert!(matches!(
         account::leftover(&home).unwrap(),
@@ -138,7 +138,7 @@ fn an_interrupted_init_is_finished_and_nothing_is_lost() {
     let aside = account::set_aside(&home).unwrap().unwrap();
     assert!(aside.join("device.json").exists());
     assert_eq!(account::set_aside(&home).unwrap(), None);
-    // Interrupted after the account key was kept.
+    // Interrupted after the account key was saved.
     let second = account::prepare(&home, &wallet, Some(successor), NOW).unwrap();
     assert_ne!(
         first.identity.device.address(),
@@ -171,7 +171,7 @@ fn an_interrupted_init_is_finished_and_nothing_is_lost() {
         successor.hash(),
         "the commitment is the one whose words were shown"
     );
-    // Two at once: the second is told who holds the home, or whose it is.
+    // A second attempt reports that the data directory has an account or is in use.
     assert!(matches!(
         account::begin(&path),
         Err(InitError::Exists { account, .. }) if account == made.account
@@ -181,7 +181,7 @@ fn an_interrupted_init_is_finished_and_nothing_is_lost() {
     assert!(error.to_string().contains("in use"), "{error}");
 }
 
-/// What the message says is to be done when a clock was half a year ahead.
+/// Tests the error message's advice for a clock that was six months ahead.
 #[test]
 fn a_device_that_signed_far_ahead_has_a_way_out() {
     let place = Place::new();
@@ -194,7 +194,7 @@ fn a_device_that_signed_far_ahead_has_a_way_out() {
     );
     let said = said.to_string();
     assert!(said.contains("repair --clock"));
-    // Another home with a key of its own publishes at once; this one waits.
+    // Another device can publish immediately; this one must wait.
     let (_folder, other) = empty();
     let answer = place.allow(&other, NOW + DAY);
     devices::join(&other, &answer, None, NOW + DAY).unwrap();
@@ -240,7 +240,7 @@ fn the_clock_and_the_grant_decide_who_may_publish() {
     let state = |now| devices::list(&place.home, now).unwrap()[0].state;
     assert_eq!(state(end + 1), DeviceState::Expired);
 
-    // The wallet elsewhere is asked once; asked again, it is the same grant.
+    // Drafting again returns the same grant, so the external wallet signs only once.
     let draft = devices::draft(&place.home, this, true, end + DAY).unwrap();
     let again = devices::draft(&place.home, this, true, end + 2 * DAY).unwrap();
     assert_eq!(draft, again);
@@ -264,7 +264,7 @@ fn a_clock_that_was_set_back_renews_nothing() {
     let renew = |now| devices::draft(&place.home, own, true, now);
     let set_back =
         |now| matches!(renew(now), Err(DevicesError::ClockSetBack { device, .. }) if device == own);
-    // A week before it was allowed: the renewal would end a week too early.
+    // A week before the grant was issued: the renewal would expire a week early.
     assert!(set_back(NOW - 7 * DAY));
     let (_other, other) = empty();
     let request = devices::ask_to_join(&other).unwrap();
@@ -278,7 +278,7 @@ fn a_clock_that_was_set_back_renews_nothing() {
             .unwrap()
             .is_empty()
     );
-    // Clocks of two machines differ a little, and the new permission ends after the old one.
+    // Small clock skew is tolerated, and the new grant outlasts the old one.
     let renewed = renew(NOW + 30 * DAY - 1000).unwrap();
     assert!(renewed.issued_at >= NOW + 30 * DAY);
     let grant = devices::grant(&place.home, renewed, Consent::Key(&place.wallet)).unwrap();
@@ -312,7 +312,7 @@ fn a_second_device_publishes_beside_the_first() {
             .successor_hash
     );
     assert_ne!(joined.grant.get().grant.successor_hash, [0; 32]);
-    // Its empty feed replaces nothing: both heads stand beside each other.
+    // Its empty feed replaces nothing: the two heads are concurrent.
     post(&second, NOW + 4, text("from the second")).unwrap();
     tell(&second, &first.home);
     let reader = first.home.store().read().unwrap();
@@ -327,7 +327,7 @@ fn a_second_device_publishes_beside_the_first() {
         2,
         "the first names only what it has"
     );
-    // Answers for others are refused, and older ones do not replace newer ones.
+    // A confirmation code is rejected if it is for another device or older than the current one.
     let (_folder, third) = empty();
     devices::ask_to_join(&third).unwrap();
     let error = devices::join(&third, &answer, None, NOW + 6).unwrap_err();
@@ -338,7 +338,7 @@ fn a_second_device_publishes_beside_the_first() {
     assert!(matches!(error, DevicesError::OlderAnswer), "{error}");
 }
 
-/// The thief's own home learns that it is over.
+/// The stolen device learns of its revocation.
 fn learn_of_it(first: &Place, stolen: &Home) {
     tell(&first.home, stolen);
     let error = post(stolen, NOW + DAY + 5, text("once more")).unwrap_err();
@@ -377,7 +377,7 @@ fn a_revoked_device_is_not_believed_and_the_others_go_on() {
     let error = devices::revoke(&first.home, &plan, alone, NOW + 20);
     assert!(matches!(error, Err(DevicesError::Missing(_))), "{error:?}");
     assert_eq!(first.epoch(), 0);
-    // Signatures may come in any order, and another day.
+    // Signatures may arrive in any order, and a day later.
     let plan = draft(bad, NOW + DAY).unwrap();
     assert_eq!(plan.record.timestamp, NOW + 10);
     let mut consent = vec![record];
@@ -397,7 +397,7 @@ fn a_revoked_device_is_not_believed_and_the_others_go_on() {
     let again = draft(bad, NOW + DAY).unwrap_err();
     assert!(matches!(again, DevicesError::RevokedAlready(_)));
 
-    // What the stolen key signs now counts no more; the others publish on.
+    // The stolen key's new records are ignored; the other devices can still publish.
     post(&stolen, NOW + DAY + 1, text("by the thief")).unwrap();
     tell(&stolen, &first.home);
     first.post(NOW + DAY + 2, "after the revocation").unwrap();

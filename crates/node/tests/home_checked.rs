@@ -1,4 +1,4 @@
-//! Checking the own home: what it misses, nobody else sees.
+//! Verification of the local data directory. Nothing else would catch the damage that it misses.
 
 use std::{fs::OpenOptions, os::unix::fs::FileExt as _, path::Path};
 
@@ -18,7 +18,7 @@ fn check(home: &Home, now: Millis) -> Report {
     verify::home(home, now, &mut || {}).unwrap()
 }
 
-/// Closes a home, with all of it in the database; its folder stays.
+/// Closes a data directory, flushing the database, without deleting it.
 fn closed(place: Place) -> (TempDir, std::path::PathBuf) {
     let path = place.home.path().to_owned();
     let Place { folder, home } = place;
@@ -49,7 +49,7 @@ fn a_good_one_is_valid() {
     assert!(report.valid, "{report:?}");
     assert_eq!(report.account, Some(place.account()));
     assert!(report.root.is_some());
-    // One that has published nothing has nothing that could be wrong.
+    // An account that has published nothing is valid.
     let report = check(&Place::new().home, NOW);
     assert!(report.valid, "{report:?}");
 }

@@ -1,5 +1,4 @@
-//! Importing into a real home: what comes in, that it comes in once, and that what is
-//! refused changes nothing.
+//! Imports into a real data directory: content, deduplication, and no changes on rejection.
 
 use std::{fs, path::PathBuf};
 
@@ -56,7 +55,7 @@ impl Desk {
         self.import_at(NOW, bytes)
     }
 
-    /// The refusal, after which the home must be as it was.
+    /// Returns a rejected import's error message, asserting that the state is unchanged.
     fn refused(&self, bytes: impl AsRef<[u8]>) -> String {
         let before = self.place.state();
         let path = self.write("feed", bytes);
@@ -127,7 +126,7 @@ fn an_edit_in_the_source_is_a_version_and_an_edit_here_stays() {
         ("c edited", 1)
     );
     assert_eq!(versions[0].written(), NOW + 1000);
-    // The author edits it here; the source stays as it is.
+    // The author edits the post locally; the source is unchanged.
     publish(&desk.place.home, NOW + 2000, |_| {
         let mut item = versions[0].clone();
         item.text = "mine".to_owned();
@@ -402,7 +401,7 @@ fn cut_titles_and_tags_are_said() {
     assert_eq!(desk.item("https://b.example/3").labels.tags.len(), 64);
 }
 
-/// Bytes without end; it fails when more are taken than it takes to see what they are.
+/// An endless reader that panics if more is read than format detection needs.
 struct Endless(u8, u64);
 
 impl std::io::Read for Endless {

@@ -1,5 +1,4 @@
-//! Importing archives and folders: what Mastodon gives its people, what this program
-//! exports, and what somebody made to do harm.
+//! Imports of Mastodon archives, OurSpace exports and malicious archives.
 
 #![expect(clippy::panic, reason = "a test's helpers fail by panicking")]
 
@@ -130,7 +129,7 @@ fn tarred(files: &[(String, Vec<u8>)]) -> Vec<u8> {
         let mut header = tar::Header::new_ustar();
         header.set_size(bytes.len() as u64);
         header.set_mode(0o644);
-        // Written raw: the library itself refuses names that lead out.
+        // Write the name directly, because the tar library rejects path traversal.
         header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
         header.set_cksum();
         tar.append(&header, bytes.as_slice()).unwrap();
@@ -296,7 +295,7 @@ fn hostile_archives() {
             said.contains("points outside the archive"),
             "{name}: {said}"
         );
-        // A zip library may have cleaned or refused such a name before us.
+        // The zip library may sanitize or reject such a name first.
         if !name.starts_with('/') {
             refused(&place, &zipped(&files));
         }
@@ -341,7 +340,7 @@ fn links_and_devices_in_archives() {
 #[test]
 fn bombs() {
     let place = Place::new();
-    // 150 MB of one letter: 150 kB packed. Its text never comes into memory.
+    // 150 MB of one letter compresses to 150 kB. It is never inflated into memory.
     let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
     let blank = vec![b'x'; 1 << 20];
     (0..150).for_each(|_| gzip.write_all(&blank).unwrap());
@@ -352,7 +351,7 @@ fn bombs() {
     );
     let big = ("outbox.json".to_owned(), vec![b' '; 150 << 20]);
     assert!(refused(&place, &zipped(&[big])).contains("100 times"));
-    // Archives in archives are only files that nobody opens.
+    // Nested archives are not opened.
     let mut inner = zipped(&[("0".into(), vec![0; 1 << 20])]);
     for _ in 0..5 {
         let copies: Vec<_> = (0..16)
@@ -378,7 +377,7 @@ fn a_folder_gives_only_what_lies_in_it() {
     assert_eq!(report.media, 1, "{report:?}");
 }
 
-/// Writes what an export has of the items.
+/// Writes the items' files as an export would.
 fn export(place: &Place, folder: &Path) {
     let account = place.account();
     let reader = place.home.store().read().unwrap();

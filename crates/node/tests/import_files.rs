@@ -1,4 +1,4 @@
-//! Files that come later than the posts that name them.
+//! Attachments that are imported later than their posts.
 
 use std::{fs, path::Path};
 
@@ -92,7 +92,7 @@ fn alts(item: &Item) -> Vec<&str> {
         .collect()
 }
 
-/// A person changes the newest version of a post here.
+/// Edits a post's newest version locally.
 fn edit(place: &Place, now: Millis, number: u32, change: impl FnOnce(&mut Item)) {
     let mut item = versions(place, number).remove(0);
     change(&mut item);
@@ -130,7 +130,7 @@ fn files_that_were_missing_come_with_a_later_import() {
     assert!(reader.has_file(cid.parse().unwrap()).unwrap());
     drop(reader);
 
-    // Nothing is left to come, and what the person removes stays removed.
+    // Nothing is left to import, and attachments that the user removes stay removed.
     edit(&place, NOW + 30, 5, |item| item.attachments.clear());
     edit(&place, NOW + 31, 3, |item| item.attachments.clear());
     let root = place.state().0;

@@ -1,4 +1,4 @@
-//! What an import takes for the same post: names, feeds and dates.
+//! How imports detect duplicate posts: IDs, feeds and dates.
 
 use std::{fs, path::Path};
 
@@ -48,7 +48,7 @@ impl Desk {
         self.import_from(now, &path)
     }
 
-    /// All posts, by their text.
+    /// All posts, sorted by text.
     fn posts(&self) -> Vec<Item> {
         let reader = self.place.home.store().read().unwrap();
         let feed = reader.feed(self.place.account()).unwrap();
@@ -131,7 +131,7 @@ fn a_number_means_a_post_of_its_own_feed_only() {
             "<title>A</title><link>https://x.example/b</link>",
             &item("1", "of another page", DATED),
         ),
-        // What the feed says of itself may stand behind its posts.
+        // A feed's metadata may follow its posts.
         rss(
             &item("1", "of a feed", DATED),
             &format!(
@@ -149,7 +149,7 @@ fn a_number_means_a_post_of_its_own_feed_only() {
         assert_eq!(counts(&desk.import(NOW, feed)), [1, 0, 0], "{feed}");
     }
     assert_eq!(desk.posts().len(), feeds.len());
-    // The same again, under another file name in another folder, adds nothing.
+    // Importing the same feed from another path adds nothing.
     for (at, feed) in feeds.iter().enumerate() {
         let path = desk.folder.path().join(format!("moved/{at}/other.name"));
         fs::create_dir_all(path.parent().unwrap()).unwrap();

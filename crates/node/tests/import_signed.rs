@@ -1,4 +1,4 @@
-//! Importing exported feeds: those with a record are checked by it.
+//! Imports of exported feeds, which are verified against their record if they have one.
 
 use std::{fs, io::Cursor, path::Path};
 
@@ -56,7 +56,7 @@ fn an_export_that_is_not_as_signed_is_not_imported() {
 
     let report = run(&second, folder.path()).unwrap();
     assert_eq!((report.added, report.updated), (88, 0), "{report:?}");
-    // The sample's sounds are none.
+    // The fixture's audio files are not valid audio.
     assert_eq!(
         report.warnings,
         ["4 posts had a missing or unusable attachment"]

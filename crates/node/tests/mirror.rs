@@ -1,4 +1,4 @@
-//! A feed is followed: fetched once, kept up by deltas, served on.
+//! Mirroring a followed feed: initial download, delta updates and serving.
 
 use crate::{
     filled::{change, filled, id},
@@ -17,7 +17,7 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::NOW;
 
-/// A home that follows the one with everything in it.
+/// A node that follows `of`.
 fn follower(of: &Place, quiet: bool) -> Place {
     let place = Place::of("follower");
     let options = AccountOptions {
@@ -48,13 +48,13 @@ fn a_feed_is_fetched_and_served_on() {
     let signed = root(&author.home, account).unwrap();
     assert_eq!(root(&reader.home, account), Some(signed));
     assert!(wanted(&reader.home, account).unwrap().is_empty());
-    // No page of a post, no RSS, no HTML was fetched.
+    // No post pages, RSS or HTML were fetched.
     assert!(came.len() < 30, "{} blocks", came.len());
     let (posts, _) = read::home_timeline(&reader.home, None, 500).unwrap();
     assert_eq!(posts.len(), 78);
     let done = pull_media(&source, &reader.home, account, Quotas::default());
     assert_eq!((done.files, done.missing, done.left_out), (2, 0, 0));
-    // The whole tree, byte for byte, out of the mirror alone.
+    // The mirror alone serves the whole tree, byte for byte.
     let here = all_blocks(&served(&reader.home), signed);
     assert_eq!(here, all_blocks(&source, signed));
     // Nothing is fetched twice.
@@ -63,7 +63,7 @@ fn a_feed_is_fetched_and_served_on() {
     assert_eq!((again, line.came.len()), (Fetched::Here, 0));
 }
 
-/// What a device has signed in its time stays valid after it.
+/// Records signed during a grant stay valid after it expires.
 #[test]
 fn who_comes_after_the_authors_grant_has_ended_gets_the_feed_from_a_mirror() {
     const YEARS: u64 = 3 * 365 * 24 * 60 * 60 * 1000;
@@ -85,8 +85,8 @@ fn who_comes_after_the_authors_grant_has_ended_gets_the_feed_from_a_mirror() {
     assert_eq!(root(&late.home, account), root(&author.home, account));
 }
 
-/// A root that somebody has begun with stays whole while the author goes on, until something is
-/// deleted; what nobody has asked for does not.
+/// An old root that a peer started downloading stays available until the author deletes something.
+/// Roots that were never requested do not.
 #[test]
 fn what_others_have_begun_with_can_be_fetched_to_its_end() {
     let author = filled();
@@ -107,12 +107,12 @@ fn what_others_have_begun_with_can_be_fetched_to_its_end() {
         all_blocks(&source, now).len(),
         all_blocks(&served(&author.home), now).len()
     );
-    // What was taken back is not given from before.
+    // After a deletion, older roots are no longer served.
     compose::delete(&author.home, NOW + 200, &[id(7)]).unwrap();
     assert!(source.get(&before).unwrap().is_none());
 }
 
-/// Whoever runs a fetch may do so in a task that moves between threads.
+/// Fetch futures must be `Send`.
 #[test]
 fn what_waits_can_be_moved() {
     fn moved<T: Send>(_: T) {}
@@ -138,7 +138,7 @@ fn a_delta_makes_the_new_tree_without_a_fetch() {
     pull(&served(&author.home), &reader.home, account).unwrap();
     change(&author);
     post(&author, NOW + 30, "One more");
-    // The last one alone has a gap before it: shown, but fetched.
+    // The last announcement follows a gap: its post is shown, but the tree must be fetched.
     let applied = announce(&author.home, &reader.home).unwrap();
     let Applied::Fetch { early } = applied else {
         panic!("{applied:?}");
@@ -153,7 +153,7 @@ fn a_delta_makes_the_new_tree_without_a_fetch() {
     let came = pull(&source, &reader.home, account).unwrap();
     assert_eq!(root(&reader.home, account), root(&author.home, account));
     assert_eq!(shown(), "One more");
-    // What is in the tree before it was not asked for again.
+    // Blocks of the previous tree were not requested again.
     assert!(came.len() < 20, "{} blocks", came.len());
     for n in 0..5 {
         post(&author, NOW + 40 + n, &format!("Delta {n}"));
@@ -193,11 +193,11 @@ fn what_is_followed_quietly_is_served_to_nobody() {
             .filter(|cid| served.get(cid).unwrap().is_some())
             .count()
     };
-    // Style and script are the same in every feed.
+    // The stylesheet and script are the same in every feed.
     assert_eq!(given(&reader), 3);
     let (posts, _) = read::home_timeline(&reader.home, None, 500).unwrap();
     assert_eq!(posts.len(), 78);
-    // Made public, all of it is; made quiet again, nothing.
+    // A public follow serves everything; making it quiet again stops that.
     while index_pages(&reader.home, 50).unwrap() {}
     follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
     assert_eq!(given(&reader), all.len());

@@ -1,4 +1,4 @@
-//! What a person does while a feed is fetched or served: what was under way does not undo it.
+//! User actions are not undone by a concurrent download or upload of a feed.
 
 use crate::{
     filled::{filled, id, publish},
@@ -64,7 +64,7 @@ fn what_is_purged_on_its_way_is_not_kept() {
     assert_eq!(files(&reader), [large]);
 }
 
-/// Purges a file when something is asked for after it.
+/// A session that purges a file on the next request after its download.
 struct Meddler<'s> {
     line: Line<'s>,
     home: &'s ourspace_node::Home,

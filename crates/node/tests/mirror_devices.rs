@@ -1,5 +1,4 @@
-//! Devices of one account that publish without asking one another: followers show the union,
-//! the devices merge.
+//! Concurrent publishing by an account's devices: followers show the union, and the devices merge.
 
 use std::collections::BTreeSet;
 
@@ -45,7 +44,7 @@ fn shown(place: &Place) -> BTreeSet<String> {
     posts.into_iter().map(|post| post.id.to_string()).collect()
 }
 
-/// The head of another device comes to one.
+/// Merges the heads of `from` into `to`.
 fn merge_from(from: &Place, to: &Place, now: Millis) -> Merged {
     tell(&from.home, &to.home, to.account());
     let source = served(&from.home);
@@ -62,16 +61,16 @@ fn a_new_device_takes_the_feed_and_both_go_on() {
     let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
     let account = phone.account();
     put(&phone, NOW, (1..80).map(item).collect(), &[]);
-    // The new one has nothing: it takes the tree and signs nothing.
+    // The new device is empty, so it adopts the tree without signing.
     assert_eq!(merge_from(&phone, &laptop, NOW + 1), Merged::Taken);
     assert_eq!(root(&laptop.home, account), root(&phone.home, account));
     assert_eq!(laptop.state().2, 0);
     put(&laptop, NOW + 2, vec![item(100)], &[3]);
-    // The laptop's record follows the phone's, so the phone takes it as it is.
+    // The laptop's record descends from the phone's, so the phone adopts it.
     assert_eq!(merge_from(&laptop, &phone, NOW + 3), Merged::Taken);
     assert_eq!(root(&laptop.home, account), root(&phone.home, account));
     assert_eq!(phone.state().2, 1, "no record was needed");
-    // Both publish at once.
+    // Both publish concurrently.
     put(&phone, NOW + 10, vec![item(101)], &[]);
     put(&laptop, NOW + 11, vec![item(102)], &[5]);
     let Merged::Published(merged) = merge_from(&laptop, &phone, NOW + 12) else {
@@ -81,7 +80,7 @@ fn a_new_device_takes_the_feed_and_both_go_on() {
     let record = newest(&phone.home, account);
     assert_eq!(record.record().root, merged);
     assert_eq!(record.record().parents.len(), 2);
-    // The other one takes the merge, and nobody signs any more.
+    // The laptop adopts the merge, and no more records are signed.
     assert_eq!(merge_from(&phone, &laptop, NOW + 13), Merged::Taken);
     assert_eq!(merge_from(&laptop, &phone, NOW + 14), Merged::Here);
     assert_eq!(root(&laptop.home, account), Some(merged));
@@ -92,7 +91,7 @@ fn a_new_device_takes_the_feed_and_both_go_on() {
 #[test]
 fn what_is_published_while_the_other_feed_comes_in_is_in_the_signed_one() {
     let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
-    // Many pages, and all of their posts have been.
+    // Many pages, with all posts dated in the past.
     let now = NOW + 80_000_000;
     put(&phone, now, (1..1_500).map(item).collect(), &[]);
     tell(&phone.home, &laptop.home, phone.account());
@@ -108,12 +107,12 @@ fn what_is_published_while_the_other_feed_comes_in_is_in_the_signed_one() {
         };
         block_on(merge(&laptop.home, &head, now, &mut line, &mut watch))
     };
-    // It breaks off; somebody writes; it begins anew, and somebody writes meanwhile.
+    // Publish after an interrupted fetch, and again during the retry.
     assert!(fetch(3, now + 1, None).is_err());
     put(&laptop, now + 2, vec![item(1_500)], &[]);
     let merged = fetch(usize::MAX, now + 3, Some(item(1_501))).unwrap();
     assert!(matches!(merged, Merged::Published(_)), "{merged:?}");
-    // The tree follows from the posts, whatever their way: of these, this is the one.
+    // The same posts produce the same tree, however they arrived.
     let other = Place::of("owner");
     let all = (1..1_502).map(item).collect();
     put(&other, now + 3, all, &[]);
@@ -166,18 +165,18 @@ fn followers_show_the_union_until_it_is_merged() {
         peer::fetch_one(&reader.home, &record, &mut Line::new(from)).unwrap();
     }
     assert!(wanted(&reader.home, account).unwrap().is_empty());
-    // The laptop's tombstone beats the phone's post, though the phone never heard of it.
+    // The laptop's tombstone overrides the phone's post, though the phone never received it.
     let all = shown(&reader);
     assert_eq!(all.len(), 79 - 1 + 2);
     assert!(all.contains(&id(102).to_string()) && !all.contains(&id(101).to_string()));
-    // Each head's directories are here and served.
+    // Each head's directories are stored and served.
     let mirror = served(&reader.home);
     for place in [&phone, &laptop] {
         let cid = root(&place.home, account).unwrap();
         let block = ourspace_protocol::dag::load(&mirror, cid);
         assert!(block.is_ok(), "{block:?}");
     }
-    // Merged, there is one tree again, and the mirror serves all of it.
+    // After the merge there is one tree, and the mirror serves all of it.
     merge_from(&laptop, &phone, NOW + 12);
     tell(&phone.home, &reader.home, account);
     let of_phone = served(&phone.home);
@@ -192,7 +191,7 @@ fn followers_show_the_union_until_it_is_merged() {
     assert_eq!(trees.len(), 1);
 }
 
-/// To whom a home is to hand over a notice, and of which items.
+/// The recipient and item of each pending notice.
 fn owed(place: &Place) -> BTreeSet<(Account, ItemId)> {
     let reader = place.home.store().read().unwrap();
     let all = reader.owed(NOW + 1_000, 100).unwrap().into_iter();
@@ -215,7 +214,7 @@ fn whoever_one_device_told_of_an_item_the_other_tells_of_its_end() {
     assert!(owed(&laptop).is_empty());
     put(&laptop, NOW + 2, vec![], &[1, 3]);
     assert_eq!(owed(&laptop), BTreeSet::from([(friend, id(1))]));
-    // An edit that no longer mentions somebody tells them so.
+    // An edit that removes a mention notifies that account.
     let mut edit = about(2, &[friend]);
     edit.written = Some(NOW + 3);
     put(&laptop, NOW + 3, vec![edit], &[]);
@@ -231,7 +230,7 @@ fn no_head_is_left_beside_one_that_holds_all_of_it() {
     merge_from(&phone, &laptop, NOW + 1);
     put(&phone, NOW + 10, vec![item(101)], &[]);
     put(&laptop, NOW + 11, vec![item(102)], &[]);
-    // Each merges what the other has posted, and the phone goes on before it hears of the laptop's merge.
+    // Each merges the other's post, and the phone posts again before it sees the laptop's merge.
     let first = newest(&phone.home, account);
     let of_phone = all_blocks(&served(&phone.home), first.record().root);
     merge_from(&laptop, &phone, NOW + 12);
@@ -246,7 +245,7 @@ fn no_head_is_left_beside_one_that_holds_all_of_it() {
     ));
     assert!(matches!(merged, Ok(Merged::Published(_))));
     put(&phone, NOW + 14, vec![item(103)], &[]);
-    // Nobody has the tree of the laptop's merge any more once it has taken this.
+    // Once the laptop merges this, no node has the tree of its earlier merge.
     let merged = merge_from(&phone, &laptop, NOW + 15);
     assert_eq!(root(&phone.home, account), root(&laptop.home, account));
     assert_eq!(
@@ -260,7 +259,7 @@ fn no_head_is_left_beside_one_that_holds_all_of_it() {
     }
 }
 
-/// Two devices, of which the second knows nothing of the newest post, and a follower who has it.
+/// Two devices and a follower. Only the second device lacks the newest post.
 fn parted() -> (Place, Place, Place) {
     let (phone, laptop, ben) = (Place::of("owner"), Place::of("owner"), Place::of("ben"));
     let account = phone.account();
@@ -277,13 +276,13 @@ fn parted() -> (Place, Place, Place) {
 fn a_follower_gives_the_versions_of_both_devices() {
     let (phone, laptop, ben) = parted();
     let account = phone.account();
-    // The laptop knows nothing of that. Its news comes with its delta, so that the post is shown at once.
+    // The laptop diverges. Its announcement has a delta, so the post is shown immediately.
     put(&laptop, NOW + 3, vec![item(101)], &[2]);
     let applied = peer::announce(&laptop.home, &ben.home).unwrap();
     assert!(matches!(applied, Applied::Fetch { .. }), "{applied:?}");
     assert!(shown(&ben).contains(&id(101).to_string()));
     pull(&served(&laptop.home), &ben.home, account).unwrap();
-    // Both devices are off: whoever comes now has all, and so has the laptop when it is back.
+    // With both devices offline, a new follower gets everything, as does the laptop on its return.
     let cleo = Place::of("cleo");
     follow(&cleo.home, NOW, account, AccountOptions::default()).unwrap();
     tell(&ben.home, &cleo.home, account);
@@ -299,7 +298,7 @@ fn a_follower_gives_the_versions_of_both_devices() {
 fn a_merge_is_made_of_what_a_follower_has() {
     let (phone, laptop, ben) = parted();
     let account = phone.account();
-    // Of the laptop's version only the news has come when it merges the other one, and is gone.
+    // The laptop merges and goes offline, having sent only announcements.
     put(&laptop, NOW + 3, vec![item(101)], &[]);
     peer::announce(&laptop.home, &ben.home).unwrap();
     merge_from(&ben, &laptop, NOW + 4);
@@ -313,7 +312,7 @@ fn a_merge_is_made_of_what_a_follower_has() {
     tell(&ben.home, &cleo.home, account);
     pull(&served(&ben.home), &cleo.home, account).unwrap();
     assert_eq!(shown(&cleo).len(), 41);
-    // The same with an edit, a like and a deletion, where both versions are here in whole.
+    // Repeat with an edit and deletions, with both versions fully mirrored.
     let mut edited = item(5);
     edited.text = "better".to_owned();
     edited.written = Some(NOW + 6);
@@ -347,7 +346,7 @@ fn what_was_shown_early_stays_until_its_tree_is_here() {
     peer::announce(&laptop.home, &ben.home).unwrap();
     put(&tablet, NOW + 3, vec![item(101)], &[]);
     tell(&tablet.home, &ben.home, account);
-    // The laptop has gone; the newest is from the tablet.
+    // The laptop is offline; the newest head is the tablet's.
     let head = newest(&ben.home, account);
     let source = served(&tablet.home);
     peer::fetch_one(&ben.home, &head, &mut Line::new(&source)).unwrap();
@@ -356,7 +355,7 @@ fn what_was_shown_early_stays_until_its_tree_is_here() {
     }
 }
 
-/// Of the first 27 posts a third each is left, edited and deleted, by one digit of its number to the base of three.
+/// Keeps, edits or deletes each of the first 27 posts, according to one base-3 digit of its number.
 fn rework(place: &Place, now: Millis, digit: u32) {
     let with = |what| (1..=27).filter(move |n| n / 3_u32.pow(digit) % 3 == what);
     let edit = |n| Item {

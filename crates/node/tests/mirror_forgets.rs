@@ -1,4 +1,4 @@
-//! What a mirror forgets: deny-lists, unfollowing.
+//! Removing mirrored data: deny-lists and unfollowing.
 
 use crate::{
     filled::{filled, item, publish, sound},
@@ -28,7 +28,7 @@ fn what_is_purged_is_gone_for_good() {
     assert_eq!(served(&reader.home).get(&small).unwrap(), None);
     let done = pull_media(&source, &reader.home, account, Quotas::default());
     assert_eq!((done.files, done.left_out), (0, 1));
-    // A page of the feed: never served again.
+    // A purged page is no longer served.
     while index_pages(&reader.home, 50).unwrap() {}
     let signed = root(&author.home, account).unwrap();
     let all = all_blocks(&source, signed);
@@ -43,7 +43,7 @@ fn what_is_purged_is_gone_for_good() {
     assert!(served(&reader.home).get(page.0).unwrap().is_some());
     let own = purge(&reader.home, Purge::Account(reader.account()));
     assert!(matches!(own, Err(MirrorError::Own)), "{own:?}");
-    // The account itself.
+    // Purge the whole account.
     purge(&reader.home, Purge::Account(account)).unwrap();
     nothing_left(&reader, account);
     assert_eq!(tell(&author.home, &reader.home, account), [Taken::Denied]);
@@ -69,7 +69,7 @@ fn what_was_dropped_before_is_purged_out_of_the_packs_too() {
         folder.map(|file| std::fs::read(file.unwrap().path()).unwrap())
     };
     let held = || packs().any(|pack| pack.windows(bytes.len()).any(|part| part == bytes));
-    // Beside it there is more that stays: nobody rewrites the pack for its sake.
+    // Add enough live data that dropping the file does not trigger a pack rewrite.
     let changes = Changes {
         items: vec![item(101), item(102)],
         ..Changes::default()
@@ -110,7 +110,7 @@ fn who_is_unfollowed_is_forgotten() {
     assert!(matches!(refused, Err(MirrorError::NotFollowed(_))));
 }
 
-/// No row and no byte of an account.
+/// Asserts that no rows or files of `account` remain.
 fn nothing_left(place: &Place, account: Account) {
     assert_eq!(files(place), []);
     let reader = place.home.store().read().unwrap();

@@ -1,5 +1,4 @@
-//! Feeds that their authors signed to do harm: each ends with a clear error, and the store
-//! goes on.
+//! Malicious but validly signed feeds: each fails with a clear error and leaves the store usable.
 
 use std::collections::HashMap;
 
@@ -37,7 +36,7 @@ fn wallet() -> TestKey {
     TestKey::named("compose")
 }
 
-/// A record that the author signs with the wallet itself, the `n`-th one.
+/// The author's `n`-th record, signed directly by the wallet.
 fn signed(n: u64, root: Cid, delta: &[u8]) -> Verified<SignedRecord> {
     let draft = Record {
         timestamp: NOW + 1_000 + n,
@@ -63,7 +62,7 @@ fn follower(of: Account) -> Place {
     place
 }
 
-/// A feed's blocks, to be spoilt.
+/// A copy of a feed's blocks to corrupt.
 struct Spoilt {
     blocks: HashMap<Cid, Vec<u8>>,
     root: Link,
@@ -79,7 +78,7 @@ impl Spoilt {
         }
     }
 
-    /// Puts other bytes at a path, or nothing.
+    /// Replaces or removes the file at `path`.
     fn put(&mut self, path: &str, bytes: Option<&[u8]>) {
         let link = bytes.map(|bytes| {
             struct Keep<'k>(&'k mut HashMap<Cid, Vec<u8>>);
@@ -128,7 +127,7 @@ impl Spoilt {
         ourspace_protocol::dag::read::read_file(&self.blocks, link.cid, 1 << 25).unwrap()
     }
 
-    /// What a follower makes of it.
+    /// Signs the tree and has `reader` fetch it.
     fn fetched(&self, reader: &Place, n: u64) -> Result<Fetched, MirrorError> {
         let record = signed(n, self.root.cid, &[]);
         take(&reader.home, std::slice::from_ref(&record)).unwrap();
@@ -154,7 +153,7 @@ fn archived(spoilt: &Spoilt) -> String {
     format!("archive/{page}")
 }
 
-/// A way to spoil a feed, and a part of what is said of it.
+/// An expected error substring and the corruption that causes it.
 type Wrong = (&'static str, fn(&mut Spoilt));
 
 const WRONG: &[Wrong] = &[
@@ -209,7 +208,7 @@ const WRONG: &[Wrong] = &[
         feed.link("feed.json", None);
         feed.link("feed.json", Some(link));
     }),
-    // Shards in shards: deeper than a hash is long.
+    // Shards nested deeper than the hash length allows.
     ("", |feed| {
         let mut below = (link_of(b"x").cid, "00name");
         for _ in 0..20 {
@@ -231,7 +230,7 @@ const WRONG: &[Wrong] = &[
         feed.link("archive", None);
         feed.link("archive", Some(link));
     }),
-    // More than is mirrored, if its word is taken.
+    // A declared size above the mirroring limit.
     ("too large to mirror", |feed| {
         let link = Link {
             cid: Cid::of(Codec::DagPb, b"endless"),
@@ -256,12 +255,12 @@ fn what_is_no_feed_is_refused_once() {
         };
         assert!(error.is_the_authors(), "{says}: {error}");
         assert!(error.to_string().contains(says), "{says}: {error}");
-        // It is not asked for again, and nothing of it is the feed's tree.
+        // The tree is neither requested again nor adopted.
         assert!(wanted(&reader.home, account).unwrap().is_empty(), "{says}");
         let again = feed.fetched(&reader, n);
         assert!(again.is_err_and(|error| error.is_the_authors()), "{says}");
         assert_eq!(root(&reader.home, account), None);
-        // The next version that is a feed is taken.
+        // The next valid version is accepted.
         let whole = Spoilt::of(&author);
         assert!(
             matches!(whole.fetched(&reader, 1_000).unwrap(), Fetched::Whole(_)),
@@ -293,7 +292,7 @@ fn spoilt_files_and_directories_never_panic() {
             root: whole.root,
         };
         if random.once_in(3) {
-            // A directory, and all above it named anew: only the top has nothing above.
+            // Mutate the root: any other directory would need its ancestors relinked.
             let mut bytes = feed.blocks[&feed.root.cid].clone();
             random.mutate(&mut bytes);
             let block = Block::new(Codec::DagPb, bytes);
@@ -350,11 +349,11 @@ fn spoilt_deltas_never_panic() {
         for _ in 0..=random.below(3) {
             random.mutate(&mut bytes);
         }
-        // Of those that are no delta, some are enough.
+        // Test only a sample of the mutants that do not parse.
         if Delta::from_bytes(&bytes, &sha256(&bytes)).is_err() && n % 10 > 0 {
             continue;
         }
-        // Signed all the same: only the author can do that.
+        // Sign the mutant, as only the author could.
         let record = signed(n, whole.root.cid, &bytes);
         match apply(&reader.home, &record, &bytes) {
             Ok(Applied::Fetch { early: some }) => early += some.len(),
@@ -364,11 +363,11 @@ fn spoilt_deltas_never_panic() {
         }
     }
     assert!(early > 0, "no mutant was a delta");
-    // Somebody else's bytes are nobody's delta.
+    // Bytes that do not match the record's delta hash are rejected.
     let record = signed(20_000, whole.root.cid, &delta);
     let given = apply(&reader.home, &record, b"something else");
     assert!(matches!(given, Err(MirrorError::NotTheDelta)));
-    // The whole tree takes all of that away again.
+    // The full tree overrides all of those deltas.
     let record = signed(30_000, whole.root.cid, &[]);
     take(&reader.home, std::slice::from_ref(&record)).unwrap();
     assert_eq!(root(&reader.home, account), base);
@@ -399,7 +398,7 @@ fn what_a_revoked_device_has_published_leaves_the_feed() {
             .len()
     };
     assert_eq!(posts(), 79);
-    // The owner keeps all up to the version before.
+    // The owner's revocation rolls back to the previous version.
     let draft = Record {
         epoch: 1,
         timestamp: NOW + 2_000,
@@ -427,7 +426,7 @@ fn what_a_revoked_device_has_published_leaves_the_feed() {
     fetch_one(&reader.home, &heads[0], &mut Line::new(&kept.blocks)).unwrap();
     assert_eq!(root(&reader.home, account), Some(kept.root.cid));
     assert_eq!(posts(), 78);
-    // Pictures are what they were: none has to come again.
+    // Media is unchanged, so none is downloaded again.
     assert_eq!(came(), 0);
     let reader = reader.home.store().read().unwrap();
     assert_eq!(reader.media(account).unwrap().files_here, files);

@@ -1,7 +1,7 @@
-//! A process that mirrors is killed at any instant: what it had taken is there, and the next
-//! one goes on.
+//! Crash safety: a mirroring process that is killed at any point keeps its progress, and the next
+//! one resumes.
 //!
-//! The test starts itself again as that process.
+//! The test binary re-executes itself as that process.
 
 use std::{
     env,
@@ -30,12 +30,11 @@ use ourspace_protocol::{
 use ourspace_store::StoreError;
 use ourspace_testkit::{random::Random, signing::NOW};
 
-/// The homes of the process to be killed: whom it follows, and its own.
+/// Environment variables for the author's and the worker's data directories.
 const AUTHOR: &str = "OURSPACE_MIRROR_AUTHOR";
 const OWN: &str = "OURSPACE_MIRROR_OWN";
 
-/// Does the work if this is the process to be killed: says how many posts it has, then
-/// mirrors to the end.
+/// In the worker process, prints the post count and mirrors to completion.
 fn is_the_worker() -> bool {
     let (Some(author), Some(own)) = (env::var_os(AUTHOR), env::var_os(OWN)) else {
         return false;
@@ -67,7 +66,7 @@ fn say(home: &Home, account: Account) {
     out.flush().unwrap();
 }
 
-/// The last number of posts that was said, and whether the end was reached.
+/// Parses the worker's output: the last post count, and whether it finished.
 fn said(text: &str) -> (u64, bool) {
     let whole = text.rsplit_once('\n').map_or("", |(whole, _)| whole);
     let mut numbers = whole.lines().filter_map(|line| line.strip_prefix("has "));
@@ -77,10 +76,10 @@ fn said(text: &str) -> (u64, bool) {
     (last, whole.lines().any(|line| line == "done"))
 }
 
-/// Starts the process and kills it some moments after it said that it has more than so many
-/// posts, or after its first word; gives what it said.
+/// Starts the worker and kills it shortly after it reports over `more` posts, or after its first
+/// report if `more` is `None`. Returns its output.
 ///
-/// Its words are the clock: how fast the machine is must not decide whether it is killed at work.
+/// Timing follows the output, so the kill lands mid-work regardless of machine speed.
 fn killed(author: &Path, own: &Path, more: Option<u64>, random: &mut Random) -> String {
     let mut child = Command::new(env::current_exe().unwrap())
         .args(["--exact", "--nocapture"])
@@ -158,7 +157,7 @@ fn killed_while_mirroring() {
     }
 }
 
-/// The home holds together; gives how many posts of an account it has.
+/// Checks the store's integrity and returns the account's post count.
 fn check(home: &Home, account: Account) -> u64 {
     let reader = home.store().read().unwrap();
     assert_eq!(reader.integrity().unwrap(), [""; 0]);

@@ -1,5 +1,4 @@
-//! In whatever order news come, and wherever a fetch is stopped, a mirror ends with the tree
-//! that its author signed.
+//! A mirror converges on the signed tree despite reordered announcements and interrupted fetches.
 
 use std::collections::HashSet;
 
@@ -81,7 +80,7 @@ fn a_fetch_goes_on_where_it_was_stopped() {
     assert_eq!(root(&reader.home, account), root(&author.home, account));
     let different: HashSet<_> = came.iter().collect();
     assert!(different.len() > 30, "{}", different.len());
-    // Directories came once, and pages only for the batch that was stopped.
+    // Directories were fetched once, and pages refetched only for an interrupted batch.
     let nodes = came.iter().filter(|cid| cid.codec() == Codec::DagPb);
     let different = different.iter().filter(|cid| cid.codec() == Codec::DagPb);
     assert_eq!(nodes.count(), different.count());
@@ -94,7 +93,7 @@ fn a_fetch_goes_on_where_it_was_stopped() {
     );
 }
 
-/// Something that an author does.
+/// Publishes a random change.
 fn deed(author: &Place, random: &mut Random, n: u32, now: Millis) {
     let feed = |id: u32| {
         let reader = author.home.store().read().unwrap();
@@ -129,7 +128,7 @@ fn deed(author: &Place, random: &mut Random, n: u32, now: Millis) {
             };
             changes.profile = Some(profile);
         }
-        // An old one, as an import brings it.
+        // A backdated post, as from an import.
         4 => changes.items.push(Item {
             date: date(old) + 7,
             ..item(3_000 + n)
@@ -142,13 +141,13 @@ fn deed(author: &Place, random: &mut Random, n: u32, now: Millis) {
     publish(&author.home, now, |_| Ok(changes)).unwrap();
 }
 
-/// The follower hears one of the news, or fetches a part, or nothing; says whether a delta
-/// was enough.
+/// Randomly delivers an announcement, runs a partial fetch or does nothing. Returns whether a delta
+/// sufficed.
 fn hear(author: &Place, reader: &Place, news: &[Outgoing], random: &mut Random) -> bool {
     let account = author.account();
     let source = served(&author.home);
     match random.below(4) {
-        // The newest, or one that is late.
+        // The newest announcement, or a delayed one.
         0 | 1 => {
             let at = match random.below(3) {
                 0 => random.below(news.len()),
@@ -201,7 +200,7 @@ fn any_order_of_news_ends_in_the_authors_tree() {
         while index_pages(&reader.home, 500).unwrap() {}
         let (all, here) = (all_blocks(&source, signed), served(&reader.home));
         assert_eq!(all_blocks(&here, signed), all, "seed {seed}");
-        // Every block by itself, in no useful order, by somebody who asks for nothing else.
+        // Every block can be requested on its own, in random order.
         let here = served(&reader.home);
         let mut alone: Vec<_> = all.into_keys().collect();
         random.shuffle(&mut alone);

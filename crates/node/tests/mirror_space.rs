@@ -1,4 +1,4 @@
-//! What a mirror keeps: quotas, eviction, tombstones.
+//! Mirror storage: quotas, eviction and tombstones.
 
 use crate::{
     filled::{change, filled, id, item, publish, sound},
@@ -31,7 +31,7 @@ fn media_are_kept_within_the_quota_newest_first() {
     let author = filled();
     let account = author.account();
     let source = served(&author.home);
-    // None at all where only text is wanted.
+    // A text-only follow downloads no media.
     let text_only = AccountOptions {
         text_only: true,
         ..AccountOptions::default()
@@ -42,7 +42,7 @@ fn media_are_kept_within_the_quota_newest_first() {
         0
     );
     follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
-    // The large one does not fit; it is no reason to go without the small one.
+    // The large file does not fit, but the small one is still downloaded.
     let done = pull_media(&source, &reader.home, account, of(100_000));
     assert_eq!((done.files, done.left_out), (1, 1));
     assert_eq!(bytes(&reader), SMALL);
@@ -53,7 +53,7 @@ fn media_are_kept_within_the_quota_newest_first() {
         list_all(&reader.home).unwrap()[0].media_bytes,
         SMALL + LARGE
     );
-    // A newer post brings 1.2 MB: older ones make room.
+    // A newer post's 1.2 MB evicts older media.
     change(&author);
     tell(&author.home, &reader.home, account);
     let source = served(&author.home);
@@ -207,7 +207,7 @@ fn two_feeds_that_come_at_once_share_the_room() {
     assert!(files >= 1 && kept <= LARGE + SMALL, "{files} files, {kept}");
 }
 
-/// Nothing of theirs gives way, so what is too much would stay.
+/// Pinned media is never evicted, so any excess would be permanent.
 #[test]
 fn of_pinned_accounts_no_more_is_fetched_than_there_is_room_for() {
     let pinned = AccountOptions {
@@ -231,7 +231,7 @@ fn of_pinned_accounts_no_more_is_fetched_than_there_is_room_for() {
         pull_media(&source, &reader.home, one.account(), of(1_200_000));
         assert_eq!(bytes(&reader), 1_000_000);
     }
-    // Nor by two of them at once.
+    // The limit also holds for two concurrent downloads.
     limit(&reader.home, 2_700_000).unwrap();
     follows(&reader, &other, pinned);
     let quotas = Quotas::of(&reader.home).unwrap();
@@ -266,7 +266,7 @@ fn in_a_full_home_older_media_of_others_give_way() {
     );
     limit(&reader.home, 1_200_000).unwrap();
     let quotas = Quotas::of(&reader.home).unwrap();
-    // What is older than all that is here stays away; what is newer comes.
+    // Media older than everything stored is skipped; newer media is downloaded.
     for (first, came) in [(0, 0), (200, 1)] {
         let changes = Changes {
             items: (first..first + 3).map(item).collect(),
@@ -353,7 +353,7 @@ fn a_lowered_quota_drops_what_is_too_much() {
     follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
     pull_media(&source, &reader.home, account, Quotas::default());
     assert_eq!(bytes(&reader), SMALL + LARGE);
-    // Nothing of what is pinned.
+    // Pinned media is not dropped.
     let options = |pinned| AccountOptions {
         text_only: true,
         pinned,
@@ -414,7 +414,7 @@ fn eviction_takes_what_was_read_first_and_nothing_pinned() {
         .unwrap();
     assert_eq!(evict(&reader.home, SMALL, &|_| 9).unwrap(), LARGE + SMALL);
     assert_eq!(bytes(&reader), 0);
-    // The posts are still there, and the files come again.
+    // The posts remain, and the files can be downloaded again.
     assert_eq!(
         read::home_timeline(&reader.home, None, 500)
             .unwrap()

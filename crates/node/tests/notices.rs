@@ -1,5 +1,5 @@
-//! Mailrooms of several homes, joined by a carrier in memory: what is handed over, bounded,
-//! compared and refused. (Programs that do so over sockets are tested in the program's tests.)
+//! Notice services on an in-memory transport: delivery, limits, sync and rejection. The binary's
+//! tests cover real sockets.
 
 use std::{
     collections::BTreeMap,
@@ -37,10 +37,10 @@ use ourspace_testkit::signing::{NOW, TestKey, record, sign_record};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-/// Notices of strangers in a flood.
+/// Number of notices in a spam flood.
 const SPAM: u64 = 10_000;
 
-/// Who is there, and who keeps whose mailboxes.
+/// The simulated network: its nodes, and the providers of each mailbox.
 #[derive(Default)]
 struct Wires {
     rooms: BTreeMap<String, mpsc::Sender<Letter>>,
@@ -103,7 +103,7 @@ impl Mailer for Carrier {
     }
 }
 
-/// A home with its mailroom.
+/// A data directory with a running notice service.
 struct Room {
     home: Arc<Home>,
     letters: mpsc::Sender<Letter>,
@@ -117,7 +117,7 @@ impl Drop for Room {
     }
 }
 
-/// Opens a mailroom on a home; it keeps the mailbox of `of` as well.
+/// Starts a notice service that also stores the mailbox of `of`.
 fn room(place: Place, name: &str, wires: &Arc<Mutex<Wires>>, of: Option<Account>) -> Room {
     let account = place.account();
     if let Some(of) = of {
@@ -156,12 +156,12 @@ fn room(place: Place, name: &str, wires: &Arc<Mutex<Wires>>, of: Option<Account>
     }
 }
 
-/// A reply by a key of its own, as a stranger would hand it over.
+/// The record and delta of a reply from an unknown account.
 fn reply(by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
     reply_in((&TestKey::named(by), 0), by, to)
 }
 
-/// The same in an epoch.
+/// Like `reply`, with a given key and epoch.
 fn reply_in((key, epoch): (&TestKey, u64), by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
     let mut item = Item::new(ItemId::of_import(by), NOW - 70_000, format!("by {by}"));
     item.kind = Kind::Reply;
@@ -240,7 +240,7 @@ async fn a_flood_of_strangers_displaces_no_friend_and_forgers_are_named() {
     let target = Target::Item(to.0, to.1);
     post(&friend.home, "well done", Relation::Reply(target));
     until("the friend's reply", || waiting(&author, to.0) == 1).await;
-    // Each is signed by a key of its own, and verified.
+    // Each is signed by a different key, and verified.
     for at in 0..SPAM {
         let spam = letter(&format!("spammer {at}"), to, at % 2);
         author.letters.send(spam).await.unwrap();
@@ -262,7 +262,7 @@ async fn a_flood_of_strangers_displaces_no_friend_and_forgers_are_named() {
     let first = page(None, 10);
     assert_eq!(page(Cursor::parse(&first[4].cursor), 5), first[5..]);
     assert_eq!(waiting(&author, to.0), all);
-    // A signature that is another's, a delta that is another's, and what concerns nobody here.
+    // A bad signature and a mismatched delta are protocol violations.
     assert!(wires.lock().unwrap().faults.is_empty());
     let (mut record, delta) = reply("a forger", to);
     *record.last_mut().unwrap() ^= 1;
@@ -293,7 +293,7 @@ async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
         let one = letter(&format!("stranger {at}"), to, at);
         first.letters.send(one).await.unwrap();
     }
-    // Each has said to the author that they follow him: one notice of its own.
+    // Each mirror adds one notice of its own, for following the author.
     until("all", || waiting(&first, to.0) == 41).await;
     let second = room(Place::of("second"), "second", &wires, Some(to.0));
     let stranger = room(Place::of("somebody"), "somebody", &wires, None);
@@ -321,7 +321,7 @@ async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
             .map(|one| one.item.content.content_text)
             .collect::<Vec<_>>()
     };
-    // Nobody there follows who said the last of it; the notice says who they are.
+    // Neither mirror follows the last reply's author; the name comes from the notice.
     let who = stranger.home.account().unwrap();
     for room in [&first, &second] {
         let reader = room.home.store().read().unwrap();
@@ -332,11 +332,11 @@ async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
     compose::delete(&stranger.home, NOW + 5, &[reply]).unwrap();
     let gone = |room: &Room| !texts(room).contains(&"I doubt it".to_owned());
     until("its end in both", || gone(&first) && gone(&second)).await;
-    // What was said before does not come back.
+    // The deleted reply does not reappear.
     let old = stranger.home.store().read().unwrap();
     assert!(old.notices(to.0, 10).unwrap().is_empty());
     assert_eq!((waiting(&first, to.0), waiting(&second, to.0)), (43, 43));
-    // Nothing was sent again and again.
+    // Notices were not resent in a loop.
     let sent = wires.lock().unwrap().notices;
     assert!(sent < 200, "{sent} notices were sent");
 }

@@ -1,6 +1,6 @@
-//! Every feed of feedparser's and podcastparser's own tests, imported: none breaks
-//! anything, and of those that are well-formed the same posts come out as feedparser
-//! finds. `cargo xtask test` puts the feeds and feedparser where `OURSPACE_PEERS` says.
+//! Imports the test corpora of feedparser and podcastparser. No feed may break the importer, and
+//! well-formed feeds must yield the same posts as in feedparser. `cargo xtask test` installs the
+//! feeds and feedparser under `OURSPACE_PEERS`.
 
 #![expect(clippy::panic, reason = "a test's helpers fail by panicking")]
 
@@ -49,8 +49,8 @@ fn feeds() -> Vec<PathBuf> {
     all
 }
 
-/// What feedparser finds: for each feed whether it is well-formed, and of each entry the
-/// title without markup and the date.
+/// Runs feedparser. Returns whether each feed is well-formed, and each entry's plain title and
+/// date.
 fn found_by_feedparser(paths: &[PathBuf]) -> Vec<Value> {
     let script = r"
 import calendar, html, json, re, sys, feedparser
@@ -85,7 +85,7 @@ for line in open(sys.argv[1]):
         .collect()
 }
 
-/// How many posts a source has.
+/// Counts a source's posts with a dry run.
 fn counted(place: &Place, path: &Path) -> Result<u64, ImportError> {
     let options = Options {
         dry_run: true,
@@ -95,8 +95,8 @@ fn counted(place: &Place, path: &Path) -> Result<u64, ImportError> {
     Ok(report.found)
 }
 
-/// Titles and dates of what is imported. A post that says nothing is given a word: most
-/// feeds that are there for their dates say nothing else.
+/// Titles and dates of the imported posts. Empty posts get a placeholder title, because most date
+/// test feeds have no other content.
 fn imported(path: &Path, wordless: bool) -> Vec<(String, u64)> {
     let (place, folder) = (Place::new(), tempfile::TempDir::new().unwrap());
     let mut source = path.to_owned();
@@ -127,7 +127,7 @@ fn bare(text: &str) -> String {
     text.chars().filter(|c| c.is_alphanumeric()).collect()
 }
 
-/// A feed where one of us is wrong, or which is older than any that is left.
+/// Skipped feeds: one of the two parsers is wrong, or the format is obsolete.
 const OLDER: [&str; 3] = ["ucs", "utf-32", "base64"];
 
 #[test]

@@ -1,4 +1,4 @@
-//! Two devices of one account: a record is later than every record that it follows.
+//! A record is dated after all of its parents, even across devices.
 
 use crate::place::Place;
 use ourspace_node::publish::{PublishError, publish};
@@ -23,7 +23,7 @@ fn put(place: &Place, now: Millis, n: u8) -> Result<Millis, PublishError> {
     publish(&place.home, now, |_| Ok(post(n))).map(|done| done.timestamp)
 }
 
-/// The newest records of one device are told to another.
+/// Copies the newest record from one device to another.
 fn tell(from: &Place, to: &Place) -> [u8; 32] {
     let heads = from.home.store().read().unwrap();
     let heads = heads.heads(from.account()).unwrap();
@@ -43,10 +43,10 @@ fn tell(from: &Place, to: &Place) -> [u8; 32] {
 #[test]
 fn a_record_is_later_than_those_that_it_follows() {
     let (phone, laptop) = (Place::new(), Place::new());
-    // The laptop's clock is two minutes ahead; it tells the phone what it published.
+    // The laptop's clock is two minutes ahead; the phone receives its record.
     put(&laptop, NOW + 120_000, 1).unwrap();
     let ahead = tell(&laptop, &phone);
-    // The phone has the same post, so the tree of the laptop: its next record follows it.
+    // The same post gives the phone the same tree, so its next record descends from the laptop's.
     put(&phone, NOW, 1).unwrap();
     let at = put(&phone, NOW + 1, 2).unwrap();
     assert_eq!(at, NOW + 120_001, "not after the laptop's record");
@@ -71,6 +71,6 @@ fn a_record_far_ahead_is_not_followed_by_a_lie() {
         "{refused}"
     );
     assert_eq!(phone.state(), before);
-    // Once that hour is over, it goes on.
+    // Publishing works again after that hour.
     assert!(put(&phone, NOW + 3_600_001, 2).is_ok());
 }

@@ -1,4 +1,4 @@
-//! Restoring into a home that was begun: it makes room where there is nothing in it to lose.
+//! A restore replaces a partly initialized data directory if no data would be lost.
 
 use std::{fs, path::Path};
 
@@ -15,7 +15,7 @@ use tempfile::TempDir;
 
 const PASSWORD: &str = "correct horse";
 
-/// A backup, and the account that it is of.
+/// Creates a backup. Returns its path and account.
 fn sealed(folder: &Path) -> (std::path::PathBuf, ourspace_protocol::account::Account) {
     let home = account::begin(&folder.join("old")).unwrap();
     let wallet = SecretKey::generate().unwrap();
@@ -40,7 +40,7 @@ fn restore(home: &Path, file: &Path) -> Result<Restored, BackupError> {
     backup::restore(home, file, (PASSWORD, NOW), &mut |_| {})
 }
 
-/// Names of what is in a folder, but for what every reader of a database leaves beside it.
+/// Lists a directory, ignoring SQLite's side files.
 fn names(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).unwrap();
     let mut names: Vec<String> = entries
@@ -56,7 +56,7 @@ fn a_home_with_nothing_in_it_makes_room() {
     let folder = TempDir::new().unwrap();
     let (file, account) = sealed(folder.path());
     let home = folder.path().join("home");
-    // As an `init` leaves it that is interrupted while the words are shown.
+    // Simulate an `init` interrupted while it shows the recovery phrase.
     let begun = account::begin(&home).unwrap();
     let wallet = SecretKey::generate().unwrap();
     drop(account::prepare(&begun, &wallet, None, NOW).unwrap());
@@ -65,7 +65,7 @@ fn a_home_with_nothing_in_it_makes_room() {
     assert_eq!(account::place(&home).unwrap(), Place::Begun);
     assert_eq!(restore(&home, &file).unwrap().account, account);
     assert_eq!(Home::open(&home).unwrap().account().unwrap(), account);
-    // As one leaves it that is killed first of all.
+    // Simulate an `init` killed at the very start.
     let killed = folder.path().join("killed");
     fs::create_dir(&killed).unwrap();
     fs::write(killed.join("lock"), "1\n").unwrap();

@@ -1,4 +1,4 @@
-//! Who restores a backup and publishes at once loses nothing of what was published after it.
+//! Publishing right after a restore does not lose posts made since the backup.
 
 use std::{collections::BTreeSet, path::Path};
 
@@ -59,7 +59,7 @@ fn restore(file: &Path, to: &Path) -> Home {
     Home::open(to).unwrap()
 }
 
-/// A new follower, who has all that others have of an account.
+/// A new follower that has synced `account` from each node in `from`.
 fn follower(name: &str, account: Account, from: &[&Home]) -> Place {
     let place = Place::of(name);
     follow(&place.home, NOW, account, AccountOptions::default()).unwrap();
@@ -70,7 +70,7 @@ fn follower(name: &str, account: Account, from: &[&Home]) -> Place {
     place
 }
 
-/// The own feed as a follower has it comes back.
+/// Merges a follower's copy of the user's feed into `to`.
 fn come_back(from: &Home, to: &Home, now: Millis) -> Merged {
     let account = to.account().unwrap();
     tell(from, to, account);
@@ -111,7 +111,7 @@ fn with_the_accounts_key_it_is_another_device() {
     assert_eq!(shown(&ben.home), all);
     let cleo = follower("cleo", account, &[&ben.home]);
     assert_eq!(shown(&cleo.home), all);
-    // And so has the restored home as soon as it meets one of them.
+    // So does the restored device, once it syncs with one of them.
     let merged = come_back(&ben.home, &home, NOW + 12);
     assert!(matches!(merged, Merged::Published(_)), "{merged:?}");
     assert_eq!(shown(&home), all);

@@ -1,4 +1,4 @@
-//! What becomes of a feed when a lost device is taken back: at the devices that stay, and at followers.
+//! How revoking a lost device affects the feed on the remaining devices and on followers.
 
 use std::collections::BTreeSet;
 
@@ -91,7 +91,7 @@ fn merge_from(from: &Place, to: &Place, now: Millis) -> Result<Merged, MirrorErr
     Ok(done)
 }
 
-/// A device that the owner has, and that all of them know.
+/// Creates a device of the owner and exchanges grants with `others`.
 fn owned(others: &[&Place]) -> Place {
     let place = Place::of("owner");
     let grant = |place: &Place| Identity::load(&place.home).unwrap().grant;
@@ -115,7 +115,7 @@ fn device(place: &Place) -> Account {
     Identity::load(&place.home).unwrap().device.address()
 }
 
-/// The owner takes a device back from another one; gives the answers for those that stay.
+/// Revokes `gone`. Returns the confirmation codes for the remaining devices.
 fn revoke(from: &Place, gone: Account, now: Millis) -> Vec<(Account, String)> {
     let plan = devices::draft_revocation(&from.home, (gone, Keep::Newest), now).unwrap();
     sign(from, &plan, now)
@@ -140,15 +140,15 @@ fn answer(answers: &[(Account, String)], device: Account) -> &str {
     &found.unwrap().1
 }
 
-/// Two devices that stay, and one that somebody has taken.
+/// Two remaining devices and a stolen one.
 struct Story {
     phone: Place,
     laptop: Place,
     lost: Place,
 }
 
-/// The thief has deleted, edited, written and called himself the owner, and the laptop has heard of it; the phone has
-/// not. The laptop has written what the phone does not know.
+/// The thief has deleted, edited and added posts and changed the display name. Only the laptop has
+/// merged this. The laptop also has its own changes that the phone lacks.
 fn story() -> Story {
     let [phone, laptop, lost] = devices();
     put(&phone, NOW, (1..40).map(item).collect(), &[]);
@@ -186,7 +186,7 @@ fn a_staying_device_goes_on_from_what_is_kept() {
     } = story();
     let account = phone.account();
     let answers = revoke(&phone, device(&lost), NOW + 10);
-    // The permission has come before the feed: nothing is published on the older one.
+    // The new grant arrives before the new feed, so publishing on the old feed is rejected.
     let allowed = answer(&answers, device(&laptop));
     devices::join(&laptop.home, allowed, None, NOW + 11).unwrap();
     let early = try_put(&laptop, NOW + 12, vec![item(201)], &[]);
@@ -194,7 +194,7 @@ fn a_staying_device_goes_on_from_what_is_kept() {
     assert!(wanted(&laptop.home, account).unwrap().is_empty());
     let merged = merge_from(&phone, &laptop, NOW + 13).unwrap();
     assert!(matches!(merged, Merged::Published(_)), "{merged:?}");
-    // What was written here is there, and what was deleted here is not; the thief has done nothing.
+    // The laptop's own posts and deletions survive; the thief's changes do not.
     let kept = (1..40).filter(|n| *n != 9).chain([200]);
     assert_eq!(shown(&laptop), ids(kept));
     assert_eq!(name(&laptop), "Ada");
@@ -209,7 +209,7 @@ fn a_staying_device_goes_on_from_what_is_kept() {
         Merged::Taken
     );
     assert_eq!(root(&phone.home, account), root(&laptop.home, account));
-    // The tree is the one that follows from these posts.
+    // The tree is the rendering of these posts.
     let record = newest(&phone.home, account);
     assert_eq!(record.record().epoch, 1);
     assert_eq!(name(&phone), "Ada");
@@ -225,7 +225,7 @@ fn a_staying_device_with_nothing_of_its_own_signs_nothing() {
     put(&lost, NOW + 3, vec![item(100)], &[7]);
     merge_from(&lost, &laptop, NOW + 5).unwrap();
     revoke(&phone, device(&lost), NOW + 10);
-    // Also before it is allowed anew.
+    // This works even before the laptop is reauthorized.
     assert_eq!(
         merge_from(&phone, &laptop, NOW + 11).unwrap(),
         Merged::Taken
@@ -279,7 +279,7 @@ fn who_lacks_what_is_kept_revokes_only_when_it_is_lost() {
         matches!(refused, Err(DevicesError::NotWhole(_))),
         "{refused:?}"
     );
-    // The phone is broken, and nobody has met it.
+    // The phone broke before it synced with any peer.
     let plan = again(Keep::AsHere).unwrap();
     assert_eq!(plan.record.epoch, 2);
     sign(&laptop, &plan, NOW + 12);
@@ -309,7 +309,7 @@ fn a_device_that_was_found_again_brings_nothing_back_by_itself() {
     assert_eq!(merge_from(&phone, &lost, NOW + 22).unwrap(), Merged::Taken);
     assert_eq!(shown(&lost), ids(1..40));
     assert_eq!(name(&lost), "Ada");
-    // What it had is put aside with its files, for it might be the owner's after all.
+    // Its posts and files are set aside, in case the owner wrote them after all.
     let folders = orphaned_posts::left_out(&lost.home);
     let warnings = account::warnings(&lost.home, NOW + 22).unwrap();
     assert!(
@@ -354,12 +354,12 @@ fn followers_have_the_older_feed_until_the_kept_one_is_here() {
     assert!(before.contains(&id(100).to_string()));
     revoke(&phone, device(&lost), NOW + 10);
     tell(&phone.home, &ben.home, account);
-    // The phone is off: a new follower still has the feed from this one.
+    // With the phone offline, a new follower still gets the feed from this mirror.
     assert_eq!(shown(&ben), before);
     tell(&laptop.home, &cleo.home, account);
     pull(&served(&ben.home), &cleo.home, account).unwrap();
     assert_eq!(shown(&cleo), before);
-    // It breaks off, and goes on.
+    // Interrupt the fetch, then resume it.
     let (source, head) = (served(&phone.home), newest(&ben.home, account));
     let mut line = Line::new(&source);
     line.left = 2;
@@ -370,10 +370,10 @@ fn followers_have_the_older_feed_until_the_kept_one_is_here() {
     assert_eq!(shown(&ben), ids(1..40));
     assert_eq!(root(&ben.home, account), root(&phone.home, account));
     assert!(wanted(&ben.home, account).unwrap().is_empty());
-    // What both versions have did not come again.
+    // Blocks shared by both versions were not fetched again.
     let all = peer::all_blocks(&source, root(&phone.home, account).unwrap());
     assert!(line.came.len() < all.len() / 2, "{}", line.came.len());
-    // Others take it from here, like any feed.
+    // The mirror serves it like any other feed.
     tell(&ben.home, &cleo.home, account);
     pull(&served(&ben.home), &cleo.home, account).unwrap();
     assert_eq!(root(&cleo.home, account), root(&phone.home, account));
@@ -385,7 +385,7 @@ fn a_follower_who_has_what_is_kept_needs_nobody() {
     let account = phone.account();
     put(&phone, NOW, (1..200).map(item).collect(), &[]);
     merge_from(&phone, &lost, NOW + 1).unwrap();
-    // Both write, and neither knows of the other.
+    // Both publish concurrently.
     put(&phone, NOW + 2, vec![item(300)], &[]);
     put(&lost, NOW + 3, vec![item(301)], &[7, 150]);
     let ben = Place::of("ben");

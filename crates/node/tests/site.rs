@@ -1,4 +1,4 @@
-//! A feed as a folder: exported, changed, copied, tampered with.
+//! Exported sites: updates, copies and tampering.
 
 use std::{
     collections::BTreeMap,
@@ -57,8 +57,8 @@ fn what_is_exported_verifies_and_only_changes_are_written() {
     assert_complete(&site);
     assert!(!site.join(format!("posts/{}", id(30))).exists());
 
-    // The bytes that the changed files had before are dropped one export later. Then what
-    // is there is what a fresh export makes.
+    // The next export drops the old content of changed files, after which the site matches a fresh
+    // export.
     let again = exported(&place, &site);
     assert!(again.written == 0 && again.removed > 2, "{again:?}");
     let fresh = folder.path().join("fresh");
@@ -101,7 +101,7 @@ fn folders_of_others_are_left_alone() {
         to(site.path()),
         Err(ExportError::OtherAccount { .. })
     ));
-    // A list that names files of others, in or out of the folder, harms none of them.
+    // A file list that names foreign files, inside or outside the site, does not harm them.
     let outside = folder.path().join("thesis.txt");
     let hostile = format!(
         "{text}../{}\n/etc/hosts\n{}\n",
@@ -114,7 +114,7 @@ fn folders_of_others_are_left_alone() {
     fs::write(&list, text).unwrap();
     to(site.path()).unwrap();
     assert!(site.path().join("CNAME").exists());
-    // What the host wants beside the feed is no fault, and is named.
+    // The web host's own files produce a note, not an error.
     let report = verified(site.path());
     assert!(
         report.valid && report.notes[0].ends_with(": CNAME"),
@@ -190,7 +190,7 @@ fn extra_files_are_named(site: &Path) {
             empty = empty.parent().unwrap();
         }
     }
-    // Two at once: the first by path.
+    // Multiple errors are sorted by path.
     for name in ["index.html", "archive/extra"] {
         fs::write(site.join(name), "x").unwrap();
     }
@@ -267,7 +267,7 @@ fn hostile_folders_are_survived() {
     assert_eq!(said["index.html"], "it does not match the signed file");
     assert!(said.contains_key("a\nb") && said.contains_key("caf\u{fffd}"));
     assert!(said.contains_key("zz"));
-    // The next export puts it right, and does not write through the link.
+    // The next export repairs the site without writing through the symlink.
     let mut kept = String::new();
     exported(&place, site.path());
     fs::File::open(at("zz"))
@@ -290,7 +290,7 @@ impl Encoded for std::ffi::OsStr {
 
 #[test]
 fn pages_that_the_sources_do_not_make_are_found_though_signed() {
-    // Another program's page, signed by its author: the tree is as the record says.
+    // The tree matches the record, but podcast.xml must also match the sources.
     let place = filled();
     let site = TempDir::new().unwrap();
     exported(&place, site.path());

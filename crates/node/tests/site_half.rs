@@ -1,4 +1,4 @@
-//! A site whose writing stops at any step is never wrong.
+//! A site stays consistent if its export or upload stops at any step.
 
 #![expect(clippy::panic, reason = "a test's helpers fail by panicking")]
 
@@ -20,7 +20,7 @@ use ourspace_protocol::{
 };
 use tempfile::TempDir;
 
-/// Reads as a stranger would who has nothing but the files and goes by the record.
+/// Reads a site as a third party would, using only its files and starting from the record.
 struct ByRecord<'f>(&'f Path);
 
 impl BlockSource for ByRecord<'_> {
@@ -30,7 +30,7 @@ impl BlockSource for ByRecord<'_> {
 }
 
 impl ByRecord<'_> {
-    /// Every file of the record's tree; panics where one cannot be had.
+    /// Reads every file of the record's tree; panics if one is unavailable.
     fn read(&self) -> BTreeMap<String, usize> {
         let bytes = fs::read(self.0.join(RECORD)).unwrap();
         let record = SignedRecord::from_bytes(&bytes).unwrap();
@@ -94,7 +94,7 @@ fn a_half_written_site_is_never_wrong() {
     let mut stop = 0;
     let mut seen = [0, 0];
     loop {
-        // Every third export goes on where the one before it was stopped.
+        // Every third export starts from the old site; the others resume the interrupted one.
         if stop % 3 == 0 {
             fs::remove_dir_all(&site).ok();
             copy(&old, &site);
@@ -157,7 +157,7 @@ fn the_first_export_may_be_interrupted_too() {
     assert_complete(folder.path());
 }
 
-/// Copies a site as chapter 7.4 says: first all but the records, removing nothing.
+/// First upload step of spec 7.4: copies everything but the records, removing nothing.
 fn copy_but_records(from: &Path, to: &Path) {
     for path in files(from).into_keys() {
         if path != RECORD && path != RECORD_JSON {
@@ -174,7 +174,7 @@ fn copy_records(from: &Path, to: &Path) {
     }
 }
 
-/// And last: what is gone.
+/// Last upload step: removes deleted files.
 fn remove_others(from: &Path, at: &Path) -> usize {
     let there = files(from);
     let gone: Vec<String> = files(at)
@@ -184,13 +184,13 @@ fn remove_others(from: &Path, at: &Path) -> usize {
     for path in &gone {
         let path = at.join(path);
         fs::remove_file(&path).unwrap();
-        // A folder that is empty then goes, too; another one stays.
+        // Remove the directory too if it is now empty.
         fs::remove_dir(path.parent().unwrap()).ok();
     }
     gone.len()
 }
 
-/// Either record alone, of those of a new version, is part of an upload.
+/// Asserts that updating only one of the two record files counts as an unfinished upload.
 fn one_record_comes_first(site: &Path, host: &Path) {
     for name in [RECORD_JSON, RECORD] {
         let old = fs::read(host.join(name)).unwrap();
@@ -206,8 +206,8 @@ fn one_record_comes_first(site: &Path, host: &Path) {
     }
 }
 
-/// An upload that removes nothing until the records are there: what the host holds after
-/// each step is a version being written, never damage.
+/// If an upload removes nothing before the records arrive, each intermediate state is unfinished,
+/// never damaged.
 #[test]
 fn an_upload_in_steps_is_unfinished_until_its_last() {
     let place = filled();
@@ -243,7 +243,7 @@ fn an_upload_in_steps_is_unfinished_until_its_last() {
         assert!(!report.valid && !report.errors.is_empty());
         assert_eq!(ByRecord(&host).read(), before);
 
-        // A file that no version names is damage, and so is one that is changed.
+        // An unknown or modified file counts as damage.
         for (path, bytes) in [("posts/stray.html", &b"x"[..]), ("index.html", b"x")] {
             let path = host.join(path);
             let old = fs::read(&path).ok();
@@ -254,18 +254,18 @@ fn an_upload_in_steps_is_unfinished_until_its_last() {
                 None => fs::remove_file(&path).unwrap(),
             }
         }
-        // The same file by another name is nobody's.
+        // So does a known file under another name.
         fs::copy(host.join("index.html"), host.join("index-old.html")).unwrap();
         assert_eq!(verified(&host).state, State::Damaged);
         fs::remove_file(host.join("index-old.html")).unwrap();
 
         one_record_comes_first(&site, &host);
-        // Folders without files are nothing.
+        // Empty directories are ignored.
         fs::create_dir_all(host.join("posts/empty/too")).unwrap();
 
         copy_records(&site, &host);
         let report = verified(&host);
-        // Only what was deleted is still there.
+        // The only leftovers are deleted files.
         let expected = if second {
             State::Complete
         } else {

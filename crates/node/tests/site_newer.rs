@@ -1,4 +1,4 @@
-//! An export never takes away what this home does not know.
+//! An export never overwrites content that this node lacks.
 
 use std::{ops::ControlFlow, path::Path};
 
@@ -41,13 +41,13 @@ fn a_site_of_another_device_is_not_wiped() {
     to(&phone, &site).unwrap();
     let before = files(&site);
 
-    // Signed before what is there.
+    // The laptop's record is older than the site's.
     let refused = to(&laptop, &site).unwrap_err();
     assert!(
         matches!(refused, ExportError::Newer { there, own, .. } if (there, own) == (NOW + 2, NOW + 1)),
         "{refused}"
     );
-    // Signed after it, by somebody who never saw it.
+    // Now it is newer, but lacks the site's post.
     post(&laptop, NOW + 3, 3);
     let refused = to(&laptop, &site).unwrap_err();
     assert!(
@@ -57,7 +57,7 @@ fn a_site_of_another_device_is_not_wiped() {
     assert!(refused.to_string().contains("ourspace import"), "{refused}");
     assert!(files(&site) == before, "the site was touched");
 
-    // What was brought in is known, and so is what was deleted.
+    // Imported and deleted posts both count as known.
     let source = Source::Path(&site);
     let options = Options::default();
     import(&laptop.home, NOW + 4, source, options, &mut |_| {}).unwrap();
@@ -133,10 +133,10 @@ fn edits_deletions_profile_and_follows_are_not_lost_either() {
     }
     to(&phone, &site).unwrap();
     bring(&laptop, NOW + 3, &site);
-    // The laptop has the same now, and its record is the later one.
+    // The laptop now has the same content and the newer record.
     to(&laptop, &site).unwrap();
     change(&phone, NOW + 10, everything(NOW + 10));
-    // The phone comes to know the laptop's record, which brings nothing new.
+    // The phone imports the laptop's export, which adds nothing.
     bring(&phone, NOW + 11, &site);
     to(&phone, &site).unwrap();
 
@@ -154,7 +154,7 @@ fn edits_deletions_profile_and_follows_are_not_lost_either() {
 
     bring(&laptop, NOW + 21, &site);
     to(&laptop, &site).unwrap();
-    // And back: nothing is new to the phone but the last post, and no end is dead.
+    // In the other direction only the last post is new, and neither device gets stuck.
     bring(&phone, NOW + 22, &site);
     to(&phone, &site).unwrap();
     bring(&laptop, NOW + 23, &site);

@@ -1,4 +1,4 @@
-//! Exports to where none may be, and sites that are wrong in ways of their own.
+//! Invalid export destinations and invalid sites.
 
 use std::{fs, ops::ControlFlow, os::unix::fs::symlink, path::Path};
 
@@ -62,13 +62,13 @@ fn an_export_names_the_link_that_it_does_not_follow() {
         fs::remove_dir_all(&links).unwrap();
         symlink(elsewhere.path(), &links).unwrap();
         let said = to(&place, &site).unwrap_err().to_string();
-        // Without the list of an earlier export the folder is nobody's.
+        // Without its file list, the directory is not recognized as an earlier export.
         let known = !name.starts_with(".well-known");
         let names = said.contains(&format!("{name}: it is a symbolic link"));
         assert!(names || !known && said.contains("is not empty"), "{said}");
         assert_eq!(fs::read_dir(elsewhere.path()).unwrap().count(), 0, "{name}");
     }
-    // A link to a file is replaced, and what it leads to is left alone.
+    // A symlink to a file is replaced, leaving its target untouched.
     let site = folder.path().join("file");
     exported(&place, &site);
     let outside = elsewhere.path().join("mine");
@@ -107,7 +107,7 @@ fn what_a_host_needs_for_itself_is_noted() {
              .DS_Store, .git, .htaccess, CNAME, favicon.ico, robots.txt"
         ]
     );
-    // Only at the top, and no pages.
+    // Host files are allowed only at the top level, and must not be pages.
     for name in [
         "posts/CNAME",
         "posts/.htaccess",
@@ -119,7 +119,7 @@ fn what_a_host_needs_for_itself_is_noted() {
         assert_eq!(errors(site.path()), [(name.to_owned(), wrong.to_owned())]);
         fs::remove_file(site.path().join(name)).unwrap();
     }
-    // A copy without blocks as well.
+    // The same applies to a copy without blocks.
     let beside = TempDir::new().unwrap();
     let record = beside.path().join("record");
     fs::copy(site.path().join(RECORD), &record).unwrap();
@@ -178,7 +178,7 @@ fn what_is_dated_after_its_record_is_named() {
     let site = TempDir::new().unwrap();
     let root: Cid = exported(&place, site.path()).root;
     let wallet = TestKey::named("compose");
-    // Before the edit of a post, and before the newest post.
+    // Records dated before an edit, and before the newest post.
     for timestamp in [NOW + 5, filled::date(79) - 1] {
         let record = Record {
             timestamp,

@@ -1,4 +1,4 @@
-//! Ordinary feeds in the timeline.
+//! Web feeds in the timeline.
 
 use std::{sync::atomic::Ordering, time::Duration};
 
@@ -24,7 +24,7 @@ use ourspace_testkit::signing::NOW;
 const MINUTE: u64 = 60_000;
 pub(crate) const URL: &str = "https://blog.example/feed";
 
-/// What became of all feeds that were due.
+/// Totals from polling all due feeds.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Polled {
     posts: u64,
@@ -106,14 +106,14 @@ fn posts_come_into_the_timeline_and_the_search_and_only_once() {
     let profile = reader.feed(account).unwrap().profile().unwrap();
     assert_eq!(profile.display_name.value, "A Blog");
     drop(reader);
-    // Two hours, as it says; and then it has not changed.
+    // The next poll follows the feed's two-hour TTL and finds no change.
     let next = row(&place, account).next;
     assert!((120 * MINUTE..133 * MINUTE).contains(&(next - NOW)));
     assert_eq!(poll(&place, &hosts, NOW + MINUTE), Polled::default());
     assert_eq!(hosts.asked.load(Ordering::SeqCst), 1, "it was not due");
     assert_eq!(poll(&place, &hosts, next), Polled::default());
     assert_eq!(hosts.asked.load(Ordering::SeqCst), 2);
-    // The same again without a tag changes nothing; an edit is a new version.
+    // Even without an ETag, unchanged posts are skipped; an edit adds a version.
     hosts.page(
         URL,
         rss(&(item(1, "edited") + &item(2, "unusualword") + &item(3, "third"))),
@@ -124,7 +124,7 @@ fn posts_come_into_the_timeline_and_the_search_and_only_once() {
     let polled = poll(&place, &hosts, NOW + 24 * 60 * MINUTE);
     assert_eq!(polled, Polled::default());
     assert_eq!(timeline(&place).hits.len(), 3);
-    // What it said before is what it says now.
+    // The source reverts the post to its earlier text.
     hosts.page(URL, rss(&(item(1, evil) + &item(2, "unusualword"))));
     assert_eq!(poll(&place, &hosts, NOW + 48 * 60 * MINUTE).posts, 1);
     assert_eq!(texts(&place)[2], "Hello **you** click");
@@ -202,13 +202,13 @@ fn feeds_that_fail_are_left_alone_longer_and_those_gone_for_good() {
     assert_eq!(poll(&place, &hosts, now).failed, 1);
     let known = row(&place, account);
     assert!(known.next - now >= 2 * 24 * 60 * MINUTE && known.failures == 6);
-    // It recovers.
+    // The feed recovers.
     now = known.next;
     hosts.page(URL, rss(&item(1, "back")));
     assert_eq!(poll(&place, &hosts, now).failed, 0);
     let known = row(&place, account);
     assert_eq!((known.failures, known.error), (0, None));
-    // And goes.
+    // Then it is permanently gone.
     now = known.next;
     hosts.say(
         URL,
@@ -268,7 +268,7 @@ fn the_newest_episodes_are_fetched_and_older_ones_stay_links() {
     assert_eq!((polled.posts, polled.episodes), (5, 0));
     assert_eq!(attached(&place), [1, 1, 1, 0, 0]);
     assert_eq!(used(&place), three);
-    // With room for three, a sixth takes the place of the oldest.
+    // With a quota of three episodes, the sixth evicts the oldest.
     let options = WebFeedOptions {
         quota: Some(three + 100),
         ..WebFeedOptions::default()
@@ -278,7 +278,7 @@ fn the_newest_episodes_are_fetched_and_older_ones_stay_links() {
     let polled = poll(&place, &hosts, NOW + 24 * 60 * MINUTE);
     assert_eq!((polled.posts, polled.episodes), (1, 1));
     assert!(used(&place) <= three + 100, "{} of {three}", used(&place));
-    // The rest of the home holds, and all of it can be given back.
+    // The store is still valid, and all of the space can be reclaimed.
     let report = verify::home(&place.home, NOW, &mut || {}).unwrap();
     assert!(report.valid, "{:?}", report.errors);
     assert!(evict(&place.home, 0, &|_| 0).unwrap() > 0);
@@ -311,7 +311,7 @@ fn the_parts_of_an_episode_are_known() {
     };
     let expected = ["7 Seven", "0 Hello", "90.5 News"];
     assert_eq!(known(), expected);
-    // Also after an edit at the source.
+    // Chapters survive an edit at the source.
     hosts.page(URL, rss(&both.replace("an episode", "a good episode")));
     assert_eq!(poll(&place, &hosts, NOW + 9 * 60 * MINUTE).posts, 2);
     assert_eq!(known(), expected);
@@ -328,7 +328,7 @@ fn episodes_that_did_not_come_are_asked_for_again() {
         ..Answer::default()
     };
     hosts.say(URL, answer);
-    // Nor is it forgotten by a program that ends before it has come.
+    // A pending episode is not lost if the node exits before downloading it.
     let polled = block_on(webfeeds::poll(&place.home, &hosts, (account, NOW))).unwrap();
     assert!(polled.has_episodes());
     assert_eq!(row(&place, account).etag, None);
@@ -338,7 +338,7 @@ fn episodes_that_did_not_come_are_asked_for_again() {
     let polled = poll(&place, &hosts, NOW + 9 * 60 * MINUTE);
     assert_eq!((polled.posts, polled.episodes), (0, 1));
     assert_eq!(row(&place, account).etag.as_deref(), Some("\"1\""));
-    // What is no sound is not kept, and not asked for again.
+    // A file that is not audio is neither stored nor retried.
     hosts.page("https://cdn.example/2.wav", "this is a page");
     hosts.page(URL, rss(&episode(2)));
     let polled = poll(&place, &hosts, NOW + 24 * 60 * MINUTE);
@@ -401,14 +401,14 @@ fn public_follows_are_listed_and_come_back_from_the_list() {
         (view.len(), view[0].quiet, view[0].account),
         (1, false, account)
     );
-    // As after a restore: the list says so, the home does not know it yet.
+    // Simulate a restore: the follow is in the public list but not stored locally.
     let forgotten: Result<(), ourspace_store::StoreError> =
         place.home.store().write(|writer| writer.forget(account));
     forgotten.unwrap();
     assert!(webfeeds::reconcile(&place.home, NOW + 5).unwrap());
     assert!(!webfeeds::reconcile(&place.home, NOW + 6).unwrap());
     assert_eq!(row(&place, account).next, NOW + 5);
-    // Quietly from now on: not listed, and still followed.
+    // Switch to a quiet follow: unlisted but still followed.
     let quiet = WebFeedOptions {
         quiet: true,
         ..WebFeedOptions::default()
@@ -468,7 +468,7 @@ fn a_domain_may_lead_to_a_person() {
         at,
         rss("").replace("<rss", "<rss xmlns:os='urn:ourspace:feed:1'"),
     );
-    // Without a record it is a feed like any other.
+    // Without a record it is an ordinary web feed.
     let web = follow(&place, at);
     assert_eq!(poll(&place, &hosts, NOW).failed, 0);
     webfeeds::unfollow(&place.home, NOW, at).unwrap();

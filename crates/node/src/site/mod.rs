@@ -31,29 +31,28 @@ pub use kept::KeptExport;
 pub use podcast::{Category, Show, UnknownCategory};
 pub use start::{ExportOptions, ExportReport, export, export_with};
 
-/// The folder beside the tree that is no part of it.
+/// The metadata directory; not part of the tree.
 pub const FOLDER: &str = ".well-known/ourspace";
-/// The record with its grant, as on the wire.
+/// The record and its grant, in wire format.
 pub const RECORD: &str = ".well-known/ourspace/record.cbor";
 /// The record and its grant as typed data with signatures.
 pub const RECORD_JSON: &str = ".well-known/ourspace/record.json";
-/// The statement that this account continues a lost one, as on the wire; on the sites of
-/// successors only.
+/// The succession statement, in wire format. Only a successor's site has one.
 pub const SUCCESSION: &str = ".well-known/ourspace/succession.cbor";
-/// The folder of the blocks that are no files, and of some that are.
+/// Directory of all non-file blocks and some file blocks.
 pub const BLOCKS: &str = ".well-known/ourspace/blocks";
-/// The feed with absolute addresses, where there is one; no part of the tree.
+/// The optional feed with absolute URLs; not part of the tree.
 pub const ABSOLUTE: &str = "podcast.xml";
 /// An empty file that keeps GitHub Pages from dropping [`FOLDER`]; no part of the tree.
 pub const NO_JEKYLL: &str = ".nojekyll";
-/// What an export wrote, one path a line, for the next export.
+/// The paths that an export wrote, one per line. The next export reads it.
 const LIST: &str = ".well-known/ourspace/files";
-/// The most bytes of a record's file that an export looks at.
+/// Maximum bytes read from a record file.
 const RECORD_MOST: u64 = 4096;
-/// The list of an export that has not come to its end.
+/// The file list of an unfinished export.
 pub(crate) const NEW_LIST: &str = ".well-known/ourspace/files.new";
 
-/// Where the block `cid` lies.
+/// The path of the block `cid` in a site.
 #[must_use]
 pub fn block_path(cid: &ourspace_protocol::dag::Cid) -> String {
     format!("{BLOCKS}/{cid}")

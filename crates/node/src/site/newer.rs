@@ -1,10 +1,8 @@
-//! What an export may replace: a version of the feed that holds nothing but what this home
-//! has, or has deleted.
+//! Prevents an export from overwriting content that this node has neither stored nor deleted.
 //!
-//! A site may be the only copy of a feed that is left, or another device's. Whoever exports
-//! out of a restored backup, or out of a home that was just made of the word list, would
-//! otherwise wipe it without a word. So the sources that lie there are read, and each must
-//! add nothing to what the home has.
+//! A site may be the last copy of a feed, or another device's export. Exporting after a restore
+//! from a backup or the recovery phrase would silently wipe it. The site's source files are
+//! therefore read first, and must add nothing to the local feed.
 
 use ourspace_protocol::{
     account::Account,
@@ -28,7 +26,7 @@ use super::{
 };
 use crate::sources::{Fault, Files, REACTIONS, Read, Sources, TOMBSTONES};
 
-/// Lets an export of `own` pass that loses nothing.
+/// Checks that exporting `own` loses no data.
 pub(super) fn admit(
     folder: &Folder,
     reader: &Reader<'_>,
@@ -41,7 +39,7 @@ pub(super) fn admit(
         now: MAX_MILLIS,
         highest_epoch: 0,
     };
-    // What is no record at all is replaced: there is nothing that it could be newer than.
+    // An invalid record cannot be newer than ours, so it is replaced.
     let there = there.and_then(|bytes| verify(&bytes, context, &mut KnownGrants::new()).ok());
     let there = there.filter(|there| there.record().account == account);
     if let Some(there) = &there {
@@ -75,7 +73,7 @@ pub(super) fn admit(
     }
 }
 
-/// The sources in a folder beside the home's feed. What cannot be read there is nobody's.
+/// Compares a site's source files with the local feed, ignoring invalid files.
 struct Site<'s> {
     folder: &'s Folder,
     feed: &'s Feed<'s>,
@@ -113,7 +111,7 @@ impl Site<'_> {
         if previous.is_some() {
             return self.about(&sources);
         }
-        // Pages that are damaged or gone say nothing of posts that may still lie there.
+        // Posts may still exist even if their pages are damaged or missing.
         for name in Files::names(self.folder, "posts")? {
             if let Ok(id) = name.parse::<ItemId>() {
                 let known = self.feed.versions(id).map_err(TreeError::from)?;
@@ -137,7 +135,7 @@ impl Site<'_> {
         Ok(())
     }
 
-    /// Profile and follows.
+    /// Compares the profile and follows.
     fn about(&mut self, sources: &Sources<'_, Folder>) -> Result<(), ExportError> {
         if let Some(theirs) = readable(sources.profile())? {
             let own = self.feed.profile().map_err(TreeError::from)?;
@@ -151,7 +149,7 @@ impl Site<'_> {
     }
 }
 
-/// A source of this account; none when the file is not there or is none.
+/// Maps a missing or invalid source file to `None`.
 fn readable<T>(read: Read<T, FileError>) -> Result<Option<T>, FileError> {
     match read {
         Ok(found) => Ok(found),

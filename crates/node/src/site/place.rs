@@ -1,4 +1,4 @@
-//! Where an export may lie: in a folder, and not in the home.
+//! Validates an export's destination: a directory outside the data directory.
 
 use std::{
     io,
@@ -8,10 +8,10 @@ use std::{
 use super::{error::ExportError, folder::FileError};
 use crate::home::Home;
 
-/// Lets a folder pass that may be made or written.
+/// Checks that `to` is an acceptable destination.
 ///
 /// # Errors
-/// [`ExportError::InHome`]; [`ExportError::File`] when it is a file.
+/// [`ExportError::InHome`]; [`ExportError::File`] if it is a file.
 pub(super) fn admit(home: &Home, to: &Path) -> Result<(), ExportError> {
     if to.exists() && !to.is_dir() {
         return Err(ExportError::File(FileError {
@@ -32,7 +32,7 @@ pub(super) fn admit(home: &Home, to: &Path) -> Result<(), ExportError> {
     Ok(())
 }
 
-/// The path without links, as far as it is there.
+/// Resolves symlinks in the part of `path` that exists.
 fn resolved(path: &Path) -> PathBuf {
     let whole = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let found = whole.ancestors().find_map(|above| {
@@ -52,6 +52,6 @@ fn resolved(path: &Path) -> PathBuf {
             Component::CurDir | Component::RootDir | Component::Prefix(_) => {}
         }
     }
-    // What comes after a turn may be there again, and be a link.
+    // Components after `..` may exist, and may be symlinks.
     if turns { resolved(&there) } else { there }
 }

@@ -1,6 +1,6 @@
-//! `record.json`: a record in the words of Ethereum's tools.
+//! `record.json`: a record formatted for Ethereum tools.
 //!
-//! It says nothing that `record.cbor` does not; readers of this protocol use that one.
+//! It only duplicates `record.cbor`, which OurSpace implementations read instead.
 
 use ourspace_protocol::{
     account::Account,
@@ -24,7 +24,7 @@ pub fn record_json(record: &Verified<SignedRecord>) -> Vec<u8> {
     bytes
 }
 
-/// As [`record_json`], before it is written.
+/// Like [`record_json`], but returns the JSON value.
 #[must_use]
 pub fn record_value(record: &Verified<SignedRecord>) -> Value {
     let signed = record.get();
@@ -58,7 +58,7 @@ fn proof<T: TypedData>(
     Value::Object(proof)
 }
 
-/// The form that Ethereum's tools take: 65 bytes, `v` being 27 or 28.
+/// Encodes a signature for Ethereum tools: 65 bytes, with `v` = 27 or 28.
 fn long_form(signature: &Signature) -> String {
     let mut bytes = signature.0.to_vec();
     let odd = bytes[32] & 0x80 != 0;

@@ -33,20 +33,19 @@ pub struct ExportOptions {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ExportReport {
-    /// What was exported.
+    /// Summary of the export.
     pub exported: Exported,
     /// What a web host or a podcast directory may refuse.
     pub warnings: Vec<String>,
 }
 
-/// Writes the feed of a home into the folder `to`, which is made if it is not there. Of
-/// an earlier export only what is different is touched.
+/// Exports the local feed to the directory `to`, creating it if needed. Only files that differ from
+/// an earlier export are touched.
 ///
-/// Takes memory for the largest page, and about 30 bytes for each file of an earlier export.
+/// Uses memory for the largest page, plus about 30 bytes per file of an earlier export.
 ///
 /// # Errors
-/// [`ExportError`]. Whatever the error, the record in the folder is one whose blocks are
-/// all there.
+/// [`ExportError`]. Even after an error, the record in the directory has all of its blocks.
 pub fn export(
     home: &Home,
     to: &Path,
@@ -147,7 +146,7 @@ fn host_limits(files: u64, largest: u64) -> Vec<String> {
     warnings
 }
 
-/// Lets only an empty folder pass, or one with an earlier export of the same account.
+/// Checks that the directory is empty or holds an earlier export of the same account.
 fn admit(folder: &Folder, account: Account) -> Result<(), ExportError> {
     let owner = match list::owner(folder)? {
         Some(owner) => Some(owner),
@@ -167,7 +166,7 @@ fn admit(folder: &Folder, account: Account) -> Result<(), ExportError> {
     }
 }
 
-/// Whether nothing is in a folder but what the very first step of an export makes.
+/// Whether the directory holds at most what the first step of an export creates.
 fn is_bare(folder: &Folder) -> Result<bool, FileError> {
     for (path, only) in [
         ("", ".well-known"),

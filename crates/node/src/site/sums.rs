@@ -1,5 +1,5 @@
-//! Whether a tree's directories and a feed's items speak of the same files, without
-//! holding either in memory.
+//! Checks that a tree's directories and a feed's items describe the same files, without holding
+//! either in memory.
 
 use std::collections::HashMap;
 
@@ -8,8 +8,8 @@ use ourspace_protocol::{
     hash::sha256,
 };
 
-/// Two sums, one over what the directories name and one over what was rendered, each over
-/// files in any order: they are equal when both are the same files.
+/// Order-independent checksums of the files listed in directories and of the rendered files. They
+/// are equal if both sets match.
 #[derive(Debug, Default)]
 pub(crate) struct Sums {
     named: [u8; 32],
@@ -17,16 +17,16 @@ pub(crate) struct Sums {
 }
 
 impl Sums {
-    /// The directories name a file, or the directory of a post.
+    /// Adds a directory entry: a file or a post's directory.
     pub(crate) fn named(&mut self, path: &str, cid: Cid) {
         add(&mut self.named, path, cid);
     }
 
-    /// Files were rendered: those of a page, or all those of one post (`posts/ID/…`),
-    /// for which it gives the blocks of the post's directory.
+    /// Adds the rendered files of a page, or all files of one post (`posts/ID/…`). For a post,
+    /// returns the blocks of its directory.
     ///
     /// # Errors
-    /// [`DagError`] for names that cannot be.
+    /// [`DagError`] for an invalid name.
     pub(crate) fn made(&mut self, files: &[(&str, Link)]) -> Result<Vec<Block>, DagError> {
         let Some((post, skip)) = files.first().and_then(|(path, _)| post_of(path)) else {
             for (path, link) in files {
@@ -46,7 +46,7 @@ impl Sums {
         Ok(blocks)
     }
 
-    /// Whether both are the same.
+    /// Whether the checksums match.
     pub(crate) fn agree(&self) -> bool {
         self.named == self.made
     }
@@ -59,7 +59,7 @@ fn add(sum: &mut [u8; 32], path: &str, cid: Cid) {
         .for_each(|(sum, byte)| *sum ^= byte);
 }
 
-/// `posts/ID` out of `posts/ID/FILE`, and where FILE begins.
+/// Splits `posts/ID/FILE` into `posts/ID` and the offset of `FILE`.
 fn post_of(path: &str) -> Option<(&str, usize)> {
     let rest = path.strip_prefix("posts/")?;
     let end = path.len() - rest.len() + rest.find('/')?;

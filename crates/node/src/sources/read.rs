@@ -20,59 +20,60 @@ pub const LIVE: &str = "feed.json";
 pub const ARCHIVE: &str = "archive";
 /// The folder of likes and votes.
 pub const REACTIONS: &str = "reactions";
-/// The folder of the traces of deleted items.
+/// The folder of tombstones.
 pub const TOMBSTONES: &str = "tombstones";
 /// The profile.
 pub const PROFILE: &str = "profile.json";
 /// The public follows.
 pub const FOLLOWS: &str = "follows.json";
 
-/// Something that has the files of a feed's tree.
+/// Read access to the files of a feed's tree.
 pub trait Files {
-    /// Why it cannot be asked.
+    /// The error of a failed read.
     type Error;
 
-    /// The file at `path` whole; `None` when there is none. Of one that is larger than
-    /// [`JSON_BYTES`](ourspace_protocol::limits::JSON_BYTES) nothing, or a few bytes more than that: it is refused either way.
+    /// Reads the file at `path`, or returns `None` if it is missing. A file over
+    /// [`JSON_BYTES`](ourspace_protocol::limits::JSON_BYTES) may be omitted or truncated just past
+    /// that limit; it is rejected either way.
     ///
     /// # Errors
-    /// The system's, a block's.
+    /// An I/O or block error.
     fn read(&self, path: &str) -> Result<Option<Vec<u8>>, Self::Error>;
 
-    /// The names in a folder of the tree, in no order; none when there is no such folder.
+    /// Lists a directory in any order. A missing directory is empty.
     ///
     /// # Errors
     /// As [`read`](Self::read).
     fn names(&self, folder: &str) -> Result<Vec<String>, Self::Error>;
 }
 
-/// What is wrong with one file.
+/// An error in one source file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SourceError {
-    /// It is not there.
+    /// The file is missing or too large.
     #[error("it is missing or too large")]
     Missing,
-    /// It names another account than the feed's.
+    /// The file belongs to another account.
     #[error("it belongs to another account")]
     OtherAccount,
-    /// It is no such file, or holds what no feed can.
+    /// The file is malformed or has invalid content.
     #[error(transparent)]
     Json(#[from] JsonError),
-    /// It holds something that is dated after the record.
+    /// The file has content dated after the record.
     #[error(transparent)]
     Ahead(#[from] ItemError),
 }
 
-/// Why a source was not read.
+/// An error reading a source file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fault<E> {
-    /// The files cannot be asked.
+    /// The underlying read failed.
     Files(E),
-    /// One file is wrong.
+    /// A file is invalid.
     Source {
-        /// Which.
+        /// The file's path.
         path: String,
-        /// What is wrong with it.
+        /// The cause.
         error: SourceError,
     },
 }
@@ -83,7 +84,7 @@ impl<E> From<E> for Fault<E> {
     }
 }
 
-/// What [`Sources`] gives, `None` when the file is not there.
+/// The result of a read from [`Sources`]; `None` if the file is missing.
 pub type Read<T, E> = Result<Option<T>, Fault<E>>;
 
 /// The path of an item's older versions.
@@ -101,7 +102,7 @@ pub struct Sources<'f, F> {
 }
 
 impl<'f, F: Files> Sources<'f, F> {
-    /// Of whichever account, written by whichever renderer: for what nobody signed.
+    /// Accepts any account and renderer version. Used for unsigned feeds.
     pub fn of_anybody(files: &'f F) -> Self {
         Self {
             files,
@@ -110,7 +111,7 @@ impl<'f, F: Files> Sources<'f, F> {
         }
     }
 
-    /// Of this account; every file of another one is wrong.
+    /// Accepts only the files of `account`.
     pub fn of(files: &'f F, account: Account) -> Self {
         Self {
             files,
@@ -119,7 +120,7 @@ impl<'f, F: Files> Sources<'f, F> {
         }
     }
 
-    /// As a record signed them: of its account, and nothing in them after its time.
+    /// Accepts only the files of `account` with nothing dated after `at`, the record's timestamp.
     pub fn signed(files: &'f F, account: Account, at: Millis) -> Self {
         Self {
             files,
@@ -128,11 +129,10 @@ impl<'f, F: Files> Sources<'f, F> {
         }
     }
 
-    /// The pages of posts by path, the live one first, then the closed ones from the newest
-    /// to the oldest.
+    /// Paths of the post pages: the live page, then archive pages from newest to oldest.
     ///
     /// # Errors
-    /// Those of the files.
+    /// If the directory cannot be listed.
     pub fn pages(&self) -> Result<Vec<String>, F::Error> {
         let mut pages = self.paths(ARCHIVE)?;
         pages.reverse();
@@ -140,10 +140,10 @@ impl<'f, F: Files> Sources<'f, F> {
         Ok(pages)
     }
 
-    /// The JSON files in a folder by path, the oldest first.
+    /// Paths of the JSON files in `folder`, oldest first.
     ///
     /// # Errors
-    /// Those of the files.
+    /// If the directory cannot be listed.
     pub fn paths(&self, folder: &str) -> Result<Vec<String>, F::Error> {
         let names = self.files.names(folder)?.into_iter();
         let mut paths: Vec<String> = names
@@ -154,8 +154,8 @@ impl<'f, F: Files> Sources<'f, F> {
         Ok(paths)
     }
 
-    /// A page of posts. Without an account to expect, one of an unknown renderer is read
-    /// as far as it is understood ([`Page::exact`]).
+    /// Reads a page of posts. If no account is expected, a page from an unknown renderer is parsed
+    /// on a best-effort basis ([`Page::exact`]).
     ///
     /// # Errors
     /// [`Fault`].
@@ -176,7 +176,7 @@ impl<'f, F: Files> Sources<'f, F> {
         }))
     }
 
-    /// The older versions of an item that its file holds; those of other ids are left out.
+    /// Reads an item's older versions from its history file, ignoring other IDs.
     ///
     /// # Errors
     /// [`Fault`].
@@ -201,7 +201,7 @@ impl<'f, F: Files> Sources<'f, F> {
         Ok(found.map(|(changes, ())| changes.items))
     }
 
-    /// Traces of deleted items.
+    /// Reads a file of tombstones.
     ///
     /// # Errors
     /// [`Fault`].
@@ -269,7 +269,7 @@ impl<'f, F: Files> Sources<'f, F> {
         Ok(())
     }
 
-    /// Reads one file: what is in it as changes, and what `parse` gives besides.
+    /// Parses one file into its changes and the extra value that `parse` returns.
     fn parse<T>(
         &self,
         path: &str,
@@ -300,10 +300,10 @@ fn of_items(items: Vec<Item>) -> Changes {
     }
 }
 
-/// A file that must be there.
+/// Turns a missing file into an error.
 ///
 /// # Errors
-/// [`SourceError::Missing`], or as `read`.
+/// [`SourceError::Missing`], or the error in `read`.
 pub fn needed<T, E>(path: &str, read: Read<T, E>) -> Result<T, Fault<E>> {
     read?.ok_or_else(|| Fault::Source {
         path: path.to_owned(),

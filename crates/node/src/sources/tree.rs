@@ -1,4 +1,4 @@
-//! The files of a tree of which only blocks are there.
+//! Reads a tree's files from its blocks.
 
 use std::collections::HashMap;
 
@@ -9,8 +9,8 @@ use ourspace_protocol::{
 
 use super::read::Files;
 
-/// Files of a tree by the CIDs that its directories name them by, out of whatever blocks a
-/// source has. Nothing is believed: every block is checked against its CID.
+/// A tree's files, read by CID from an untrusted block source. Every block is checked against its
+/// CID.
 pub struct LinkedFiles<'s> {
     source: &'s dyn BlockSource,
     links: HashMap<String, Cid>,
@@ -25,7 +25,7 @@ impl std::fmt::Debug for LinkedFiles<'_> {
 }
 
 impl<'s> LinkedFiles<'s> {
-    /// Files by path.
+    /// Creates a reader from pairs of path and CID.
     pub fn new(
         source: &'s dyn BlockSource,
         links: impl IntoIterator<Item = (String, Cid)>,
@@ -36,7 +36,7 @@ impl<'s> LinkedFiles<'s> {
 }
 
 impl Files for LinkedFiles<'_> {
-    /// [`DagError::Absent`] names the block that is to be fetched before asking again.
+    /// [`DagError::Absent`] identifies the block to fetch before retrying.
     type Error = DagError;
 
     fn read(&self, path: &str) -> Result<Option<Vec<u8>>, DagError> {

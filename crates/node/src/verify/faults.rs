@@ -1,4 +1,4 @@
-//! What was found to be wrong, by path.
+//! Collects verification errors by path.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,38 +12,38 @@ use crate::site::{
     take_named,
 };
 
-/// Something wrong with one file.
+/// A verification error in one file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Fault {
-    /// The file, from the folder on.
+    /// Path relative to the verified directory.
     pub path: String,
-    /// What is wrong with it.
+    /// The error message.
     pub error: String,
 }
 
-/// Files of the web host that are named.
+/// Maximum number of web host files listed.
 const OF_HOST: usize = 20;
 
-/// The faults so far: the first by path, so many as are reported.
+/// The errors found so far, sorted by path and truncated to the report's limit.
 #[derive(Debug, Default)]
 pub(super) struct Faults {
     by_path: BTreeMap<String, String>,
     /// Files that the signed tree does not have.
     extra: BTreeSet<String>,
-    /// Files that may be the web host's own.
+    /// Files that may belong to the web host.
     of_host: BTreeSet<String>,
     notes: Vec<String>,
 }
 
-/// Files of another version than the signed one, as they lie there when one is being
-/// written or copied over the other.
+/// Files from a version other than the signed one, as seen while one version is written or copied
+/// over another.
 #[derive(Debug)]
 pub(super) struct Others {
-    /// Whether all that lies instead of signed files is named by directories in `blocks/`.
+    /// Whether every replacement file is listed by a directory in `blocks/`.
     all_known: bool,
-    /// Where other bytes lie than the signed ones, which lie in `blocks/`.
+    /// Paths whose content differs, and whose signed content is in `blocks/`.
     replaced: BTreeSet<String>,
-    /// What a directory in `blocks/` names, and the signed tree does not have.
+    /// Paths listed by a directory in `blocks/` but not by the signed tree.
     added: BTreeSet<String>,
 }
 
@@ -56,24 +56,24 @@ impl Others {
         }
     }
 
-    /// A file that lies instead of a signed one.
+    /// Records a file that replaces a signed one.
     pub(super) fn replace(&mut self, path: &str, known: bool) {
         self.all_known &= known;
         insert(&mut self.replaced, path);
     }
 
-    /// A file of another version that the signed one does not have.
+    /// Records a file that only another version has.
     pub(super) fn add(&mut self, path: &str) {
         insert(&mut self.added, path);
     }
 
-    /// Whether another version explains them.
+    /// Whether another version explains all differences.
     pub(super) fn are_of_a_version(&self) -> bool {
         self.all_known && !(self.replaced.is_empty() && self.added.is_empty())
     }
 
-    /// They are faults: nothing shows that they belong to another version, or something
-    /// else is wrong.
+    /// Reports the files as errors. Used if no other version explains them, or another check
+    /// failed.
     pub(super) fn condemn(self, faults: &mut Faults) {
         for path in self.replaced {
             faults.add(&path, CHANGED);
@@ -84,7 +84,7 @@ impl Others {
     }
 }
 
-/// Keeps the first of them.
+/// Inserts `path`, keeping only the first paths up to the report's limit.
 fn insert(paths: &mut BTreeSet<String>, path: &str) {
     paths.insert(path.to_owned());
     if paths.len() > Report::MOST {
@@ -92,7 +92,7 @@ fn insert(paths: &mut BTreeSet<String>, path: &str) {
     }
 }
 
-/// What is said of a file with other bytes than those signed.
+/// Error message for a modified file.
 pub(super) const CHANGED: &str = "it does not match the signed file";
 
 impl Faults {
@@ -105,12 +105,12 @@ impl Faults {
         }
     }
 
-    /// A file that the signed tree does not have.
+    /// Records a file that is not in the signed tree.
     pub(super) fn add_extra(&mut self, path: &str) {
         insert(&mut self.extra, path);
     }
 
-    /// A file at the top that the signed tree does not have, and a web host may want.
+    /// Records an unsigned top-level file that a web host may need.
     pub(super) fn add_of_host(&mut self, name: &str) {
         self.of_host.insert(name.escape_debug().collect());
         if self.of_host.len() > OF_HOST {
@@ -126,12 +126,12 @@ impl Faults {
         self.by_path.is_empty() && self.extra.is_empty()
     }
 
-    /// What an interrupted export has written may be there.
+    /// Ignores extra files written by an interrupted export.
     pub(super) fn forgive_listed(&mut self, folder: &Folder) -> Result<(), FileError> {
         take_named(folder, &mut self.extra)
     }
 
-    /// All that is wrong is that another version is being written.
+    /// Reports that the only problem is a partly written version.
     pub(super) fn unfinished(&mut self, others: Others) {
         self.add(
             NEW_LIST,

@@ -1,5 +1,4 @@
-//! Checking the own store: its database, what is signed, what follows from the items,
-//! what is kept.
+//! Verifies the local store: database, records, rendered tree and media files.
 
 use std::io;
 
@@ -23,7 +22,7 @@ use crate::{
     },
 };
 
-/// Why a home cannot even be checked.
+/// An error that prevents checking a data directory.
 #[derive(Debug, thiserror::Error)]
 pub enum HomeCheckError {
     /// See [`HomeError`].
@@ -34,7 +33,7 @@ pub enum HomeCheckError {
     Store(#[from] StoreError),
 }
 
-/// What ends one part of the check.
+/// An error that aborts one stage of the check.
 #[derive(Debug, thiserror::Error)]
 enum Halt {
     #[error(transparent)]
@@ -45,12 +44,11 @@ enum Halt {
     Dag(#[from] DagError),
 }
 
-/// Checks the store of a home: its database is whole, its records verify and are not from
-/// the future, its directories make the signed root, its items make those directories, and
-/// every kept file has the bytes of its name.
+/// Checks that the database is intact, records are valid and not future-dated, directories hash to
+/// the signed root, items render to those directories, and every stored file matches its CID.
 ///
 /// # Errors
-/// [`HomeCheckError`] when there is nothing to check.
+/// [`HomeCheckError`] if there is nothing to check.
 pub fn home(
     home: &Home,
     now: Millis,
@@ -58,8 +56,7 @@ pub fn home(
 ) -> Result<Report, HomeCheckError> {
     let reader = home.store().read()?;
     let mut faults = Faults::default();
-    // A query by a damaged index finds less, and says nothing of it: what is asked of such
-    // a database afterwards means nothing.
+    // A damaged index silently omits rows, which would make further checks meaningless.
     let damage = reader.integrity()?;
     if !damage.is_empty() {
         let found = damage.join("; ");
@@ -123,7 +120,7 @@ pub(crate) fn has_intact_database(home: &Home) -> bool {
     check().unwrap_or(false)
 }
 
-/// What is said of a record that no reader accepts yet.
+/// Error message for a future-dated record.
 fn from_the_future(at: Millis, now: Millis) -> String {
     format!(
         "the newest record is dated {}, more than five minutes ahead of this computer's clock ({}), so peers will reject it until then. If the clock is wrong now, correct it and verify again; if it was wrong when the record was signed, the next `ourspace post` explains your options",
@@ -157,7 +154,7 @@ impl Check<'_> {
         }
     }
 
-    /// Directories and items must speak of the same files, and media be kept.
+    /// Checks that directories and items describe the same files, and that media is stored.
     fn tree(&mut self) {
         match self.sums() {
             Ok(sums) if sums.agree() => {}
@@ -208,7 +205,7 @@ impl Check<'_> {
         Ok(sums)
     }
 
-    /// Every kept file is read whole, which checks all of its bytes.
+    /// Reads every stored file in full, which verifies its content.
     fn files(&mut self) {
         let (reader, faults, progress) = (self.reader, &mut *self.faults, &mut *self.progress);
         let result = reader.files::<StoreError>(|cid, size| {

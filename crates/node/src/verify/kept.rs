@@ -1,4 +1,4 @@
-//! A look at the kept files that takes a few seconds at most, for whoever asks how things are.
+//! A quick health check of stored media files, taking a few seconds at most.
 
 use std::io;
 
@@ -8,25 +8,25 @@ use ourspace_store::StoreError;
 use super::HomeCheckError;
 use crate::home::Home;
 
-/// Bytes of files that are read for one look.
+/// Maximum bytes read per check.
 const READ: u64 = 256 << 20;
 
-/// What a look at the kept files has found.
+/// The result of a quick media check.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Kept {
-    /// Files that are kept.
+    /// Number of stored files.
     pub files: u64,
-    /// Those of them that were read whole.
+    /// Number of files read in full.
     pub read: u64,
-    /// Files that are gone, or have other bytes than their names say.
+    /// Files that are missing or do not match their CID.
     pub damaged: Vec<Cid>,
 }
 
-/// Reads kept files, which checks all of their bytes, until some hundred megabytes are read. Of
-/// the others it is only seen that they are there. [`home()`](super::home()) reads all.
+/// Verifies up to 256 MiB of stored files, and checks only that the rest exist.
+/// [`home()`](super::home()) verifies all of them.
 ///
 /// # Errors
-/// [`HomeCheckError`] when the store cannot be read.
+/// [`HomeCheckError`] if the store cannot be read.
 pub fn kept(home: &Home) -> Result<Kept, HomeCheckError> {
     let reader = home.store().read()?;
     let mut kept = Kept::default();

@@ -37,48 +37,48 @@ use crate::{
     },
 };
 
-/// What tells a home by: its database.
+/// The database file, whose presence identifies a data directory.
 const STORE: &str = "store.db";
 
-/// Bytes of `record.json` that are read at all.
+/// Maximum bytes read from `record.json`.
 const JSON_MOST: u64 = 64 * 1024;
 
-/// What a check found.
+/// The result of a verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Report {
-    /// Whose feed it is; absent when no record says so that can be believed.
+    /// The feed's account; absent without a valid record.
     pub account: Option<Account>,
     /// When the record was signed, Unix milliseconds.
     pub timestamp: Option<Millis>,
     /// Root of the signed tree.
     pub root: Option<Cid>,
-    /// Which address signed the record.
+    /// The address that signed the record.
     pub signer: Option<Account>,
     /// Whether everything is as it was signed.
     pub valid: bool,
-    /// What it looks like on the whole.
+    /// The overall result.
     pub state: State,
-    /// What is wrong, by path, the first [`Report::MOST`] of them.
+    /// The first [`Report::MOST`] errors, sorted by path.
     pub errors: Vec<Fault>,
-    /// What could not be checked, and why; what lies there besides the feed.
+    /// Skipped checks with their reasons, and files that are not part of the feed.
     pub notes: Vec<String>,
 }
 
 impl Report {
-    /// The most errors that are listed.
+    /// Maximum number of errors listed.
     pub const MOST: usize = 1000;
 }
 
-/// What a checked folder looks like on the whole.
+/// The overall state of a verified directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum State {
     /// Exactly what was signed.
     Complete,
-    /// Another version is being written over the signed one, or under it: an export or
-    /// upload is under way or was interrupted. All that the record names can be read.
+    /// Two versions are mixed because an export or upload is running or was interrupted. All signed
+    /// content is still readable.
     Unfinished,
-    /// Something is missing, changed, or not to be believed.
+    /// Content is missing, modified or invalid.
     Damaged,
 }
 
@@ -91,14 +91,14 @@ impl State {
     }
 }
 
-/// Checks a folder that [`export`](crate::site::export()) made, a GitTorrent checkout, or a copy of a feed's tree
-/// with its `record` (a file beside it) given.
+/// Verifies a directory written by [`export`](crate::site::export()), a GitTorrent checkout, or a
+/// copy of a feed's tree with a separate `record` file.
 ///
-/// Nothing in the folder is believed: links and pipes are not followed, no file is read
-/// that is larger than what was signed.
+/// The directory is untrusted: symlinks, pipes and files larger than their signed size are not
+/// read.
 ///
 /// # Errors
-/// [`FileError`] when the folder, or something in it, cannot be read at all.
+/// [`FileError`] if the directory or one of its entries is unreadable.
 pub fn site(
     path: &Path,
     record: Option<&Path>,
@@ -140,7 +140,7 @@ pub fn site(
     Ok(faults.report(Some(&record), state))
 }
 
-/// The record, if there is one that can be believed.
+/// Reads and verifies the record; `None` if it is missing or invalid.
 fn read_record(
     folder: &Folder,
     beside: Option<&Path>,
@@ -200,7 +200,7 @@ fn is_larger(folder: &Folder, path: &str, most: u64) -> Result<bool, FileError> 
     Ok(matches!(folder.find(path)?, Found::File(_, size) if size > most))
 }
 
-/// What is wrong where no record is, and with what.
+/// The path and error message to report for a missing record.
 fn no_record<'n>(
     folder: &Folder,
     name: &'n str,
@@ -234,8 +234,8 @@ fn no_record<'n>(
     })
 }
 
-/// `succession.cbor`, where there is one, must be a statement of the feed's account. Whether
-/// the lost account named this successor, its own records tell, which are not here.
+/// Checks that `succession.cbor`, if present, is a statement by the feed's account. Checking the
+/// commitment would need the lost account's records, which a site does not have.
 fn check_succession(
     folder: &Folder,
     account: Account,
@@ -255,9 +255,9 @@ fn check_succession(
     Ok(())
 }
 
-/// `record.json` must be there and say what `record.cbor` says; only a feed's tree whose
-/// record lies elsewhere (`beside`) may lack it. Gives whether it speaks of another version
-/// of which a part is here: of two files one is written before the other.
+/// Checks that `record.json` matches `record.cbor`. It may be missing only if the record was given
+/// separately (`beside`). Returns whether it describes another, partly present version, which is
+/// possible because the two files are written in turn.
 fn check_json(
     folder: &Folder,
     (record, beside): (&Verified<SignedRecord>, bool),
@@ -274,7 +274,7 @@ fn check_json(
     }
     let bytes = folder.read(RECORD_JSON, JSON_MOST)?.unwrap_or_default();
     let found: serde_json::Value = serde_json::from_slice(&bytes).unwrap_or_default();
-    // While a new version is being written, this one comes before record.cbor.
+    // An export writes this file before record.cbor.
     if found == record_value(record) || site::is_unfinished(folder)? {
         return Ok(false);
     }

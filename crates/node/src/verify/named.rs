@@ -1,8 +1,8 @@
-//! What the directory blocks of a site name, of whichever version they are: so that a
-//! file of a version that is not the signed one can be told from one of nobody's.
+//! Indexes the entries of all directory blocks in a site, to distinguish files of another version
+//! from unknown files.
 //!
-//! It decides only what a folder that is *not* as signed is called. So hashes of a few
-//! bytes do: whoever makes two alike gains nothing by it.
+//! This only classifies a site that has already failed verification. A collision gains an attacker
+//! nothing, so short hashes suffice.
 
 use std::{
     hash::{DefaultHasher, Hasher as _},
@@ -19,20 +19,20 @@ use crate::site::{
     folder::{FileError, Folder},
 };
 
-/// Links that are held, at most: 16 bytes each. What is named beyond them is not known.
+/// Maximum links indexed, at 16 bytes each. Further files count as unknown.
 const MOST: usize = 4_000_000;
 
-/// All files that directories name, by name and size, then by CID.
+/// All directory entries, keyed by name and size, then by CID.
 #[derive(Debug, Default)]
 pub(super) struct Named {
     links: Vec<(u64, u64)>,
 }
 
 impl Named {
-    /// Reads all directory blocks beside the files; what is no block is passed over.
+    /// Indexes the site's directory blocks, skipping invalid ones.
     ///
     /// # Errors
-    /// [`FileError`] of the system.
+    /// [`FileError`] on an I/O error.
     pub(super) fn collect(folder: &Folder) -> Result<Self, FileError> {
         let mut links = Vec::new();
         folder.names::<FileError>(BLOCKS, &mut |name, _| {
@@ -56,15 +56,14 @@ impl Named {
         Ok(Self { links })
     }
 
-    /// Whether a file of this name may be one of them, by what its size makes its
-    /// [`tsize`](ourspace_protocol::dag::file::tsize_of).
+    /// Whether any entry has this name and [`tsize`](ourspace_protocol::dag::file::tsize_of).
     pub(super) fn may_be(&self, name: &str, tsize: u64) -> bool {
         let key = hash(&(name, tsize));
         let at = self.links.partition_point(|link| link.0 < key);
         self.links.get(at).is_some_and(|link| link.0 == key)
     }
 
-    /// Whether it is one of them.
+    /// Whether an entry matches exactly.
     pub(super) fn has(&self, name: &str, tsize: u64, cid: Cid) -> bool {
         let link = (hash(&(name, tsize)), hash(&cid.to_bytes()));
         self.links.binary_search(&link).is_ok()
@@ -81,7 +80,7 @@ fn add_links(bytes: &[u8], links: &mut Vec<(u64, u64)>) {
         _ => return,
     };
     for link in node.links.iter().take(MOST.saturating_sub(links.len())) {
-        // In a shard two characters stand before each name.
+        // Names in a shard have a two-character prefix.
         let name = match is_shard {
             true => link.name.get(2..).unwrap_or_default(),
             false => link.name,

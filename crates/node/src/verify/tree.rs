@@ -1,9 +1,7 @@
-//! Comparing a folder with the tree that a root names: every file there is, and none
-//! besides.
+//! Checks that a directory contains exactly the files of a signed tree.
 //!
-//! The directory blocks beside the files say what is to be there. Where they are not (a
-//! copy by hand), directories are made of the files that lie there, and must come out as
-//! signed.
+//! The site's directory blocks list the expected files. Without them, as in a manual copy,
+//! directories are rebuilt from the files on disk and must hash to the signed root.
 
 use std::{fs::File, io::Read as _, ops::ControlFlow, str::FromStr as _};
 
@@ -30,13 +28,13 @@ use crate::site::{
     is_of_host,
 };
 
-/// Bytes that are read at once.
+/// Read buffer size, in bytes.
 const PIECE: usize = limits::CHUNK_BYTES;
 
-/// A file of more bytes is not read where nothing says how large it should be: 16 GiB.
+/// Size limit for a file whose signed size is unknown: 16 GiB.
 const MOST: u64 = 16 << 30;
 
-/// What may lie in [`FOLDER`].
+/// Entries allowed in [`FOLDER`].
 const BESIDE: [&str; 7] = [
     "blocks",
     "files",
@@ -47,12 +45,10 @@ const BESIDE: [&str; 7] = [
     "succession.cbor",
 ];
 
-/// What is said of a block with other bytes than those of its CID.
 const ALTERED: &str = "the block was modified: its contents do not match its CID";
-/// What is said of a block that is not there.
 const MISSING: &str = "the block is missing";
 
-/// The blocks that lie beside the tree.
+/// The site's `blocks/` directory as a block source.
 #[derive(Clone, Copy, Debug)]
 struct Blocks<'f>(&'f Folder);
 
@@ -62,7 +58,7 @@ impl BlockSource for Blocks<'_> {
         let Found::File(file, _) = self.0.find(&path).map_err(SourceError::new)? else {
             return Ok(None);
         };
-        // What is too large for a block is altered, not missing.
+        // An oversized block counts as altered, not missing.
         let mut bytes = Vec::new();
         let read = file
             .take(limits::BLOCK_BYTES as u64)
@@ -79,7 +75,7 @@ pub(super) struct Tree<'t> {
     has_blocks: bool,
     faults: &'t mut Faults,
     others: Others,
-    /// What directories of any version name; read when it is asked for.
+    /// Directory entries of all versions, loaded lazily.
     named: Option<Named>,
     progress: &'t mut dyn FnMut(),
     buffer: Vec<u8>,
@@ -88,7 +84,7 @@ pub(super) struct Tree<'t> {
 /// A directory that is being compared.
 #[derive(Default)]
 struct Seen {
-    /// How many of its entries are on the disk.
+    /// Number of its entries found on disk.
     present: u64,
     failed: Option<FileError>,
 }
@@ -111,7 +107,7 @@ impl<'t> Tree<'t> {
         }
     }
 
-    /// Compares everything; gives the files that seem to be of another version.
+    /// Compares the whole tree. Returns files that appear to be from another version.
     pub(super) fn check(&mut self, root: Cid) -> Result<Others, FileError> {
         self.has_blocks = matches!(self.folder.find(BLOCKS)?, Found::Folder);
         self.directory(root, "", 0)?;
@@ -164,7 +160,7 @@ impl<'t> Tree<'t> {
         }
     }
 
-    /// A directory block is missing or wrong: that is a fault of that block.
+    /// Reports a missing or invalid directory block under that block's path.
     fn block_fault(&mut self, directory: Cid, error: &DagError) {
         let (cid, text) = match error {
             DagError::Absent(cid) => (*cid, MISSING.to_owned()),
@@ -174,7 +170,7 @@ impl<'t> Tree<'t> {
         self.faults.add(&block_path(&cid), &text);
     }
 
-    /// Compares one entry; says whether anything is there.
+    /// Compares one entry. Returns whether the path exists.
     fn entry(&mut self, path: &str, link: Link, depth: usize) -> Result<bool, FileError> {
         match self.folder.find(path)? {
             Found::Nothing => {
@@ -202,7 +198,7 @@ impl<'t> Tree<'t> {
         Ok(true)
     }
 
-    /// Names what is not there: of a post, its files.
+    /// Reports a missing entry or, for a post, each of its files.
     fn missing(&mut self, path: &str, link: Link, depth: usize) -> Result<(), FileError> {
         let is_post = path.starts_with("posts/") && depth < limits::PATH_DEPTH;
         if is_post && matches!(kind(&self.blocks, link.cid), Ok(Kind::Directory)) {
@@ -212,8 +208,8 @@ impl<'t> Tree<'t> {
         Ok(())
     }
 
-    /// A file has other bytes: perhaps those of another version, with the signed ones in
-    /// `blocks/`.
+    /// Handles a mismatched file. It may be from another version if `blocks/` has the signed
+    /// content.
     fn wrong(&mut self, path: &str, link: Link) -> Result<(), FileError> {
         let blocks = self.blocks;
         let lent = FileReader::open(&blocks, link.cid, ReadLimits::default()).is_ok_and(|file| {
@@ -229,8 +225,8 @@ impl<'t> Tree<'t> {
         Ok(())
     }
 
-    /// Whether a directory in `blocks/`, of whichever version, names the file that lies at
-    /// a path. Nothing is read that none of them can name by its length.
+    /// Whether any directory in `blocks/` lists the file at `path`. The file is read only if its
+    /// size matches an entry.
     fn is_named(&mut self, path: &str) -> Result<bool, FileError> {
         let Found::File(file, size) = self.folder.find(path)? else {
             return Ok(false);
@@ -265,7 +261,7 @@ impl<'t> Tree<'t> {
         Ok((dag, nodes))
     }
 
-    /// The blocks that are to lie beside a file as signed.
+    /// Checks that `blocks/` has the blocks required for a matching file.
     fn blocks_of(&mut self, nodes: Nodes) -> Result<(), FileError> {
         for (cid, size) in nodes.found.into_iter().filter(|_| self.has_blocks) {
             let path = block_path(&cid);
@@ -278,8 +274,7 @@ impl<'t> Tree<'t> {
         Ok(())
     }
 
-    /// Finds what is on the disk and not in the directory, where the numbers say that
-    /// there is something.
+    /// Looks for unsigned entries on disk if the entry counts differ.
     fn extras(&mut self, directory: Cid, path: &str, present: u64) -> Result<(), FileError> {
         let (folder, blocks) = (self.folder, self.blocks);
         let mut count = 0;
@@ -306,7 +301,7 @@ impl<'t> Tree<'t> {
         })
     }
 
-    /// Names the files below something that the tree does not have.
+    /// Reports all files under a path that is not in the tree.
     fn extra(&mut self, path: &str, depth: usize) -> Result<(), FileError> {
         let is_folder = depth < limits::PATH_DEPTH
             && path.split('/').all(|name| !name.is_empty())
@@ -318,19 +313,19 @@ impl<'t> Tree<'t> {
             }
             return Ok(());
         }
-        // A folder without files is nothing: copies leave them where files were removed.
+        // Ignore empty directories: copy tools leave them behind after deleting files.
         let folder = self.folder;
         folder.names(path, &mut |name, _| {
             self.extra(&join(path, name), depth + 1)
         })
     }
 
-    /// As [`is_named`](Self::is_named), for what may be none of ours and not to be read.
+    /// Like [`is_named`](Self::is_named), but tolerates foreign and unreadable files.
     fn is_named_extra(&mut self, path: &str) -> bool {
         path.split('/').all(is_name) && self.is_named(path).unwrap_or(false)
     }
 
-    /// Makes a directory of the files that are there, and compares its root.
+    /// Rebuilds a directory from the files on disk and compares its CID.
     fn compare_made(&mut self, cid: Cid, path: &str) -> Result<(), FileError> {
         let mut files = Vec::new();
         self.collect(path, path, &mut files)?;
@@ -391,7 +386,7 @@ impl<'t> Tree<'t> {
         })
     }
 
-    /// Nothing unknown lies in our own folder beside the tree.
+    /// Reports unknown entries in the metadata directory.
     fn beside(&mut self) -> Result<(), FileError> {
         let (folder, faults) = (self.folder, &mut *self.faults);
         folder.names(FOLDER, &mut |name, _| {
@@ -402,7 +397,7 @@ impl<'t> Tree<'t> {
         })
     }
 
-    /// Every block has the bytes that its name says.
+    /// Checks every block against the CID in its file name.
     fn check_blocks(&mut self) -> Result<(), FileError> {
         let (folder, faults) = (self.folder, &mut *self.faults);
         folder.names(BLOCKS, &mut |name, whole| {
@@ -420,11 +415,11 @@ impl<'t> Tree<'t> {
     }
 }
 
-/// The blocks of a file that are to lie in `blocks/`, and their sizes.
+/// CIDs and sizes of a file's blocks that must be in `blocks/`.
 #[derive(Default)]
 struct Nodes {
     found: Vec<(Cid, u64)>,
-    /// Whether the pieces are to lie there as well.
+    /// Whether leaf chunks are required too.
     pieces: bool,
 }
 
@@ -444,7 +439,7 @@ impl BlockSink for Nodes {
     }
 }
 
-/// Whether a file cannot be the signed one by its length: then it is not read at all.
+/// Whether the file's size already rules out a match, so that it need not be read.
 fn tsize_unlike(folder: &Folder, path: &str, link: Link) -> Result<bool, FileError> {
     let found = folder.find(path)?;
     Ok(matches!(found, Found::File(_, size) if tsize_of(size) != link.tsize))
@@ -458,7 +453,7 @@ fn join(path: &str, name: &str) -> String {
     }
 }
 
-/// What may lie at the top of a site without being of the tree.
+/// Whether this top-level entry is allowed despite not being in the tree.
 fn is_beside(path: &str, name: &str) -> bool {
     path.is_empty() && [".well-known", ABSOLUTE, NO_JEKYLL].contains(&name)
 }

@@ -1,13 +1,12 @@
-//! What a web feed is called: by one address, and by an account that is made up of it.
+//! Identifies a web feed by its canonical URL and an account derived from it.
 
 use std::net::IpAddr;
 
 use ourspace_protocol::{account::Account, hash::sha256, limits, seams};
 use url::{Host, Url};
 
-/// The address of a web feed in the one way in which it is written here: without a
-/// fragment, the host in lower case, no default port; `feed:` means what it stands for.
-/// None when it is no address that a feed can be fetched from, or has a password in it.
+/// Canonicalizes a web feed URL: drops the fragment and default port, lowercases the host and
+/// expands `feed:`. Returns `None` if the URL is not fetchable or contains a password.
 #[must_use]
 pub fn canonical(text: &str) -> Option<String> {
     let (url, login) = with_login(text)?;
@@ -64,8 +63,8 @@ pub(super) fn with_login_of(feed: &str, file: &str) -> String {
     merged().unwrap_or_else(|| file.to_owned())
 }
 
-/// Whether an address says itself that it is on this machine or in a private network. Of a name
-/// that only shows when it is looked up.
+/// Whether the URL's host is literally a loopback or private address. Other host names can only be
+/// checked when they are resolved.
 #[must_use]
 pub(super) fn is_private(canonical: &str) -> bool {
     let url = Url::parse(canonical).ok();
@@ -77,16 +76,15 @@ pub(super) fn is_private(canonical: &str) -> bool {
     }
 }
 
-/// Whether two addresses name the same host.
+/// Whether two URLs have the same host.
 #[must_use]
 pub(super) fn of_one_host(one: &str, other: &str) -> bool {
     let host = |text: &str| Some(Url::parse(text).ok()?.host()?.to_owned());
     host(one).is_some_and(|one| host(other) == Some(one))
 }
 
-/// The account under which the posts of a web feed are here: the first 20 bytes of
-/// `SHA-256("ourspace/webfeed/1" || address)`. Nobody has its key, so nothing can ever be
-/// signed for it.
+/// The account under which a web feed's posts are stored: the first 20 bytes of
+/// `SHA-256("ourspace/webfeed/1" || address)`. It has no known key, so it can never sign.
 #[must_use]
 pub fn account(canonical: &str) -> Account {
     let hash = sha256(format!("ourspace/webfeed/1{canonical}").as_bytes());
@@ -158,7 +156,7 @@ mod tests {
 
     #[test]
     fn accounts_follow_from_addresses() {
-        // By Python's hashlib.
+        // Computed with Python's hashlib.
         let account = account("https://blog.example/feed");
         let hex: String = account.0.iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(hex, "7f95921730d0d0caaff87bb4592a4bcea0cb170c");

@@ -1,5 +1,4 @@
-//! What a page says of itself, so that a post can show where its link leads and nobody who reads it has to ask
-//! that page.
+//! Link previews. A post embeds the linked page's metadata, so readers need not contact the site.
 
 use ourspace_protocol::{
     feed::markdown::is_safe_link,
@@ -11,44 +10,44 @@ use url::Url;
 use super::tags::{behind, next_tag, value};
 use crate::import::words;
 
-/// Bytes of a page that are looked at: what it says of itself stands near its beginning.
+/// Maximum bytes of a page to scan; metadata is near the start.
 const BYTES: u64 = 512 * 1024;
-/// Bytes of the picture that it names.
+/// Maximum size of the preview image, in bytes.
 const PICTURE: u64 = 8 * 1024 * 1024;
-/// Tags that are looked at.
+/// Maximum number of tags to scan.
 const TAGS: usize = 2_000;
-/// Letters of a title and of a description.
+/// Maximum title and description lengths, in characters.
 const TITLE: usize = 200;
 const DESCRIPTION: usize = 400;
-/// The name under which a post has its card.
+/// Key of the extension field that holds a post's card.
 pub const CARD: &str = "card";
 
-/// What a page says of itself.
+/// A link preview.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Card {
-    /// Where it is.
+    /// The page's URL.
     pub url: String,
-    /// Its title.
+    /// The page's title.
     pub title: String,
     /// A sentence or two; may be empty.
     pub description: String,
-    /// The path of its picture, which is attached to the post.
+    /// Path of the preview image, which is attached to the post.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub picture: Option<String>,
 }
 
-/// A page that was asked what it is.
+/// A fetched link preview.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Linked {
-    /// What it said.
+    /// The page's metadata.
     pub card: Card,
-    /// The picture that it names, as it came: nothing has looked at it yet.
+    /// The raw preview image, not yet validated.
     pub picture: Option<Vec<u8>>,
 }
 
 impl Card {
-    /// Reads what a post says; none where it is no card of a page of the web.
+    /// Parses a post's card field; `None` unless it is a valid card for a web page.
     #[must_use]
     pub fn read(text: &str) -> Option<Self> {
         let card: Self = serde_json::from_str(text).ok()?;
@@ -56,18 +55,18 @@ impl Card {
         (web && is_safe_link(&card.url) && !card.title.is_empty()).then_some(card)
     }
 
-    /// As a post says it.
+    /// Serializes the card for a post.
     #[must_use]
     pub fn written(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
     }
 }
 
-/// Asks a page what it is; none where it says nothing, or nobody answers. `private` allows hosts of private
-/// networks, which a link must not reach otherwise.
+/// Fetches a link preview; `None` if the page is unreachable or has no metadata. Hosts on private
+/// networks are blocked unless `private` is set.
 pub async fn card(web: &dyn Web, url: &str, private: bool) -> Option<Linked> {
     let (page, whole) = fetch(web, (url, "text/html", BYTES), private).await?;
-    // Of a long page the beginning is enough.
+    // The start of a long page is enough.
     let page = Some(page).filter(|page| whole || page.len() as u64 >= BYTES / 2)?;
     let (card, picture) = read(&page, url)?;
     let picture = match picture {
@@ -81,7 +80,7 @@ pub async fn card(web: &dyn Web, url: &str, private: bool) -> Option<Linked> {
     })
 }
 
-/// What is at an address, and whether that is all of it.
+/// Fetches a URL. Returns the body and whether it is complete.
 async fn fetch(
     web: &dyn Web,
     (url, accept, limit): (&str, &str, u64),
@@ -105,7 +104,7 @@ async fn fetch(
     }
 }
 
-/// What a page says of itself, and where its picture is.
+/// Extracts a page's card and image URL.
 fn read(page: &[u8], url: &str) -> Option<(Card, Option<String>)> {
     let text = String::from_utf8_lossy(page);
     let (mut title, mut description) = (String::new(), String::new());
@@ -148,7 +147,7 @@ fn read(page: &[u8], url: &str) -> Option<(Card, Option<String>)> {
     (!card.title.is_empty()).then_some((card, picture))
 }
 
-/// An address as a page of the web names it.
+/// Resolves an HTTP(S) URL relative to `page`.
 fn join(page: &str, said: &str) -> Option<String> {
     let joined = Url::parse(page).ok()?.join(said).ok()?;
     matches!(joined.scheme(), "http" | "https").then(|| joined.into())

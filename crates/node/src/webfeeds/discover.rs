@@ -1,16 +1,16 @@
-//! Finding the feeds that a page names: `<link rel="alternate" type="…" href="…">`.
+//! Feed autodiscovery: `<link rel="alternate" type="…" href="…">`.
 //!
-//! Only start tags are looked at, as far as that needs; nothing is built of the page.
+//! Scans start tags only, without building a DOM.
 
 use url::Url;
 
 use super::tags::{Attributes, behind, next_tag, value};
 
-/// Bytes of a page that are looked at: these links stand near its beginning.
+/// Maximum bytes of a page to scan; feed links are near the start.
 const BYTES: usize = 512 * 1024;
-/// Tags that are looked at.
+/// Maximum number of tags to scan.
 const TAGS: usize = 10_000;
-/// Feeds that are given.
+/// Maximum number of feeds returned.
 const FEEDS: usize = 8;
 
 const TYPES: [&str; 3] = [
@@ -19,7 +19,7 @@ const TYPES: [&str; 3] = [
     "application/feed+json",
 ];
 
-/// The feeds that the page at `base` names, in its order.
+/// The feeds that the page at `base` links to, in document order.
 #[must_use]
 pub fn discover(page: &[u8], base: &Url) -> Vec<Url> {
     let text = String::from_utf8_lossy(page.get(..BYTES).unwrap_or(page));
@@ -32,7 +32,7 @@ pub fn discover(page: &[u8], base: &Url) -> Vec<Url> {
         };
         rest = after;
         match name.as_str() {
-            // What is in there only looks like tags.
+            // Tags inside these elements are inert.
             "script" | "style" | "template" => rest = behind(rest, &format!("</{name}")),
             "base" => {
                 let href = value(&attributes, "href").and_then(|href| base.join(href).ok());

@@ -1,4 +1,4 @@
-//! The newest episodes of a podcast, as far as the quota allows. Older ones stay links.
+//! Downloads a podcast's newest episodes within its quota. Older ones remain links.
 
 use std::{collections::HashSet, fs::File, io, io::Write as _};
 
@@ -21,21 +21,20 @@ use crate::{
     mirror::{Quotas, Reservation, Space, make_room},
 };
 
-/// Posts whose episodes are fetched: the newest.
+/// Number of recent posts whose episodes are downloaded.
 const POSTS: usize = 3;
-/// Bytes of one episode, and of a file with its chapters.
+/// Size limits for an episode and its chapters file.
 const BYTES: u64 = 1 << 30;
 const CHAPTERS_BYTES: u64 = 1 << 20;
 
-/// What was fetched.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Fetched {
     pub(super) files: u64,
-    /// Whether one did not come that may come another time.
+    /// Whether a download failed that may succeed on retry.
     pub(super) failed: bool,
 }
 
-/// Fetches what the newest posts link to and is not here.
+/// Downloads the missing episodes of the newest posts.
 pub(super) async fn fetch(
     home: &Home,
     web: &dyn Web,
@@ -58,7 +57,7 @@ pub(super) async fn fetch(
             continue;
         };
         let post = (feed.account, episode.id);
-        // Before it is fetched: else it would come, and go, each time that its feed is read.
+        // Check space first, or every poll would download the episode and then evict it.
         let most = Space::of(home, feed.account, (quota, quotas.total))?.at(item.date);
         // It exists three times until it is stored.
         let most = most.min(crate::disk::available(home.path()) / 3);
@@ -88,7 +87,7 @@ fn without_files(home: &Home, feed: &WebFeed, id: ItemId) -> Result<Option<Item>
     Ok(newest.filter(|item| item.attachments.is_empty()))
 }
 
-/// A post with the chapters of its episode, where its host has them in a file of their own.
+/// Adds the episode's chapters to its post, if they are hosted in a separate file.
 async fn with_chapters(
     web: &dyn Web,
     (feed, episode): (&WebFeed, &Episode),
@@ -118,16 +117,16 @@ async fn with_chapters(
     item
 }
 
-/// What came of asking for an episode.
+/// The outcome of an episode download.
 enum Came {
-    /// It, in a file without a name on the disk of the home.
+    /// The episode, as an anonymous temporary file in the data directory.
     File(File),
-    /// It has more bytes than there is room for, or is no sound and no film.
+    /// The file exceeds the available space, or is not audio or video.
     InVain,
     Nothing,
 }
 
-/// Fetches an episode of so many bytes at most.
+/// Downloads an episode of up to `most` bytes.
 async fn download(
     home: &Home,
     web: &dyn Web,
@@ -182,11 +181,10 @@ async fn download(
     }
 }
 
-/// A file that is written as long as it may be something to play: of what is nothing of the kind, the rest is not
-/// fetched.
+/// A writer that sniffs the file type and aborts the download if it is not media.
 struct Played<W> {
     out: W,
-    /// How it begins, until that has been looked at.
+    /// The first bytes, buffered for sniffing.
     head: Vec<u8>,
     is_none: bool,
 }
@@ -211,8 +209,7 @@ impl<W: io::Write> io::Write for Played<W> {
     }
 }
 
-/// Puts a file to its post; false when it is nothing that a feed can hold, or there is no
-/// room for it.
+/// Attaches a file to its post. Returns false if it is unsupported or does not fit.
 fn attach(
     home: &Home,
     (feed, mut item): (&WebFeed, Item),
@@ -232,7 +229,7 @@ fn attach(
     if Space::of(home, feed.account, (quota, total))?.at(item.date) < bytes {
         return Ok(false);
     }
-    // Until it is kept.
+    // Reserve the space until the file is stored.
     let mut reservation = Reservation::new(home);
     reservation.add_at_cost(bytes);
     item.attachments.push(attachment);

@@ -1,4 +1,4 @@
-//! Why something was not done with a web feed.
+//! Web feed errors.
 
 use ourspace_protocol::{
     account::Account,
@@ -11,41 +11,41 @@ use crate::{
     publish::PublishError,
 };
 
-/// Something was not done with a web feed; nothing was changed.
+/// A web feed operation failed; nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum WebFeedError {
-    /// The address is none of a web feed.
+    /// The URL is invalid.
     #[error(
         "{0} is not a valid web feed URL; use one that starts with https:// or http://, and in a password write / as %2F, ? as %3F and # as %23"
     )]
     Address(String),
-    /// It is in a private network, and that was not allowed.
+    /// The host is on a private network, and access was not enabled.
     #[error(
         "{0} is on a private network, which is not accessed by default; follow it with --private to allow this"
     )]
     Private(String),
-    /// It is in a private network, so it is nothing for a public list.
+    /// A feed on a private network cannot be followed publicly.
     #[error("{0} is on a private network, so you cannot follow it publicly; omit --public")]
     Secret(String),
-    /// There is no such follow.
+    /// The feed is not followed.
     #[error("you do not follow {0}")]
     Unknown(String),
     /// Its account is on the deny-list.
     #[error("{0} is blocked; run `ourspace purge {0} --undo` to unblock it")]
     Denied(Account),
-    /// The public list could not be changed.
+    /// The public follow list could not be updated.
     #[error(transparent)]
     Publish(#[from] PublishError),
     /// See [`HomeError`].
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// The store says no.
+    /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The feed's keeper failed.
+    /// Reading or updating the stored feed failed.
     #[error(transparent)]
     Feed(#[from] TreeError),
-    /// Room could not be made for an episode.
+    /// Space could not be freed for an episode.
     #[error(transparent)]
     Room(#[from] MirrorError),
     /// An episode could not be stored.

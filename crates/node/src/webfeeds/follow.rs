@@ -1,4 +1,4 @@
-//! Following web feeds: publicly, as the own feed says, or quietly, as only this home knows.
+//! Follows web feeds, either publicly (listed in the user's feed) or quietly (local only).
 
 use ourspace_protocol::{
     account::Account,
@@ -16,41 +16,41 @@ use crate::{compose, home::Home};
 pub struct WebFeedOptions<'w> {
     /// Follow quietly. Required for URLs that contain a secret, such as those of paid podcasts.
     pub quiet: bool,
-    /// Fetch no episodes.
+    /// Do not download episodes.
     pub text_only: bool,
     /// Episode quota in bytes; `None` uses the node's default.
     pub quota: Option<u64>,
-    /// Whether its host may be in a private network.
+    /// Allow a host on a private network.
     pub private: bool,
     /// Title in the public follow list; `None` leaves it unchanged.
     pub title: Option<&'w str>,
 }
 
-/// A followed web feed as it is shown.
+/// A view of a followed web feed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct WebFeedView {
-    /// Its address.
+    /// The feed's URL.
     pub url: String,
-    /// The account that its posts have here.
+    /// The derived account under which its posts are stored.
     pub account: Account,
-    /// What it calls itself; may be empty.
+    /// The feed's title; may be empty.
     pub title: String,
-    /// Whether the own feed does not say that it is followed.
+    /// Whether the follow is unpublished.
     pub quiet: bool,
     /// No episodes are fetched.
     pub text_only: bool,
-    /// Bytes of episodes that are kept.
+    /// Total size of the stored episodes.
     pub media_bytes: u64,
-    /// When it is fetched again (RFC 3339); absent when it is gone for good.
+    /// Time of the next poll (RFC 3339); absent if the feed is permanently gone.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
-    /// What went wrong last.
+    /// The most recent error.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
 
-/// Follows a web feed, or changes how it is followed. It is fetched by the next
-/// [`poll`](super::poll()). Gives the account that its posts have here.
+/// Follows a web feed or updates its options, and returns its derived account. The next
+/// [`poll`](super::poll()) fetches it.
 ///
 /// # Errors
 /// [`WebFeedError`].
@@ -74,17 +74,16 @@ pub fn follow(
     }
     let who = Followee::Feed(url.clone());
     let listed = listed(home, &who)?;
-    // Where it has moved to is remembered, unless that is no more.
+    // Keep a known redirect target unless it is gone.
     let known = home.store().read()?.web_feed(account)?;
     let at = known.filter(|feed| !feed.gone).map(|feed| feed.at);
     let at = login.or(at).unwrap_or_else(|| url.clone());
-    // The public list first: what it says and the home does not know yet, the next
-    // `reconcile` makes up for.
+    // Update the public list first: if the local write is lost, the next `reconcile` redoes it.
     if !options.quiet {
         compose::follow(home, now, &who, options.title)?;
     }
-    // A follow that becomes quiet begins with the end of the public one, and before it: else
-    // `reconcile` would take that for the end of both.
+    // When a follow turns quiet, store it first and date it at the public unfollow. Otherwise
+    // `reconcile` would treat that unfollow as ending both.
     let since = listed.map_or(now, |written| now.max(written + 1));
     home.store()
         .write(|writer| begin(writer, since, (&url, &at), options))?;
@@ -115,7 +114,7 @@ pub fn options_of(home: &Home, url: &str) -> Result<Option<WebFeedOptions<'stati
     }))
 }
 
-/// Follows a web feed no longer, and forgets its posts.
+/// Unfollows a web feed and deletes its posts.
 ///
 /// # Errors
 /// [`WebFeedError`].
@@ -134,10 +133,10 @@ pub fn unfollow(home: &Home, now: Millis, url: &str) -> Result<(), WebFeedError>
     home.store().write(|writer| Ok(writer.forget(account)?))
 }
 
-/// All web feeds that the home follows, by address.
+/// All followed web feeds, sorted by URL.
 ///
 /// # Errors
-/// [`WebFeedError`] of the store.
+/// [`WebFeedError`] if the store fails.
 pub fn list_all(home: &Home) -> Result<Vec<WebFeedView>, WebFeedError> {
     let own = home.account()?;
     let reader = home.store().read()?;
@@ -160,12 +159,11 @@ pub fn list_all(home: &Home) -> Result<Vec<WebFeedView>, WebFeedError> {
     reader.web_feeds()?.into_iter().map(view).collect()
 }
 
-/// Follows the web feeds that the own feed says are followed, and no longer those of which
-/// it says that this has ended: after another device has published, or a backup was
-/// restored. Gives whether anything changed.
+/// Applies the public follow list's web feed follows and unfollows locally, after another device
+/// published or a backup was restored. Returns whether anything changed.
 ///
 /// # Errors
-/// [`WebFeedError`]; nothing is changed then.
+/// [`WebFeedError`]; nothing is changed.
 pub fn reconcile(home: &Home, now: Millis) -> Result<bool, WebFeedError> {
     let own = home.account()?;
     home.store().write(|writer| {
@@ -191,13 +189,13 @@ pub fn reconcile(home: &Home, now: Millis) -> Result<bool, WebFeedError> {
     })
 }
 
-/// Since when an account is followed.
+/// Start time of the local follow.
 fn since(writer: &Writer<'_>, account: Account) -> Result<Millis, WebFeedError> {
     let follow = writer.follow(account)?;
     Ok(follow.map_or(0, |follow| follow.since))
 }
 
-/// Since when the own feed says that it is followed.
+/// Timestamp of the public follow, if there is one.
 fn listed(home: &Home, who: &Followee) -> Result<Option<Millis>, WebFeedError> {
     let reader = home.store().read()?;
     let follows = reader.feed(home.account()?)?.follows()?;

@@ -1,6 +1,5 @@
-//! Feeds of people of this network that lie on a web host. Whoever follows one by its address, which
-//! may be no more than a domain, follows the person instead: then all of it is checked, and found
-//! elsewhere when the host is gone.
+//! Detects OurSpace feeds on web hosts. Following one by URL, or just by domain, follows the
+//! account instead, so its content is verified and remains available if the host disappears.
 
 use ourspace_protocol::{
     account::Account,
@@ -18,12 +17,12 @@ use crate::{
     site::RECORD,
 };
 
-/// By these a feed says that it is somebody's of this network: in its XML, and in its JSON.
+/// Markers that identify an OurSpace feed in XML and in JSON.
 const MARKS: [&[u8]; 2] = [b"urn:ourspace:feed:1", b"\"_ourspace\""];
-/// Bytes of a record.
+/// Size limit for a record.
 const RECORD_BYTES: u64 = 64 * 1024;
 
-/// Whose feed it is, and where it lies: by the record beside it, which they have signed.
+/// Finds a feed's account and base URL from the signed record next to it.
 pub(super) async fn whose(
     web: &dyn Web,
     (url, feed): (&str, &[u8]),
@@ -53,10 +52,10 @@ pub(super) async fn whose(
     (answer.status == 200).then(|| (record.record().account, base.into()))
 }
 
-/// Follows a person in the same manner as their web feed until now, which is followed no longer.
+/// Replaces a web feed follow with a follow of the account, keeping its options.
 ///
 /// # Errors
-/// [`FollowError`] when they cannot be followed; [`WebFeedError`] of the store.
+/// [`FollowError`] if the account cannot be followed; [`WebFeedError`] if the store fails.
 pub(super) fn follow_instead(
     home: &Home,
     feed: &WebFeed,

@@ -1,4 +1,4 @@
-//! Asking web feeds for what is new.
+//! Polls web feeds for new posts.
 
 use std::time::Duration;
 
@@ -28,45 +28,45 @@ use crate::{
     mirror::Quotas,
 };
 
-/// Bytes of a feed that are read.
+/// Size limit for a feed.
 const FEED_BYTES: u64 = 16 << 20;
-/// What is asked for; a page may lead to a feed.
+/// The `Accept` header. It includes HTML because a page may link to a feed.
 const ACCEPT: &str = "application/atom+xml, application/rss+xml, application/feed+json, \
     application/xml;q=0.9, text/xml;q=0.9, application/json;q=0.8, text/html;q=0.5, */*;q=0.1";
 
-/// What came of asking a feed.
+/// The result of polling a feed.
 #[derive(Debug)]
 pub struct Polled {
-    /// Posts that are new or different.
+    /// Number of new or changed posts.
     pub posts: u64,
-    /// Whether it could not be read; its row says why.
+    /// Whether the poll failed; the feed's database row has the error.
     pub failed: bool,
     feed: WebFeed,
     episodes: Vec<Episode>,
 }
 
 impl Polled {
-    /// Whether it names recordings that may not be here yet.
+    /// Whether the feed lists episodes that may need downloading.
     #[must_use]
     pub fn has_episodes(&self) -> bool {
         !self.episodes.is_empty()
     }
 }
 
-/// The accounts of the feeds that are to be asked by now.
+/// The accounts of the feeds that are due for polling.
 ///
 /// # Errors
-/// [`WebFeedError`] of the store.
+/// [`WebFeedError`] if the store fails.
 pub fn due(home: &Home, now: Millis) -> Result<Vec<Account>, WebFeedError> {
     let due = home.store().read()?.web_feeds_due(now)?;
     Ok(due.into_iter().map(|feed| feed.account).collect())
 }
 
-/// Asks one feed, whether it is due or not, and takes in what is new. Its newest episodes come by
+/// Polls one feed, even if it is not due, and stores new posts. Media is downloaded separately by
 /// [`episodes`](episodes()), which may take hours.
 ///
 /// # Errors
-/// [`WebFeedError`] when the home cannot be written; [`WebFeedError::Unknown`].
+/// [`WebFeedError`] if the store cannot be written; [`WebFeedError::Unknown`].
 pub async fn poll(
     home: &Home,
     web: &dyn Web,
@@ -93,7 +93,8 @@ pub async fn poll(
     let episodes = came.map(|taken| taken.episodes).unwrap_or_default();
     match episodes.is_empty() {
         true => note(home, &feed)?,
-        // Until these are here the same version is read again, also after a crash.
+        // Drop the cache validators so the feed is reread until its episodes are stored, even after
+        // a crash.
         false => note(
             home,
             &WebFeed {
@@ -111,10 +112,10 @@ pub async fn poll(
     })
 }
 
-/// Fetches the newest episodes that a feed has named, as far as the quota allows. Gives how many came.
+/// Downloads a polled feed's newest episodes within the quota. Returns the number stored.
 ///
 /// # Errors
-/// [`WebFeedError`] when the home cannot be written.
+/// [`WebFeedError`] if the store cannot be written.
 pub async fn episodes(
     home: &Home,
     web: &dyn Web,
@@ -130,7 +131,7 @@ pub async fn episodes(
 
 fn note(home: &Home, feed: &WebFeed) -> Result<(), WebFeedError> {
     home.store().write(|writer| {
-        // Whoever no longer follows it meanwhile has forgotten it.
+        // The feed may have been unfollowed during the poll.
         match writer.is_web_feed(feed.account)? {
             true => writer.put_web_feed(feed),
             false => Ok::<_, StoreError>(()),
@@ -139,9 +140,9 @@ fn note(home: &Home, feed: &WebFeed) -> Result<(), WebFeedError> {
     Ok(())
 }
 
-/// How asking a feed ended.
+/// The outcome of a poll.
 enum Outcome {
-    /// What is there was read, or has not changed.
+    /// The feed was read or is unchanged.
     Fine {
         at: String,
         etag: Option<String>,
@@ -156,7 +157,7 @@ enum Outcome {
 }
 
 impl Outcome {
-    /// What is known of the feed from now on.
+    /// Returns the feed's updated state.
     fn onto(self, old: WebFeed, now: Millis) -> WebFeed {
         let whose = (old.account, now);
         match self {
@@ -202,7 +203,7 @@ impl Outcome {
     }
 }
 
-/// Asks, follows a page to the feed that it names, and takes in what came.
+/// Fetches and ingests a feed, using autodiscovery if the URL is a web page.
 async fn ask(
     home: &Home,
     web: &dyn Web,
@@ -240,8 +241,7 @@ async fn ask(
     Ok(read.unwrap_or_else(|why| (Outcome::failed(&why), None)))
 }
 
-/// Takes in what an answer holds, unless it is no feed; where it is a person's of this network, they are
-/// followed instead.
+/// Ingests a response if it is a feed. For an OurSpace feed, follows its account instead.
 async fn read(
     home: &Home,
     web: &dyn Web,
@@ -254,8 +254,8 @@ async fn read(
         modified: answer.last_modified.clone(),
         hints: [answer.fresh_for, ttl],
     };
-    // In a private network nobody but this node would find it. A feed that was followed for what it says is not
-    // made into a person later: whoever keeps its host could have anybody followed publicly.
+    // Only this node could find a feed on a private network. An established web feed is never
+    // converted, or its host could make the user publicly follow any account.
     let new = home
         .store()
         .read()?
@@ -282,7 +282,7 @@ async fn read(
     Ok(take(home, (feed, now), fetched)?.map(|taken| (fine(taken.ttl), Some(taken))))
 }
 
-/// The first feed that a page names.
+/// The first feed that a page links to.
 fn named(page: &[u8], url: &str) -> Option<String> {
     let base = Url::parse(url).ok()?;
     let feed = discover(page, &base).into_iter().next()?;
@@ -291,7 +291,7 @@ fn named(page: &[u8], url: &str) -> Option<String> {
 
 type Known<'k> = (Option<&'k str>, Option<&'k str>);
 
-/// An answer of 200 or 304 with its body, or how it failed.
+/// Returns a 200 or 304 response and its body, or the failure.
 async fn fetch(
     web: &dyn Web,
     (url, (etag, last_modified)): (&str, Known<'_>),
@@ -325,7 +325,7 @@ async fn fetch(
     }
 }
 
-/// What is wrong with a feed, without what an import of a file would say of itself.
+/// Strips the wording specific to file imports from an error message.
 fn of_feed(why: &str) -> String {
     let said = why.split_once("nothing was imported");
     let said = said.map_or(why, |(said, _)| said);

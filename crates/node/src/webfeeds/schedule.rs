@@ -1,24 +1,23 @@
-//! When a feed is fetched again. Pure.
+//! Computes a feed's next poll time, without I/O.
 
 use std::time::Duration;
 
 use ourspace_protocol::{account::Account, time::Millis};
 
-/// How often a feed is fetched that says nothing about it.
+/// Default poll interval.
 const USUAL: Duration = Duration::from_secs(3600);
-/// No feed is fetched more often.
+/// Minimum poll interval.
 const SHORTEST: Duration = Duration::from_secs(15 * 60);
-/// Every feed that answers is fetched as often, whatever it says.
+/// Maximum poll interval for a working feed, regardless of its hints.
 const LONGEST: Duration = Duration::from_secs(24 * 3600);
-/// The longest time that a feed is left alone that fails.
+/// Maximum backoff for a failing feed.
 const GIVEN_UP: Duration = Duration::from_secs(3 * 24 * 3600);
 
 /// The first retries of an onion service, whose circuits often fail once.
 const ONION_RETRIES: [u64; 3] = [5, 15, 60];
 
-/// When a feed that answered is fetched again: when it says that it may have changed (its
-/// `ttl`, and for how long its host says that the answer holds; the longer one), within
-/// limits.
+/// Next poll after a success: waits for the longer of the feed's `ttl` and the HTTP cache lifetime,
+/// clamped to the limits.
 pub(super) fn after_answer(
     (account, now): (Account, Millis),
     hints: &[Option<Duration>],
@@ -28,8 +27,7 @@ pub(super) fn after_answer(
     now.saturating_add(apart(account, wait))
 }
 
-/// When a feed that failed so many times in a row is fetched again; not before the host
-/// wants it.
+/// Next poll after `failures` consecutive failures, honoring the delay that the host requested.
 pub(super) fn after_failure(
     (account, now): (Account, Millis),
     failures: u32,
@@ -57,7 +55,7 @@ pub(super) fn after_onion_failure(
     }
 }
 
-/// Up to a tenth later, each feed in its own way: so that they are not all fetched at once.
+/// Adds up to 10% of per-feed jitter, so that feeds are not all polled at once.
 fn apart(account: Account, wait: Duration) -> Millis {
     let millis = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
     let share = u64::from(u16::from_be_bytes([account.0[0], account.0[1]]));

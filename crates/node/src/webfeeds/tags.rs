@@ -1,18 +1,17 @@
-//! The start tags of a page, one after the other: nothing is built of it.
+//! Scans HTML start tags without building a DOM.
 
-/// Attributes of a tag that are looked at.
+/// Maximum attributes kept per tag.
 const ATTRIBUTES: usize = 32;
 
-/// Names in small letters, with their values.
+/// Lowercase attribute names and their values.
 pub(crate) type Attributes = Vec<(String, String)>;
 
-/// The value of an attribute.
 pub(crate) fn value<'a>(attributes: &'a Attributes, name: &str) -> Option<&'a str> {
     let found = attributes.iter().find(|(known, _)| known == name)?;
     Some(found.1.trim())
 }
 
-/// The next start tag, its attributes, and what stands behind it.
+/// Returns the next start tag, its attributes and the remaining text.
 pub(crate) fn next_tag(mut text: &str) -> Option<(String, Attributes, &str)> {
     loop {
         text = text.get(text.find('<')? + 1..)?;
@@ -31,7 +30,7 @@ pub(crate) fn next_tag(mut text: &str) -> Option<(String, Attributes, &str)> {
     }
 }
 
-/// What stands behind the next `mark`, whatever its case; nothing if there is none.
+/// The text after the next case-insensitive match of `mark`; empty if there is none.
 pub(crate) fn behind<'t>(text: &'t str, mark: &str) -> &'t str {
     let found = text
         .as_bytes()
@@ -42,7 +41,7 @@ pub(crate) fn behind<'t>(text: &'t str, mark: &str) -> &'t str {
         .unwrap_or("")
 }
 
-/// The attributes up to the end of the tag, and what stands behind it.
+/// Parses a tag's attributes. Also returns the text after the tag.
 fn attributes(mut text: &str) -> (Attributes, &str) {
     let mut found = Attributes::new();
     loop {
@@ -51,7 +50,7 @@ fn attributes(mut text: &str) -> (Attributes, &str) {
             return (found, after);
         }
         let ends = |c: char| c.is_ascii_whitespace() || matches!(c, '=' | '>' | '/');
-        // A name may begin with "=": else nothing would go on.
+        // Allow a leading "=" in a name, so that the loop always advances.
         let first = text.chars().next().map_or(0, char::len_utf8);
         let end = text.get(first..).unwrap_or("").find(ends);
         let end = end.map_or(text.len(), |end| first + end);

@@ -1,4 +1,4 @@
-//! Taking in what a feed says.
+//! Ingests a fetched web feed.
 
 use std::time::Duration;
 
@@ -24,17 +24,17 @@ use crate::{
     },
 };
 
-/// What was taken of a feed.
+/// The result of ingesting a feed.
 pub(super) struct Taken {
-    /// Posts that are new or different.
+    /// Number of new or changed posts.
     pub(super) posts: u64,
-    /// Sounds and films that posts link to, the newest post first.
+    /// Linked audio and video, newest post first.
     pub(super) episodes: Vec<Episode>,
-    /// For how long it need not be read again.
+    /// How long the feed may be cached.
     pub(super) ttl: Option<Duration>,
 }
 
-/// Takes in what is new; or says why the bytes are no feed.
+/// Stores new posts. The inner error means that the bytes are not a feed.
 pub(super) fn take(
     home: &Home,
     (feed, now): (&WebFeed, Millis),
@@ -82,7 +82,7 @@ pub(super) fn take(
     Ok(Ok(taken))
 }
 
-/// Puts changes into what is here of a feed.
+/// Applies changes to the stored feed.
 pub(super) fn put(
     writer: &Writer<'_>,
     feed: &WebFeed,
@@ -103,7 +103,7 @@ pub(super) fn put(
     Ok(())
 }
 
-/// The profile with another name; none when it has that one.
+/// The profile renamed to `title`, or `None` if the name is unchanged.
 fn renamed(old: Profile, title: String, now: Millis) -> Option<Profile> {
     if old.display_name.value == title {
         return None;

@@ -1,4 +1,4 @@
-//! A home with a feed in which there is everything, and folders that it is exported to.
+//! Fixture: a feed with every kind of content, and helpers to export it.
 
 use std::{collections::BTreeMap, fs, ops::ControlFlow, path::Path, time::SystemTime};
 
@@ -22,7 +22,7 @@ use ourspace_testkit::signing::NOW;
 
 use crate::place::Place;
 
-/// An id for each number; the fortieth ends a page.
+/// A deterministic ID for `n`; number 40 ends a page.
 pub(crate) fn id(n: u32) -> ItemId {
     let mut id = [7; 10];
     id[..4].copy_from_slice(&n.wrapping_mul(2_654_435_761).to_be_bytes());
@@ -111,8 +111,8 @@ pub(crate) fn filled() -> Place {
     place
 }
 
-/// A new post with media, an edit of an old one, a deletion, a new name: everything that
-/// can happen to a file of a site happens.
+/// Adds a post with media, an edit, a deletion and a new name, covering every way that a site's
+/// files can change.
 pub(crate) fn change(place: &Place) {
     let mut edited = item(20);
     edited.text = "Other words".to_owned();
@@ -161,7 +161,7 @@ pub(crate) fn files(folder: &Path) -> BTreeMap<String, SystemTime> {
             if path.is_dir() {
                 visit(&path, base, all);
             } else if !path.ends_with("store.db-shm") {
-                // That one is memory which readers share: the kernel dates it when it likes.
+                // That file is shared memory, whose mtime the kernel updates at any time.
                 let name = path
                     .strip_prefix(base)
                     .unwrap()

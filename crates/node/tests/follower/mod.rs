@@ -1,4 +1,4 @@
-//! A home that follows the filled one, and the files that it keeps.
+//! Fixture: a follower of the `filled` feed, and its stored files.
 
 use ourspace_node::follows::{AccountOptions, follow};
 use ourspace_protocol::dag::Cid;
@@ -15,7 +15,7 @@ pub(crate) fn follower(author: &Place, options: AccountOptions<'_>) -> Place {
     place
 }
 
-/// Follows an author, and has the newest version of the feed but its media.
+/// Follows an author and downloads the current feed, without media.
 pub(crate) fn follows(place: &Place, author: &Place, options: AccountOptions<'_>) {
     follow(&place.home, NOW, author.account(), options).unwrap();
     tell(&author.home, &place.home, author.account());

@@ -1,4 +1,4 @@
-//! Web hosts for tests of feeds, which say what they are told to.
+//! Mock web hosts for web feed tests.
 
 use std::{
     collections::HashMap,
@@ -12,7 +12,7 @@ use std::{
 
 use ourspace_protocol::seams::{BoxFuture, Web, WebAnswer, WebAsk, WebError};
 
-/// A second of silence (WAV), each seed another one.
+/// One second of silence as WAV, with different bytes for each seed.
 pub(crate) fn sound(seed: u8) -> Vec<u8> {
     let data = vec![seed; 8000];
     let mut wav = Vec::new();
@@ -27,12 +27,12 @@ pub(crate) fn sound(seed: u8) -> Vec<u8> {
     wav
 }
 
-/// Web hosts by hand: what they say, and what they were asked.
+/// Mock web hosts with canned responses and a request counter.
 #[derive(Default)]
 pub(crate) struct Hosts {
     says: Mutex<HashMap<String, Answer>>,
     pub(crate) asked: AtomicUsize,
-    /// Bytes that they gave.
+    /// Bytes served.
     pub(crate) given: AtomicU64,
 }
 
@@ -106,7 +106,7 @@ impl Web for Hosts {
     }
 }
 
-/// A feed of these items.
+/// An RSS feed containing `items`.
 pub(crate) fn rss(items: &str) -> String {
     format!(
         "<rss version='2.0'><channel><title>A Blog</title><link>https://blog.example/</link>\
@@ -114,7 +114,7 @@ pub(crate) fn rss(items: &str) -> String {
     )
 }
 
-/// An item of a feed: of the day `n`.
+/// An RSS item dated on day `n`.
 pub(crate) fn item(n: u32, text: &str) -> String {
     format!(
         "<item><guid>https://blog.example/{n}</guid><link>https://blog.example/{n}</link>\

@@ -1,5 +1,4 @@
-//! Homes that fetch from each other: a session that takes its blocks out of what another
-//! home serves.
+//! An in-process transport for fetching blocks from another data directory.
 
 #![expect(clippy::panic, reason = "test helpers fail by panicking")]
 
@@ -26,21 +25,21 @@ use ourspace_protocol::{
 };
 use ourspace_store::Store;
 
-/// What a home serves.
+/// The blocks that `home` serves.
 pub(crate) fn served(home: &Home) -> Served {
     let home = Home::of_store(Store::open_reader(home.path()).unwrap());
     Served::new(Arc::new(home)).unwrap()
 }
 
-/// Blocks out of what a home serves.
+/// A session backed by a block source.
 pub(crate) struct Line<'s> {
     from: &'s (dyn BlockSource + Sync),
     waiting: VecDeque<Want>,
-    /// What was asked for and came.
+    /// Blocks delivered so far.
     pub(crate) came: Vec<Cid>,
-    /// What is said not to be there.
+    /// Blocks to report as missing.
     pub(crate) hidden: HashSet<Cid>,
-    /// How many blocks come until nothing is there any more.
+    /// Number of blocks to deliver before reporting all others as missing.
     pub(crate) left: usize,
 }
 
@@ -89,7 +88,7 @@ impl Session for Line<'_> {
     }
 }
 
-/// A line on which everything takes a moment: others are served meanwhile.
+/// A session that yields on each block, so that other downloads interleave.
 pub(crate) struct Slow<'s>(pub(crate) Line<'s>);
 
 impl Session for Slow<'_> {
@@ -136,13 +135,12 @@ pub(crate) fn root(home: &Home, account: Account) -> Option<Cid> {
     root.map(|root| root.cid)
 }
 
-/// Tells one home an account's records of another.
+/// Delivers an account's records from one node to another.
 pub(crate) fn tell(from: &Home, to: &Home, account: Account) -> Vec<Taken> {
     take(to, &records(from, account)).unwrap()
 }
 
-/// Fetches all that is wanted of an account, over blocks that another home serves; gives the
-/// CIDs that came.
+/// Fetches an account's wanted heads from `from`. Returns the CIDs received.
 pub(crate) fn pull(
     from: &(dyn BlockSource + Sync),
     to: &Home,
@@ -173,14 +171,14 @@ pub(crate) fn pull_media(
     block_on(media(to, account, quotas, &mut line, &mut |_| {})).unwrap()
 }
 
-/// The newest announcement of the own feed of `from`, given to `to`.
+/// Delivers the newest announcement of `from` to `to`.
 pub(crate) fn announce(from: &Home, to: &Home) -> Result<Applied, MirrorError> {
     let outbox = from.store().read().unwrap().outbox(1_000).unwrap();
     let last = outbox.last().unwrap();
     apply(to, &last.record, &last.delta.clone().unwrap())
 }
 
-/// Every block of a tree out of a source; panics where one is missing.
+/// Loads every block of a tree; panics if one is missing.
 pub(crate) fn all_blocks(source: &dyn BlockSource, root: Cid) -> HashMap<Cid, Vec<u8>> {
     let mut blocks = HashMap::new();
     let link = Link {

@@ -1,4 +1,4 @@
-//! A home with an account whose wallet is a test key: no password, no key store.
+//! Fixture: a data directory whose wallet is a test key, with no password or keystore.
 
 use ourspace_node::{Home, home::put_account};
 use ourspace_protocol::{
@@ -12,7 +12,7 @@ use ourspace_testkit::signing::{DAY, NOW, TestKey, sign_grant};
 use ourspace_wallet::device;
 use tempfile::TempDir;
 
-/// A small PNG, another one for each `seed`.
+/// A small PNG that differs for each `seed`.
 pub(crate) fn picture(seed: u8) -> Vec<u8> {
     let mut bytes = std::io::Cursor::new(Vec::new());
     let pixels = image::RgbImage::from_fn(64, 48, |x, y| image::Rgb([x as u8 * 4, y as u8, seed]));
@@ -22,19 +22,19 @@ pub(crate) fn picture(seed: u8) -> Vec<u8> {
     bytes.into_inner()
 }
 
-/// A home in a folder that goes with it.
+/// A temporary data directory.
 pub(crate) struct Place {
     pub(crate) folder: TempDir,
     pub(crate) home: Home,
 }
 
 impl Place {
-    /// A home whose device may publish from a month before [`NOW`] until 300 days after.
+    /// Creates a device whose grant runs from a month before [`NOW`] to 300 days after.
     pub(crate) fn new() -> Self {
         Self::of("compose")
     }
 
-    /// The same, of the account with the test key of this name.
+    /// Like `new`, for the account of the named test key.
     pub(crate) fn of(name: &str) -> Self {
         let folder = TempDir::new().unwrap();
         let path = folder.path().join("home");
@@ -68,7 +68,7 @@ impl Place {
         self.home.account().unwrap()
     }
 
-    /// Root, record's time and outbox: what a refused change must leave as it was.
+    /// Root, record timestamp and outbox length, none of which a rejected change may alter.
     pub(crate) fn state(&self) -> (Option<String>, Option<Millis>, usize) {
         let account = self.account();
         let reader = self.home.store().read().unwrap();
