@@ -1,5 +1,4 @@
-//! How a command ends when it does not do what it was asked: a line on standard error
-//! that says what to do, and an exit code.
+//! Command failures: an actionable message on standard error, and an exit code.
 
 use std::{
     io::{self, Write as _},
@@ -10,31 +9,29 @@ use clap::error::ErrorKind;
 use ourspace_node::{api::FollowsError, item_ref::WhichError, webfeeds::WebFeedError};
 use serde_json::json;
 
-/// The person used the command wrongly.
+/// Exit code for a usage error.
 pub(crate) const USAGE: u8 = 2;
-/// The command was refused or failed.
+/// Exit code for a rejected or failed command.
 pub(crate) const REFUSED: u8 = 1;
 
-/// Why a command did not do what it was asked.
+/// A command's error.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// Exit code 2: the arguments do not fit each other, or something is missing that
-    /// only the person can give.
+    /// Exit code 2: conflicting arguments or missing user input.
     Usage(String),
     /// Exit code 1: it was refused or failed.
     Refused(anyhow::Error),
-    /// Nobody reads the output any more: no error at all.
+    /// The output pipe was closed, which is not an error.
     Hangup,
 }
 
 impl Failure {
-    /// An error of exit code 2.
+    /// A usage error (exit code 2).
     pub(crate) fn usage(text: impl Into<String>) -> Self {
         Self::Usage(text.into())
     }
 
-    /// What is wrong with the arguments, in one line: without the usage that clap adds for
-    /// people.
+    /// Condenses a clap error to one line, without the usage text.
     pub(crate) fn arguments(error: &clap::Error) -> Self {
         if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
             return Self::usage("missing command: use --help to list the commands");
@@ -52,12 +49,12 @@ impl Failure {
         Self::Usage(words.join(" "))
     }
 
-    /// An error of exit code 1 with a text of its own.
+    /// A failure with a custom message (exit code 1).
     pub(crate) fn refused(text: impl Into<String>) -> Self {
         Self::Refused(anyhow::Error::msg(text.into()))
     }
 
-    /// What went wrong, in one line.
+    /// The one-line error message.
     pub(crate) fn text(&self) -> String {
         match self {
             Self::Usage(text) => text.clone(),
@@ -66,7 +63,7 @@ impl Failure {
         }
     }
 
-    /// Says it: one line, or one JSON object, on standard error.
+    /// Prints the error to standard error, as one line or one JSON object.
     pub(crate) fn report(&self, as_json: bool) -> ExitCode {
         let (text, code) = match self {
             Self::Usage(_) => (self.text(), USAGE),
@@ -78,13 +75,13 @@ impl Failure {
         } else {
             format!("error: {text}")
         };
-        // Where standard error is gone, there is nobody left to tell.
+        // If standard error is closed, there is nowhere to report that.
         writeln!(io::stderr().lock(), "{line}").ok();
         ExitCode::from(code)
     }
 }
 
-/// The error and its causes, each cause that the text before it does not hold already.
+/// Joins an error and its causes, skipping any that the message already contains.
 fn chain(error: &anyhow::Error) -> String {
     let mut text = error.to_string();
     for cause in error.chain().skip(1) {
@@ -104,7 +101,7 @@ impl<E: Into<anyhow::Error>> From<E> for Failure {
             Ok(error) => error.into(),
             Err(error) => error,
         };
-        // A value of a wrong form, whichever option it was given to.
+        // A malformed value is a usage error for any option.
         if let Some(form @ WhichError::Form(_)) = error.downcast_ref() {
             return Self::Usage(form.to_string());
         }

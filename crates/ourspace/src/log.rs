@@ -1,6 +1,5 @@
-//! The log: what the libraries note, on standard error. Warnings and errors, unless
-//! `OURSPACE_LOG` names another level; of what libp2p notes, errors only, since what is
-//! wrong on the other side of a connection is none of a person's business.
+//! Logging to standard error. Unless `OURSPACE_LOG` sets a level, it shows warnings and errors, but
+//! only errors from libp2p, because remote peers' problems do not concern the user.
 
 use std::{env, io};
 
@@ -10,7 +9,7 @@ use tracing_subscriber::{
     util::SubscriberInitExt as _,
 };
 
-/// The environment variable with a level: off, error, warn, info, debug or trace.
+/// Environment variable for the log level: off, error, warn, info, debug or trace.
 const VARIABLE: &str = "OURSPACE_LOG";
 
 /// Begins it only if `OURSPACE_LOG` is set: the Tor helper reports its problems as a status.
@@ -20,14 +19,14 @@ pub(crate) fn begin_if_requested() {
     }
 }
 
-/// Begins it. Nothing is written to a file, and nothing secret is noted by anybody.
+/// Initializes logging. Nothing is written to a file, and secrets are never logged.
 pub(crate) fn begin() {
     let level = env::var(VARIABLE).ok().and_then(|name| name.parse().ok());
     let own = level.unwrap_or(LevelFilter::WARN);
     let filter = Targets::new()
         .with_default(own)
         .with_target("libp2p", level.unwrap_or(LevelFilter::ERROR))
-        // It repeats each minute that nobody answers, which `doctor` says in plain words.
+        // It logs every minute that no node responds, which `doctor` explains better.
         .with_target("mainline", level.unwrap_or(LevelFilter::OFF))
         // It reports peers' faults as errors. The prefix covers all of its crates.
         .with_target("librqbit", level.unwrap_or(LevelFilter::OFF))
@@ -40,6 +39,6 @@ pub(crate) fn begin() {
         .without_time()
         .finish()
         .with(filter);
-    // Fails only where there is one already.
+    // Fails only if a subscriber is already set.
     log.try_init().unwrap_or(());
 }

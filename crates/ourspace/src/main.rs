@@ -31,7 +31,7 @@ use crate::{
     failure::Failure,
 };
 
-/// The allocator: after a first fetch of many feeds, that of the C library keeps a third more
+/// Uses jemalloc because, after an initial sync of many feeds, glibc's allocator holds a third more
 /// memory than is in use.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 #[global_allocator]
@@ -61,7 +61,7 @@ fn main() -> ExitCode {
     }
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
-        // Without readable arguments nothing else tells whether JSON was asked for.
+        // Parsing failed, so look for `--json` in the raw arguments.
         Err(error) if error.use_stderr() && asks_for_json() => {
             return Failure::arguments(&error).report(true);
         }
@@ -90,7 +90,8 @@ fn print_help(requested: &clap::Error) -> ExitCode {
     }
 }
 
-/// Systems allow a program 256 or 1,024 open files unless it asks, and who follows hundreds has as many connections.
+/// Raises the open file limit from its default of 256 or 1,024: hundreds of follows need as many
+/// connections.
 fn allow_sockets() {
     const WANTED: u64 = 8_192;
     let mut limit = getrlimit(Resource::Nofile);
@@ -101,7 +102,7 @@ fn allow_sockets() {
     }
 }
 
-/// Whether `--json` is among the arguments that are options.
+/// Whether `--json` appears before any `--`.
 fn asks_for_json() -> bool {
     env::args_os()
         .skip(1)

@@ -1,7 +1,7 @@
-//! The one place where this program opens sockets.
+//! The only module that opens sockets.
 //!
-//! Every other room is handed what it listens on or talks through, so that what reaches
-//! the network can be seen here whole, and be exchanged whole.
+//! Other crates are given their listeners and dialers, so that all network access can be audited
+//! and replaced here.
 
 use std::{
     io,
@@ -22,12 +22,11 @@ use tokio::{
 };
 use tokio_util::compat::TokioAsyncReadCompatExt as _;
 
-/// What listens for TCP connections.
 pub(crate) type Listener = tokio::net::TcpListener;
 
-/// Addresses of one name that are tried.
+/// Maximum addresses tried per host name.
 const ADDRESSES: usize = 6;
-/// How long an address has before the next one is tried beside it (RFC 8305).
+/// Delay before trying the next address in parallel (RFC 8305).
 const STAGGER: Duration = Duration::from_millis(250);
 /// Timeout for a DNS lookup, and for connecting to an address.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -56,7 +55,7 @@ pub(crate) fn is_local_mode() -> bool {
     std::env::var_os("OURSPACE_LOCAL").is_some_and(|value| !value.is_empty() && value != "0")
 }
 
-/// The sockets of this machine's own network.
+/// Direct network access through the system's sockets.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Net;
 
@@ -64,13 +63,13 @@ impl Net {
     /// Listens for TCP connections.
     ///
     /// # Errors
-    /// What the operating system says.
+    /// If binding fails.
     pub(crate) async fn listen(self, at: SocketAddr) -> io::Result<Listener> {
         Listener::bind(at).await
     }
 }
 
-/// This machine alone: nothing beyond it is dialled, whoever allows it.
+/// A dialer restricted to loopback, regardless of what the caller allows.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct ThisMachine;
 
@@ -98,12 +97,12 @@ pub(crate) fn lan_addresses() -> Vec<Ipv4Addr> {
     all
 }
 
-/// Listens at a socket of this machine.
+/// Listens on a Unix socket.
 pub(crate) fn listen_local(path: &Path) -> io::Result<UnixListener> {
     UnixListener::bind(path)
 }
 
-/// Connects to a socket of this machine.
+/// Connects to a Unix socket.
 pub(crate) fn connect_local(path: &Path) -> io::Result<std::os::unix::net::UnixStream> {
     std::os::unix::net::UnixStream::connect(path)
 }
@@ -146,15 +145,15 @@ impl seams::Net for ThisMachine {
     }
 }
 
-/// Whether a name can be one of this machine (RFC 6761, 6.3). Who keeps to it asks no name server
-/// about others, either.
+/// Whether a host can refer to this machine (RFC 6761, 6.3). Loopback-only mode sends no DNS
+/// queries for other names.
 fn is_here(host: &str) -> bool {
     let name = host.trim_end_matches('.').to_ascii_lowercase();
     name == "localhost" || name.ends_with(".localhost") || host.parse::<IpAddr>().is_ok()
 }
 
-/// The addresses that may be connected to. They are looked up once: what was checked here
-/// is what is connected to, whatever the name's owner answers a moment later.
+/// Resolves a host to its permitted addresses. It is resolved only once, so DNS rebinding cannot
+/// bypass the check.
 async fn addresses(to: Dial<'_>) -> io::Result<Vec<SocketAddr>> {
     let found = look_up(to).await?;
     let may = |address: &SocketAddr| to.private || seams::is_public(address.ip());
@@ -171,7 +170,7 @@ async fn look_up(to: Dial<'_>) -> io::Result<Vec<SocketAddr>> {
         return Ok(vec![SocketAddr::new(address, to.port)]);
     }
     let name = to.host.trim_end_matches('.').to_ascii_lowercase();
-    // To ask for an onion's address would tell the name server of it (RFC 7686).
+    // Resolving an onion address would leak it to the DNS server (RFC 7686).
     if name.is_empty() || is_onion_host(&name) {
         return Err(not_found(to.host));
     }
@@ -193,7 +192,7 @@ async fn look_up(to: Dial<'_>) -> io::Result<Vec<SocketAddr>> {
         .collect())
 }
 
-/// IPv6 and IPv4 in turns, beginning with what the system prefers.
+/// Interleaves IPv6 and IPv4, starting with the system's preferred family.
 fn by_turns(found: &[SocketAddr]) -> Vec<SocketAddr> {
     let first = found.first().is_some_and(SocketAddr::is_ipv6);
     let (preferred, other): (Vec<SocketAddr>, Vec<_>) =
@@ -208,7 +207,7 @@ fn by_turns(found: &[SocketAddr]) -> Vec<SocketAddr> {
     turns
 }
 
-/// Connects to whichever address answers first; each has a little time for itself.
+/// Races staggered connection attempts and returns the first to succeed.
 async fn race(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
     let mut waiting = addresses.into_iter();
     let mut attempts = JoinSet::new();
@@ -329,14 +328,14 @@ mod tests {
         stream.compat().read_to_string(&mut said).await.unwrap();
         assert_eq!(said, "hello");
         greeter.await.unwrap();
-        // Nobody listens there any more.
+        // The listener is now closed.
         let refused = Net.dial(to("127.0.0.1", port, true)).await.err().unwrap();
         assert_eq!(refused.kind(), io::ErrorKind::ConnectionRefused);
     }
 
     #[tokio::test]
     async fn who_keeps_to_this_machine_asks_nobody_about_names() {
-        // Whoever asked a name server about these would be told something else, later.
+        // A DNS lookup of these would take longer and give a different error.
         for host in [
             "name.invalid",
             "example.com",

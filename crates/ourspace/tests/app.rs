@@ -1,4 +1,4 @@
-//! The web app, by requests as browsers send them: what its forms do, and who is kept out.
+//! The web app's forms and access control, tested with browser-like requests.
 
 use std::{
     io::{Read as _, Write as _},
@@ -15,7 +15,7 @@ use crate::{
 use image::{Rgb, RgbImage};
 use ourspace_testkit::web_host::WebHost;
 
-/// A post with a sound and a warning, and who is looked at it with.
+/// Signs in and posts audio with a content warning. Returns the client and the post.
 fn posted(server: &Server) -> (Guest, String) {
     let guest = Guest::enter(&server.app);
     let sound = sound();
@@ -50,7 +50,7 @@ fn a_post_is_written_and_answered_by_forms() {
     assert_eq!(guest.upload("/write", &reply).status, 303);
     assert!(guest.page(&format!("/at/{post}")).contains("So loud"));
     assert!(guest.page("/search?q=loud").contains("So loud"));
-    // A quote begins a thread of its own.
+    // A quote starts a new thread.
     let quote = [("quote", post.as_bytes()), ("text", &b"Hear, hear"[..])];
     assert_eq!(guest.upload("/write", &quote).status, 303);
     let quote = after(&guest.page("/"), "data-post=\"").to_owned();
@@ -98,7 +98,7 @@ fn a_long_thread_comes_in_parts() {
     assert!(!part.contains("rel=\"next\""));
     let all: String = (0..45).map(|n| format!("{n:02}.")).collect();
     assert_eq!(seen, all);
-    // The last of them has a page of its own, on which it stands.
+    // The last reply appears on its own page.
     let last = part.rsplit("data-post=\"").next().unwrap();
     let page = guest.page(&format!("/at/{}", last.split('"').next().unwrap()));
     assert!(page.contains("Answer 44.") && !page.contains("Answer 43."));
@@ -120,7 +120,7 @@ fn buttons_do_what_they_say() {
         let page = guest.page(&format!("/at/{post}"));
         assert_eq!(page.matches("aria-pressed=\"true\"").count(), pressed);
     }
-    // A page that asks for a part of itself gets that part.
+    // A partial request returns only that fragment.
     let headers = [
         "X-Part: 1",
         "Sec-Fetch-Site: same-origin",
@@ -129,7 +129,7 @@ fn buttons_do_what_they_say() {
     let body = format!("item={post}");
     let part = guest.ask("POST /do/like", &headers, body.as_bytes()).ok();
     assert!(part.text().starts_with("<article"), "{}", part.text());
-    // Without a script, a page asks first.
+    // Without JavaScript, a confirmation page comes first.
     assert!(button("/do/delete").ok().text().contains("name=\"sure\""));
     assert!(guest.page("/").contains("closely"));
     let sure = [("item", &post[..]), ("sure", "1")];
@@ -173,7 +173,7 @@ fn nobody_else_is_let_in() {
     }
     assert_eq!(line("GET /enter/0123", &own).status, 401);
     assert!(!line("GET /", &own).text().contains(&server.account));
-    // With the cookie, but from a page of somebody else.
+    // Cross-origin requests with a valid cookie.
     for headers in [
         &["Origin: https://a.example"][..],
         &["Origin: null"],
@@ -203,7 +203,7 @@ fn nobody_else_is_let_in() {
             "{line}"
         );
     }
-    // The feed's own origin knows no app, and the app no pages of feeds.
+    // The feed's origin serves no app pages, and vice versa.
     assert_eq!(server.get("/settings").status, 404);
     assert_eq!(guest.get("/feed.xml").status, 404);
 }
@@ -234,7 +234,7 @@ fn an_open_page_hears_of_what_comes() {
     hears("text/event-stream");
     author.post(&["the second"]);
     hears(&format!("event: feed\ndata: {}", author.account));
-    // An event may have been of the first one.
+    // The event may have been for the first post.
     until("the second post", || {
         guest.page("/newest").contains("the second")
     });
@@ -243,14 +243,14 @@ fn an_open_page_hears_of_what_comes() {
             .page("/newest")
             .starts_with("<div class=\"part\"><article")
     );
-    // An answer by the browser reaches the author's.
+    // A reply from the browser reaches the author's app.
     let fields = [("reply", newest.as_bytes()), ("text", &b"well said"[..])];
     assert_eq!(guest.upload("/write", &fields).status, 303);
     let other = Guest::enter(&author.app);
     until("the answer", || other.page("/alerts").contains("well said"));
     let count = || other.get("/alerts/count").ok().text();
     assert_eq!(count(), "2");
-    // Of somebody who is muted one is not told, nor that there is something.
+    // A muted account's notifications are neither shown nor counted.
     let whom = [("account", reader.account.as_str())];
     for (what, left) in [("/do/mute", "0"), ("/do/unmute", "2")] {
         assert_eq!(other.send(what, &whom).status, 303);
@@ -282,7 +282,7 @@ fn older_posts_are_found_when_the_one_before_them_is_deleted() {
     let next = first["next"].as_str().unwrap();
     let next = program.json(&format!("GET /api/v1/timeline?before={next}"), "", "");
     assert_eq!(next["items"].as_array().unwrap().len(), 3);
-    // An open page hears of what is on it, and of nothing that it would show again below.
+    // Live updates cover the open page's posts, without duplicating those of the next page.
     let open = guest.page(&live);
     assert!(
         open.contains("number 5<") && !open.contains("number 3<"),
@@ -302,13 +302,13 @@ fn a_program_with_a_token_writes() {
     let once = "Idempotency-Key: 1\r\n";
     let posted = program.json("POST /api/v1/items", once, DRAFT);
     schema::holds("item", &posted);
-    // The same call again publishes nothing.
+    // Repeating the call publishes nothing.
     assert_eq!(program.json("POST /api/v1/items", once, DRAFT), posted);
     let page = program.json("GET /api/v1/timeline", "", "");
     assert_eq!(page["items"], serde_json::json!([posted]));
     let uri = posted["uri"].as_str().unwrap();
     let at = uri.replace("ourspace:", "/api/v1/items/");
-    // Two programs that have read the same do not write over each other.
+    // `If-Match` prevents lost updates between two clients.
     let tag = program.call(&format!("GET {at}"), "", "").ok().headers["etag"].clone();
     let patch = |tag: &str, text: &str| {
         let sent = format!(r#"{{"text": "{text}"}}"#);
@@ -361,7 +361,7 @@ fn a_program_does_what_its_token_allows() {
     )
     .to_owned();
     guest.send("/tokens", &[("revoke", &made)]);
-    // What was listened to ends, too.
+    // The open event stream ends too.
     place.run(&["post", "nothing for others"]).ok();
     let mut heard = String::new();
     live.read_to_string(&mut heard).unwrap();
@@ -382,7 +382,7 @@ fn what_is_not_here_yet_is_played_while_it_comes() {
     let file = author.place.folder().join("long.wav");
     let mut long = sound();
     long.extend(std::iter::repeat_n(&sound()[44..], 4).flatten());
-    // The length of the whole, and that of the samples (the RIFF format).
+    // Update the RIFF and data chunk sizes.
     let length = u32::try_from(long.len()).unwrap();
     long[4..8].copy_from_slice(&(length - 8).to_le_bytes());
     long[40..44].copy_from_slice(&(length - 44).to_le_bytes());
@@ -422,7 +422,7 @@ fn settings_hold() {
     let page = guest.page("/settings?tab=preferences");
     assert!(page.contains("name=\"reply\" value=\"1\" checked"));
     assert!(page.contains("name=\"like\" value=\"1\">"));
-    // A code of somebody, in a photo.
+    // Scan an account's QR code from a photo.
     let whom = "0x52908400098527886E0F7030069857D2E4169EE7";
     let code = place.folder().join("code.png");
     let other = Place::new();
@@ -434,7 +434,7 @@ fn settings_hold() {
         .unwrap()
         .to_owned();
     assert_eq!(found.headers["location"], format!("/at/{account}"));
-    // How somebody is followed.
+    // Change the follow options.
     guest.send("/do/follow", &[("account", whom)]);
     let how = [("account", whom), ("text_only", "1"), ("quota", "3")];
     assert_eq!(guest.send("/follows/how", &how).status, 303);

@@ -1,4 +1,4 @@
-//! Accounts in the web app: made, taken along, brought back, by requests as browsers send them.
+//! Creating, moving and restoring accounts in the web app, tested with browser-like requests.
 
 use std::{
     io::{BufRead as _, BufReader},
@@ -10,7 +10,7 @@ use crate::served::{Guest, Server, after};
 use crate::support;
 use crate::support::Place;
 
-/// A program; it ends with the test, also where that fails.
+/// A child process that is killed when the test ends, even on failure.
 pub(crate) struct Running(Child);
 
 impl Drop for Running {
@@ -20,7 +20,7 @@ impl Drop for Running {
     }
 }
 
-/// A program that waits for a person to begin, and what it says.
+/// Starts a node that awaits setup. Also returns a reader of its JSON output.
 pub(crate) fn beginning(place: &Place) -> (Running, impl FnMut() -> serde_json::Value) {
     let words = "run --local --json --port 0 --feed-port 0".split(' ');
     let mut command = place.command(&words.collect::<Vec<_>>());
@@ -41,7 +41,8 @@ fn an_account_is_made_in_a_browser() {
     assert_eq!(guest.get("/settings").status, 303, "nothing else is there");
     let typed = |password| [("name", &b"Ada"[..]), ("password", password)];
     assert_eq!(guest.upload("/words", &typed(b"")).status, 422);
-    // Another page that was begun beside it makes no other account than the one whose words it shows.
+    // With setup open in two tabs, neither can create an account other than the one whose phrase it
+    // shows.
     let begin = |password| {
         assert_eq!(guest.upload("/words", &typed(password)).status, 303);
         let page = guest.page("/words");
@@ -60,7 +61,7 @@ fn an_account_is_made_in_a_browser() {
     assert!(!place.home().exists(), "written before they were seen");
     let made = guest.send("/made", &[("account", &shown)]);
     assert_eq!(made.status, 303, "{}", made.text());
-    // The browser stays in, and the account is the one that was shown.
+    // The browser stays signed in, and the account is the one shown.
     assert!(guest.page("/").contains("id=\"composer\""));
     let second = said();
     let account = second["account"].as_str().unwrap().to_owned();
@@ -69,7 +70,7 @@ fn an_account_is_made_in_a_browser() {
     assert_eq!(first["app"], second["app"]);
     drop(child);
 
-    // The same words bring the same account back elsewhere.
+    // The phrase restores the same account on another device.
     let list = words.split("<ol").nth(1).unwrap().split("<li>").skip(1);
     let list: Vec<&str> = list.map(|rest| rest.split('<').next().unwrap()).collect();
     let other = Place::empty();
@@ -142,7 +143,7 @@ fn a_further_device_joins() {
     let (child, mut said) = beginning(&place);
     let other = Guest::enter(said()["app"].as_str().unwrap());
     let code = after(&other.page("/join"), "data-copy=\"").to_owned();
-    // Whoever closes the program in between goes on there.
+    // Linking resumes after a restart.
     drop(child);
     let (_child, mut said) = beginning(&place);
     let other = Guest::enter(said()["app"].as_str().unwrap());

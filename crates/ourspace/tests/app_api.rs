@@ -1,4 +1,4 @@
-//! The API: what a person has of their own, as programs read and change it.
+//! Reading and changing the user's own data through the HTTP API.
 
 use crate::schema;
 use crate::served::{Guest, Program, Server};
@@ -14,7 +14,7 @@ fn picture() -> Vec<u8> {
     bytes.into_inner()
 }
 
-/// Calls that answer nothing.
+/// Makes a call and expects 204 No Content.
 fn done(program: &Program<'_>, line: &str, body: &Value) {
     let reply = program.call(line, "", &body.to_string());
     assert_eq!(reply.status, 204, "{line}: {}", reply.text());
@@ -29,7 +29,7 @@ fn a_program_does_what_the_app_does() {
     let get = |path: &str| program.json(&format!("GET /api/v1{path}"), "", "");
     let own = server.account.as_str();
 
-    // The profile: what is left out stays, what is null goes.
+    // Profile: omitted fields are kept, and null fields are cleared.
     let data = BASE64.encode(&picture());
     let coin =
         json!([{ "kind": "bitcoin", "address": "bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4" }]);
@@ -55,7 +55,7 @@ fn a_program_does_what_the_app_does() {
     let wrong = program.call("PATCH /api/v1/profile", "", r#"{"avatar": {}}"#);
     assert_eq!(wrong.status, 400);
 
-    // A post to come back to.
+    // Bookmarks.
     let id = place.json(&["post", "to be found again"])["id"].clone();
     let at = format!("/api/v1/bookmarks/{own}/{}", id.as_str().unwrap());
     done(&program, &format!("PUT {at}"), &json!({}));
@@ -64,7 +64,7 @@ fn a_program_does_what_the_app_does() {
     done(&program, &format!("DELETE {at}"), &json!({}));
     assert_eq!(get("/bookmarks"), json!({ "items": [] }));
 
-    // What is not to be shown.
+    // Mutes.
     let silence = json!({ "kind": "word", "what": "found", "until": "2999-01-01T00:00:00.000Z" });
     done(&program, "POST /api/v1/muted", &silence);
     assert_eq!(get("/muted"), json!({ "muted": [silence] }));
@@ -74,7 +74,7 @@ fn a_program_does_what_the_app_does() {
     let nobody = json!({ "kind": "account", "what": "somebody" }).to_string();
     assert_eq!(program.call("POST /api/v1/muted", "", &nobody).status, 400);
 
-    // People who are read together.
+    // Lists.
     let list = json!({ "name": "Friends", "accounts": [own] });
     done(&program, "PUT /api/v1/lists", &list);
     assert_eq!(get("/lists"), json!({ "lists": [list] }));

@@ -1,12 +1,12 @@
-//! What browsers are told to refuse, header by header, and who may ask at all. Each line here is a guard of
-//! docs/WEB-SAFETY.md: without it, the test fails.
+//! Security headers and access control. Each assertion covers a guard from docs/WEB-SAFETY.md and
+//! fails if that guard is removed.
 
 use std::{collections::BTreeSet, fs};
 
 use crate::served::{Guest, Program, Reply, Server, send, sound};
 use crate::support::Place;
 
-/// The rules of a policy, whatever their order.
+/// A response's CSP directives, as a set.
 fn rules(reply: &Reply) -> BTreeSet<&str> {
     let policy = &reply.headers["content-security-policy"];
     policy.split(';').map(str::trim).collect()
@@ -28,7 +28,7 @@ const ALONE: [(&str, &str); 3] = [
     ("cross-origin-resource-policy", "same-origin"),
 ];
 
-/// What the app's pages may do.
+/// The app's Content Security Policy.
 pub(crate) const APP: [&str; 10] = [
     "default-src 'none'",
     "script-src 'self'",
@@ -41,7 +41,7 @@ pub(crate) const APP: [&str; 10] = [
     "base-uri 'none'",
     "frame-ancestors 'none'",
 ];
-/// What the pages of a feed may do: they send nothing anywhere.
+/// The policy of feed pages, which cannot send data elsewhere.
 const FEED: [&str; 9] = [
     "default-src 'none'",
     "script-src 'self'",
@@ -62,7 +62,7 @@ fn every_answer_says_what_its_page_may_do() {
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let page = guest.get("/").ok();
-    // Also where there is nothing, and where nobody was let in.
+    // The headers are also set on 404 and 401 responses.
     let stranger = format!(
         "GET / HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n\r\n",
         guest.host
@@ -86,7 +86,7 @@ fn every_answer_says_what_its_page_may_do() {
     has(&feed, &ALONE);
     has(&feed, &[("referrer-policy", "no-referrer")]);
 
-    // A file that somebody has made, opened by itself, runs nothing, at whichever door it is asked for.
+    // User media is sandboxed when opened directly, on every route.
     let timeline: serde_json::Value =
         serde_json::from_slice(&guest.get("/api/v1/timeline").ok().body).unwrap();
     let path = timeline["items"][0]["attachments"][0]["url"]
@@ -144,7 +144,7 @@ fn what_no_route_can_read_is_a_problem_too() {
 #[test]
 fn a_new_link_locks_out_whoever_came_by_the_old_one() {
     let place = Place::new();
-    // The cookie follows from the same key as the link's code.
+    // The cookie is derived from the same key as the link's code.
     let code = |more: &[&str]| {
         let server = Server::start(
             &place,

@@ -1,11 +1,10 @@
-//! The web app where something is done twice, late, or on two pages at once; and where what a post is about is
-//! not here.
+//! Duplicate, stale and concurrent actions in the web app, and posts whose target is missing.
 
 use crate::nodes::{Node, until};
 use crate::served::{Guest, Program, Server, after, sound};
 use crate::support::Place;
 
-/// A feed with a post from before.
+/// A feed with one old post.
 const OLD: &str = "<rss version='2.0'><channel><title>Old</title><item><guid>1</guid>\
     <pubDate>Mon, 01 Sep 2025 10:00:00 GMT</pubDate><description>From long ago</description></item></channel></rss>";
 
@@ -29,10 +28,10 @@ fn a_form_that_is_sent_twice_publishes_once() {
     let post = write(&guest, &words);
     assert_eq!(write(&guest, &words), post);
     assert_eq!(guest.page("/").matches("Only once").count(), 1);
-    // Whoever goes back and writes something else means it.
+    // Going back and submitting different text creates a new post.
     let others = [("once", once.as_bytes()), ("text", &b"Something else"[..])];
     assert_ne!(write(&guest, &others), post);
-    // What is refused keeps all that was typed.
+    // A rejected form keeps its input.
     let wrong = [
         ("text", &b"See this"[..]),
         ("warning", b"Spiders"),

@@ -1,4 +1,4 @@
-//! People in the web app: whom one follows, mutes, puts on lists, and whose judgement one trusts.
+//! Follows, mutes, lists and public block lists in the web app.
 
 use std::{
     fs,
@@ -46,7 +46,7 @@ fn marks_and_mutes_are_for_oneself() {
         ("days", "7"),
         ("back", "/"),
     ];
-    // Nor does it come by way of somebody who passes it on.
+    // A mute also hides reposts of the account's posts.
     let friend = Node::new();
     friend.follow(&author.account, &author);
     friend.post(&["--repost", &format!("ourspace:{post}")]);
@@ -86,7 +86,7 @@ fn whom_friends_follow_is_suggested() {
     assert_eq!(get("/suggestions"), json!({ "suggestions": [cara] }));
     let followers = get(&format!("/accounts/{stranger}/followers"));
     assert_eq!(followers, json!({ "followers": [friend.account] }));
-    // Who is followed is no suggestion any more.
+    // Followed accounts are no longer suggested.
     guest.send("/do/follow", &[("account", stranger), ("back", "/people")]);
     assert!(!guest.page("/people").contains("Cara"));
 }
@@ -108,7 +108,7 @@ fn people_are_put_on_lists_and_what_was_missed_is_told() {
     assert!(guest.page("/?list=Friends+%26+co").contains("For the list"));
     assert_eq!(guest.get("/?list=nobody").status, 404);
     assert!(guest.page("/catch-up").contains("For the list"));
-    // The timeline was left; the digest stays until one has caught up.
+    // Leaving the timeline does not clear the digest; only catching up does.
     let newest = after(&guest.page("/"), "data-post=\"").to_owned();
     assert_eq!(guest.send("/read", &[("newest", &newest)]).status, 204);
     assert!(guest.page("/catch-up").contains("For the list"));
@@ -123,7 +123,7 @@ fn people_are_put_on_lists_and_what_was_missed_is_told() {
         page.find("Something new") < page.find("id=\"read\""),
         "{page}"
     );
-    // Ticked nowhere, the list is gone.
+    // A list with no members disappears.
     assert_eq!(guest.send("/lists", &lists[..1]).status, 303);
     assert!(!guest.page("/").contains("list=Friends"));
 }
@@ -136,7 +136,7 @@ fn one_hides_what_somebody_else_advises_to_hide() {
     let guest = Guest::enter(&reader.app);
     guest.follow(&judge.place);
     stranger.place.run(&["profile", "--name", "Spammer"]).ok();
-    // A stranger answers the judge, and the reader sees it.
+    // An unknown account replies to the block list's author, and the reader sees it.
     judge.post(&["A quiet day"]);
     until("the post", || guest.page("/").contains("A quiet day"));
     let post = after(&guest.page("/"), "data-post=\"").to_owned();
@@ -158,13 +158,13 @@ fn one_hides_what_somebody_else_advises_to_hide() {
         303
     );
     until("the advice", || thread().contains("sells pills"));
-    // The row itself is nothing to read, and one may look all the same.
+    // The block list entry is not shown as a post, and can be overridden.
     assert!(!guest.page("/").contains("sells pills"));
     let page = guest.page(&format!("/at/{}", stranger.account));
     assert!(page.contains("sells pills") && page.contains("/do/show-anyway"));
     guest.send("/do/show-anyway", &row[..1]);
     assert!(!thread().contains("sells pills"));
-    // The settings say whose advice counts and for whom it does not, and take both back.
+    // The settings list subscriptions and overrides, and can undo both.
     let settings = guest.page("/settings?tab=moderation");
     assert!(settings.contains("/do/unsubscribe") && settings.contains("/do/show-by-advice"));
     guest.send("/do/show-by-advice", &row[..1]);
@@ -240,7 +240,7 @@ fn an_episode_of_a_podcast_is_played() {
     );
 }
 
-/// A host of a podcast whose recording comes for ever; it says when somebody has asked for that.
+/// A podcast host with an endless episode. The receiver signals when that is requested.
 fn endless() -> (String, mpsc::Receiver<()>) {
     let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());

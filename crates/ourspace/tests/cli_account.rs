@@ -1,4 +1,4 @@
-//! `init` and `whoami`, as programs use them.
+//! Non-interactive use of `init` and `whoami`.
 
 use std::{fs, process::Stdio};
 
@@ -33,11 +33,11 @@ fn an_account_is_made_and_shown() {
         ".device" => "[device]", ".grant.issued" => "[date]", ".grant.expires" => "[date]",
         ".root" => "[root]", ".timestamp" => "[timestamp]", ".link" => "[link]",
     });
-    // No node runs, so the link names none.
+    // No node is running, so the link has no peer addresses.
     let account = who["account"].as_str().unwrap();
     assert_eq!(who["link"], format!("ourspace:{account}"));
 
-    // A second account does not go into the same home.
+    // A data directory cannot hold a second account.
     let said = place.run(&["init", "--yes"]);
     let account = made["account"].as_str().unwrap();
     let err = said.refused(1);
@@ -45,7 +45,7 @@ fn an_account_is_made_and_shown() {
     let text = place.run(&["whoami"]);
     assert!(text.ok().contains(account));
 
-    // Nor are words and password anywhere in the home.
+    // Neither the phrase nor the password is stored in the data directory.
     let words = made["words"].as_array().unwrap();
     let phrase: Vec<&str> = words.iter().map(|word| word.as_str().unwrap()).collect();
     let phrase = phrase[..4].join(" ");

@@ -1,4 +1,4 @@
-//! `backup`, `restore` and `recover`, as programs use them.
+//! Non-interactive use of `backup`, `restore` and `recover`.
 
 use std::{fs, os::unix::fs::PermissionsExt as _};
 
@@ -9,7 +9,7 @@ use crate::{
 use ourspace_store::Store;
 use serde_json::Value;
 
-/// What is in the timeline, without what is rendered from it.
+/// The timeline as JSON.
 fn posts(place: &Place) -> Value {
     place.json(&["timeline"])
 }
@@ -18,7 +18,7 @@ fn posts(place: &Place) -> Value {
 fn a_home_comes_back_whole_or_not_at_all() {
     let place = Place::new();
     place.run(&["post", "kept for ever"]).ok();
-    // A misspelt password would seal what nobody opens again.
+    // A mistyped password would make the backup impossible to decrypt.
     fs::write(place.folder().join("wrong"), "correct hosre\n").unwrap();
     let wrong = place.run(&["backup", "wrong.backup", "--password-file", "wrong"]);
     assert!(
@@ -61,11 +61,11 @@ fn a_home_comes_back_whole_or_not_at_all() {
     let [here, there] = [&other, &place].map(|at| at.json(&["whoami"]));
     assert_eq!(here["account"], there["account"]);
     assert_eq!(here["root"], there["root"]);
-    // Both machines may go on, for each has a key of its own.
+    // Both devices stay usable, because each has its own key.
     assert_ne!(here["device"], there["device"]);
     let keys = fs::metadata(other.home().join("keys/device.json")).unwrap();
     assert_eq!(keys.permissions().mode() & 0o777, 0o600);
-    // It publishes on, and its wallet opens.
+    // The restored device can publish and unlock its wallet.
     other.run(&["post", "and on"]).ok();
     other.run(&["device", "renew"]).ok();
 }
@@ -184,7 +184,7 @@ fn a_lost_account_is_continued_by_its_second_list() {
     keeps_its_statement(&place, &lost, account, &statement);
 }
 
-/// The home of a successor writes its statement again, and beside the feed.
+/// Asserts that a successor can write its statement again and includes it in exports.
 fn keeps_its_statement(place: &Place, lost: &Place, account: &str, statement: &[u8]) {
     let once_more = place.folder().join("again.cbor");
     let again = ["whoami", "--statement", once_more.to_str().unwrap()];
@@ -205,7 +205,7 @@ fn keeps_its_statement(place: &Place, lost: &Place, account: &str, statement: &[
         notes.contains(&format!("successor of {account}")),
         "{notes}"
     );
-    // One that nobody signed, and one of another account.
+    // Forged statements, and one from another account.
     let mut forged = statement.to_vec();
     *forged.last_mut().unwrap() ^= 1;
     for wrong in [&forged[..], &statement[..50], b""] {

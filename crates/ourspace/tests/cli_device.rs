@@ -1,9 +1,9 @@
-//! `device`, as programs use it.
+//! Non-interactive use of `device`.
 
 use crate::schema;
 use crate::support::Place;
 
-/// Without what is different each time.
+/// Snapshot settings that redact nondeterministic fields.
 fn hidden() -> insta::Settings {
     let mut settings = insta::Settings::clone_current();
     let once = [".code", ".answer", ".account", ".root", ".timestamp"];
@@ -70,7 +70,7 @@ fn a_device_is_renewed_and_revoked() {
     let answer = added["answer"].as_str().unwrap();
     second.run(&["device", "join", "--answer", answer]).ok();
 
-    // A device without the wallet prints what the wallet is to sign.
+    // A device without the wallet prints a signing request.
     let waiting = second.json(&["device", "renew"]);
     assert_eq!(waiting["complete"], false);
     assert_eq!(waiting["request"]["typed_data"]["primaryType"], "DeviceKey");

@@ -1,4 +1,4 @@
-//! `import`, as a person at a shell meets it.
+//! The `import` command.
 
 use std::fs;
 

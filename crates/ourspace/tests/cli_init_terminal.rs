@@ -1,4 +1,4 @@
-//! `init` with a person at a terminal.
+//! Interactive `init` on a terminal.
 
 use std::{
     collections::BTreeMap,
@@ -45,8 +45,8 @@ fn words(screen: &str) -> BTreeMap<usize, String> {
     words
 }
 
-/// Reads a list from the screen and types what is asked of it; the first time wrongly when
-/// `err` says so.
+/// Reads a phrase from the screen and types the requested words. With `err`, the first attempt is
+/// wrong.
 fn write_down(session: &mut PtySession, mut err: bool) -> BTreeMap<usize, String> {
     let screen = session
         .exp_string("Press Enter when you have written them down. ")
@@ -73,7 +73,7 @@ fn write_down(session: &mut PtySession, mut err: bool) -> BTreeMap<usize, String
     words
 }
 
-/// What a camera reads on the screen.
+/// Decodes the QR code on the screen.
 fn scan(screen: &str) -> String {
     let rows: Vec<Vec<char>> = screen
         .lines()
@@ -106,11 +106,11 @@ fn choose_password(session: &mut PtySession, password: &str) {
     session.send_line(password).unwrap();
 }
 
-/// Waits for the end; gives what was said until then, and how it ended.
+/// Waits for the process to exit. Returns its remaining output and exit status.
 fn end(session: &mut PtySession) -> (String, String) {
     let rest = session.exp_eof().unwrap();
     let how = session.process().wait().unwrap();
-    // The library names the type of this nowhere.
+    // The library does not export the status type.
     (rest, format!("{how:?}"))
 }
 
@@ -140,7 +140,7 @@ fn a_person_makes_an_account() {
     );
     let address = rest.split_whitespace().next().unwrap().to_owned();
 
-    // The words that were shown are those of the account that was made.
+    // The phrase shown belongs to the created account.
     let phrase: Vec<String> = account.into_values().collect();
     let again = Place::empty();
     let made = again.run_with(
@@ -152,7 +152,7 @@ fn a_person_makes_an_account() {
     let mut session = terminal(&place, &["whoami"]);
     let (screen, how) = end(&mut session);
     assert!(how.ends_with(", 0)"), "{how}: {screen}");
-    // What comes through the terminal is told byte by byte.
+    // The PTY library returns each byte as one character.
     let bytes: Vec<u8> = screen.chars().map(|c| u8::try_from(c).unwrap()).collect();
     let screen = String::from_utf8(bytes).unwrap();
     assert!(screen.contains(&address), "{screen}");
@@ -200,7 +200,7 @@ fn who_gives_up_has_no_account() {
     assert!(how.contains("SIGINT"), "{how}");
     let said = place.run(&["whoami"]);
     assert!(said.refused(1).contains("no account"), "{}", said.err);
-    // And nothing is in the way of another try.
+    // A retry succeeds.
     let made = place.json(&["init", "--yes"]);
     assert_eq!(place.json(&["whoami"])["account"], made["account"]);
 }

@@ -1,5 +1,5 @@
-//! `init` and `restore`, killed at any instant: what comes next works, and no account is there
-//! whose words nobody saw.
+//! Crash safety of `init` and `restore`: a retry works, and no account exists whose phrase was
+//! never shown.
 
 use std::{
     process::{Command, Stdio},
@@ -10,10 +10,10 @@ use std::{
 use crate::support::{Done, Place};
 use serde_json::Value;
 
-/// Instants of each journey at which it is killed.
+/// Number of kill points per scenario.
 const KILLS: u32 = 9;
 
-/// Runs a command for `time` at most, then kills it. Gives what it had said.
+/// Runs a command and kills it after `time`. Returns its output.
 fn killed_after(mut command: Command, time: Duration) -> Done {
     let mut child = command
         .stdout(Stdio::piped())
@@ -21,19 +21,19 @@ fn killed_after(mut command: Command, time: Duration) -> Done {
         .spawn()
         .unwrap();
     thread::sleep(time);
-    // One that has ended is not killed any more.
+    // Killing an exited process is a no-op.
     child.kill().unwrap();
     Done::of(&child.wait_with_output().unwrap())
 }
 
-/// How long a journey takes when it is left alone.
+/// Measures an uninterrupted run.
 fn time_of(journey: impl FnOnce()) -> Duration {
     let begin = Instant::now();
     journey();
     begin.elapsed()
 }
 
-/// The account that an answer of `init` names, if its words are in it.
+/// The account in the output of `init`, if its phrase was printed.
 fn shown(answer: &str) -> Option<String> {
     let answer: Value = serde_json::from_str(answer).ok()?;
     let words = answer["words"].as_array()?;
@@ -48,7 +48,7 @@ fn init_killed_at_any_instant() {
     let mut finished = 0;
     for kill in 0..KILLS {
         let place = Place::empty();
-        // The last ones come after its end.
+        // The last kill points fall after it has finished.
         let first = killed_after(place.command(&init), whole * kill / (KILLS - 3));
         let second = place.run(&init);
         let account = place.json(&["whoami"])["account"]
@@ -84,7 +84,7 @@ fn restore_killed_at_any_instant() {
     for kill in 0..KILLS {
         let other = Place::empty();
         if kill % 2 == 1 {
-            // A home that was begun must make room.
+            // A partly initialized data directory must be replaced.
             drop(ourspace_node::account::begin(&other.home()).unwrap());
         }
         let first = killed_after(other.command(&restore), whole * kill / (KILLS - 3));
@@ -92,7 +92,7 @@ fn restore_killed_at_any_instant() {
         if first.code == 0 {
             assert!(second.refused(1).contains("not empty"), "{}", second.err);
         }
-        // All but the device key, which is its own.
+        // Everything matches except the new device key.
         let [here, there] = [&other, &place].map(|at| at.json(&["whoami"]));
         for what in ["account", "root", "timestamp", "wallet"] {
             assert_eq!(here[what], there[what], "kill {kill}: {what}");

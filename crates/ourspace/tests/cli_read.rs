@@ -1,4 +1,4 @@
-//! `timeline`, `show`, `search`, `status` and `profile`, as programs and people use them.
+//! Text and JSON output of `timeline`, `show`, `search`, `status` and `profile`.
 
 use crate::support::Place;
 use serde_json::{Value, json};

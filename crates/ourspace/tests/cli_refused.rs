@@ -1,4 +1,4 @@
-//! What is refused, and that the folder is then as it was before.
+//! Rejected commands leave the directory unchanged.
 
 use std::fs;
 
@@ -29,7 +29,7 @@ fn one_list_is_not_both_account_and_successor() {
     refused(&place, &done, 1, "not lost");
 }
 
-/// Runs it with bytes on its standard input that are no text.
+/// Runs a command with invalid UTF-8 on standard input.
 fn with_bytes(place: &Place, arguments: &[&str]) -> Done {
     let path = place.folder().join("bytes");
     fs::write(&path, [0xff, 0xfe, 0x80]).unwrap();
@@ -124,7 +124,7 @@ fn what_is_refused_makes_no_home() {
     );
     let picture = ["device", "join", "--qr", "code.gif"];
     refused(&place, &place.run(&picture), 2, ".svg or .png");
-    // So nothing is in the way.
+    // The failed attempts do not block a valid one.
     let made = place.run_with(&[&init[..], &["--json"]].concat(), LIST);
     assert_eq!(made.json()["account"], ACCOUNT);
 }
@@ -184,7 +184,7 @@ fn errors_of_the_arguments_are_json_too() {
         );
         assert!(done.out.is_empty());
     }
-    // As text for people, and where `--json` is no option.
+    // Errors are plain text if `--json` is absent or follows `--`.
     for arguments in [&["pst"][..], &["post", "--nothing", "--", "--json"]] {
         let done = place.run(arguments);
         assert!(done.refused(2).contains("Usage:"), "{}", done.err);
@@ -241,7 +241,7 @@ fn who_cannot_sign_is_told_where_it_can_be_done() {
     let answer = renewed["answer"].as_str().unwrap();
     second.run(&["device", "join", "--answer", answer]).ok();
 
-    // What was refused anyhow asks for no password.
+    // Invalid requests fail before the password is needed.
     first.run(&["device", "revoke", device]).ok();
     let without = |arguments: &[&str]| {
         let mut command = first.command(arguments);

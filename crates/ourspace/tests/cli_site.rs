@@ -1,4 +1,4 @@
-//! `export` and `verify` at a shell.
+//! The `export` and `verify` commands.
 
 use std::fs;
 
@@ -37,7 +37,7 @@ fn a_feed_is_exported_and_verified() {
         text.out
     );
 
-    // With a home or without one, the answer about a folder is the same.
+    // Verifying a site gives the same result without a data directory.
     let stranger = Place::empty();
     let site = place.folder().join("site");
     let path = site.to_str().unwrap();

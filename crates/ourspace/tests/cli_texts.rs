@@ -1,4 +1,4 @@
-//! What a person is told when something is in the way, and what the program leaves behind.
+//! Error messages, and the files that commands leave behind.
 
 use std::{
     fs,
@@ -19,7 +19,7 @@ use ourspace_wallet::{SecretKey, join};
 
 const OTHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
 
-/// Names and permissions of all that is in a folder.
+/// Paths and modes of everything under `folder`.
 fn permissions(folder: &Path) -> Vec<(String, u32)> {
     let mut all = vec![(
         folder.display().to_string(),
@@ -118,7 +118,7 @@ fn keys_without_their_database_make_no_new_feed() {
             );
             assert!(err.contains("restore FILE"), "{lost} {command:?}: {err}");
         }
-        // It is not taken for a home that was begun, which would make room.
+        // It is not mistaken for an unfinished setup, which a restore would replace.
         assert!(place.run(&restore).refused(1).contains("not empty"));
         let size = fs::metadata(&database).map_or(0, |file| file.len());
         assert_eq!((size, keys.join("device.json").exists()), (0, true));
@@ -173,7 +173,7 @@ fn arguments_that_cannot_be_meant_are_refused() {
     refused(&["device", "join", "--answer"], 2, "--answer");
     refused(&["edit", "abcd"], 1, "post abcd was not found");
     assert_eq!(place.json(&["timeline"]), serde_json::json!([]));
-    // What is asked in vain is answered.
+    // An empty result prints a message.
     let done = place.run(&["timeline", "--account", OTHER]);
     assert!(
         done.ok().contains("no posts from that account"),
@@ -183,7 +183,7 @@ fn arguments_that_cannot_be_meant_are_refused() {
     let done = place.run(&["whoami", "--qr", "card.svg"]);
     done.ok();
     assert!(done.err.contains("card.svg"), "{}", done.err);
-    // And the rule of the exit codes is where it is looked for.
+    // The help documents the exit codes.
     assert!(
         place
             .run(&["help"])
@@ -260,7 +260,7 @@ fn a_text_that_begins_with_a_mark_is_taken_without_it() {
         "password",
     ];
     place.run_with(&init, &format!("\u{feff}{list}\r\n")).ok();
-    // The password of the environment is the same without the mark.
+    // The environment has the same password, without the BOM.
     place.run(&["device", "renew"]).ok();
     place.run_with(&["post"], "\u{feff}Hello").ok();
     assert_eq!(place.json(&["timeline"])[0]["content_text"], "Hello");
@@ -298,7 +298,7 @@ fn a_backup_without_media_says_so_and_a_failed_one_leaves_nothing() {
     done.ok();
     assert!(done.err.contains("--no-media"), "{}", done.err);
 
-    // What a killed try has left goes with the next one.
+    // The next backup removes a killed attempt's partial file.
     fs::write(place.folder().join(".home.backup.x1.partial"), "half").unwrap();
     fs::write(place.folder().join(".other.partial"), "not ours").unwrap();
     place.run(&["backup", "home.backup"]).ok();
@@ -306,7 +306,7 @@ fn a_backup_without_media_says_so_and_a_failed_one_leaves_nothing() {
         place.names(),
         [".other.partial", "home", "home.backup", "small.backup"]
     );
-    // A file of the home that is shorter than it should be makes it fail half way.
+    // Replace a key file with a directory, so that the backup fails midway.
     let place_of = |name: &str| place.home().join(name);
     fs::create_dir(place_of("keys/successor.new")).unwrap();
     fs::remove_file(place_of("keys/successor.json")).unwrap();
@@ -323,7 +323,8 @@ fn a_backup_without_media_says_so_and_a_failed_one_leaves_nothing() {
     );
 }
 
-/// Homes whose permissions end in ten days: one of a wallet elsewhere, one that joined.
+/// Creates two devices whose grants expire in ten days: one with an external wallet, and one linked
+/// to it.
 fn ending(first: &Path, second: &Path) -> Account {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
     let begun = u64::try_from(now.as_millis()).unwrap() - account::GRANT_LIFE + 10 * DAY;
@@ -375,7 +376,7 @@ fn that_a_permission_ends_is_said_once_with_a_way_that_works() {
     let done = first.run(&["status"]);
     let both = done.ok().to_owned() + &done.err;
     assert_eq!(both.matches("authorization expires").count(), 1, "{both}");
-    // Beside the verdict of another feed it would be taken for a part of that.
+    // The warning would be mistaken for part of another feed's report.
     first.run(&["export", "site"]).ok();
     let done = first.run(&["verify", "site"]);
     done.ok();

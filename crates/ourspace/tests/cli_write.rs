@@ -1,4 +1,4 @@
-//! `post`, `edit`, `delete` and `profile`, as programs and people use them.
+//! Scripted and interactive use of `post`, `edit`, `delete` and `profile`.
 
 use std::{
     collections::BTreeSet,
@@ -14,7 +14,7 @@ use image::{ImageFormat, Rgb, RgbImage};
 use rexpect::session::spawn_command;
 use serde_json::{Value, json};
 
-/// A small picture.
+/// A small image.
 fn picture(format: ImageFormat) -> Vec<u8> {
     let image = RgbImage::from_fn(320, 200, |x, y| Rgb([(x % 256) as u8, y as u8, 99]));
     let mut bytes = Cursor::new(Vec::new());
@@ -30,7 +30,7 @@ fn shown(place: &Place, id: &str) -> Value {
     place.json(&["show", id])[0].clone()
 }
 
-/// What there is to lose: root, counts, outbox, and every file but the database's.
+/// A snapshot of the root, counts, outbox, and all files except the database.
 fn state(place: &Place) -> (Value, BTreeSet<String>) {
     let mut status = place.json(&["status"]);
     status["database_bytes"] = json!(null);
@@ -46,7 +46,7 @@ fn list(folder: &Path, files: &mut BTreeSet<String>) {
         if path.is_dir() {
             list(&path, files);
         } else if !name.contains("store.db") && !name.ends_with("/lock") {
-            // The lock holds the number of whoever had it last.
+            // The lock file is skipped because it holds its last owner's PID.
             let length = fs::metadata(&path).unwrap().len();
             files.insert(format!("{name} {length}"));
         }
@@ -66,7 +66,7 @@ fn what_is_posted_is_edited_and_deleted() {
     let age = now.as_millis() - u128::from(posted["timestamp"].as_u64().unwrap());
     assert!(age < 120_000, "{age}");
 
-    // By standard input, with and without saying so.
+    // From standard input, with and without `-`.
     for arguments in [&["post", "--json"][..], &["post", "-", "--json"]] {
         let piped = place.run_with(arguments, "One\r\n\r\n*two*\n").json();
         let item = shown(&place, id(&piped));
@@ -108,7 +108,7 @@ fn what_is_posted_is_edited_and_deleted() {
 fn files_are_attached_with_their_own_descriptions() {
     let place = Place::new();
     fs::write(place.folder().join("a.png"), picture(ImageFormat::Png)).unwrap();
-    // What a file is called says nothing.
+    // The file name does not determine the type.
     fs::write(place.folder().join("b.txt"), picture(ImageFormat::Jpeg)).unwrap();
     let files = ["--media", "a.png", "--media", "b.txt", "--alt", "Jpeg"];
     let dated = [
@@ -146,10 +146,10 @@ fn files_are_attached_with_their_own_descriptions() {
     assert_eq!(shown(&place, id(&posted))["attachments"][0]["alt"], "Png");
 }
 
-/// Arguments, standard input, the exit code and a part of what is said.
+/// Arguments, standard input, exit code and expected error substring.
 type Case<'c> = (&'c [&'c str], &'c str, i32, &'c str);
 
-/// Each is refused, and the home stays as it is.
+/// Asserts that each case is rejected and leaves the data directory unchanged.
 fn refused(place: &Place, cases: &[Case<'_>]) {
     let before = state(place);
     for (arguments, input, code, words) in cases {
@@ -381,7 +381,7 @@ fn an_editor_is_a_way_to_write() {
     let item = &place.json(&["timeline"])[0];
     assert_eq!(item["content_text"], "# Written\n\nby hand");
     let id = item["id"].as_str().unwrap();
-    // The editor is given the old text, and what explains it is not published.
+    // The editor gets the old text, and the help comment is not published.
     let said = edit(&["edit", id], "sed -i -e s/hand/heart/");
     assert!(said.contains("edited"), "{said}");
     assert_eq!(shown(&place, id)["content_text"], "# Written\n\nby heart");
@@ -398,7 +398,7 @@ fn an_editor_is_a_way_to_write() {
         names.filter(|name| name.starts_with("ourspace-")).count()
     };
     assert_eq!(drafts(), 0);
-    // What cannot be published is not lost.
+    // A rejected draft is saved.
     fs::write(&written, "#a ".repeat(30) + &"x".repeat(131_072)).unwrap();
     let said = edit(&["post"], "cp words.md");
     assert!(said.contains("131072"), "{said}");

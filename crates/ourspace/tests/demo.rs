@@ -1,4 +1,4 @@
-//! The demo: five neighbours who follow each other, and are gone when they are stopped.
+//! The demo: five accounts that follow each other and are deleted on exit.
 
 use std::{
     io::{BufRead as _, BufReader},
@@ -13,7 +13,7 @@ use crate::served::{self, Guest};
 use crate::support::Place;
 use serde_json::Value;
 
-/// The program; it ends with the test, also where that fails.
+/// The demo process; killed when the test ends, even on failure.
 struct Demo(Child);
 
 impl Drop for Demo {
@@ -40,7 +40,7 @@ fn five_neighbours_follow_each_other_and_are_gone_afterwards() {
     assert_eq!(people.len(), 5);
     let guest = Guest::enter(people[0]["app"].as_str().unwrap());
     let begin = Instant::now();
-    // Everybody's pictures come to everybody.
+    // Every account's images are replicated.
     let all = people.iter().map(|one| one["account"].as_str().unwrap());
     let all: Vec<String> = all.map(|one| format!("/at/{one}?tab=media")).collect();
     while !all.iter().all(|one| guest.page(one).contains("data-zoom")) {
@@ -62,7 +62,7 @@ fn five_neighbours_follow_each_other_and_are_gone_afterwards() {
     let answered = page.split("class=\"answers\">").nth(1).unwrap();
     let answered = answered.split("href=\"").nth(1).unwrap();
     guest.page(answered.split('"').next().unwrap());
-    // Their homes can be used like any other.
+    // Their data directories work with ordinary commands.
     let home = people[0]["home"].as_str().unwrap();
     let told = Command::new(env!("CARGO_BIN_EXE_ourspace"))
         .args(["--home", home, "--json", "status"])

@@ -1,4 +1,4 @@
-//! A real program follows somebody who signs news without end.
+//! A real node follows an account that floods it with signed announcements.
 
 use std::{sync::Arc, time::UNIX_EPOCH};
 
@@ -23,7 +23,7 @@ fn now() -> Millis {
     Millis::try_from(UNIX_EPOCH.elapsed().unwrap().as_millis()).unwrap()
 }
 
-/// Truly signed, with a delta that does not lead to its tree.
+/// A validly signed announcement whose delta does not produce its root.
 fn misleading(key: &TestKey, timestamp: Millis) -> Arc<Announcement> {
     let (base, changes) = (None, Changes::default());
     let delta = Delta { base, changes }.to_bytes().unwrap();

@@ -1,4 +1,4 @@
-//! How somebody is followed, and what is said of them while no node runs: real programs.
+//! End-to-end tests of follow options, and of follow status while no node is running.
 
 use crate::{
     nodes::{Node, sound, until},
@@ -27,7 +27,7 @@ fn what_is_not_named_stays_as_it_is() {
     );
     assert_eq!(follow(&["--with-media", "--public"])["quiet"], false);
     assert_eq!(kept()["text_only"], false);
-    // A feed in a private network is nothing for a public list.
+    // A feed on a private network is always followed quietly.
     let url = "http://127.0.0.1:9/feed.xml";
     assert_eq!(place.json(&["follow", url, "--private"])["quiet"], true);
     assert_eq!(place.json(&["follow", url])["quiet"], true);
@@ -73,7 +73,7 @@ fn a_web_host_that_is_named_is_asked_at_every_start() {
     until("the second version", || {
         reader.texts(account) == ["two", "one"]
     });
-    // Where it has nothing any more, that is said.
+    // A host that lacks the feed is reported.
     reader.kill();
     let empty = tempfile::tempdir().unwrap();
     let nothing = WebHost::start(empty.path()).unwrap();
@@ -151,7 +151,7 @@ fn items_of_others_are_named_as_the_timeline_shows_them() {
     });
     let edit = reader.place.run(&["edit", &id, "not mine"]);
     assert!(edit.refused(1).contains("only its author"), "{}", edit.err);
-    // The own home is the first to be asked.
+    // The local store is queried first.
     let found = reader.place.json(&["resolve", &author.account]);
     assert_eq!(found["source"], "local");
 }
@@ -176,7 +176,7 @@ fn a_record_leads_to_where_the_feed_lies_as_well() {
     until("the words", || first.texts(&whom) == ["a file"]);
     first.wait_for_feed(&author);
     author.kill();
-    // Who has the words has no file, and says where it is.
+    // The text-only mirror lacks the file, but provides the record with its location.
     let second = Node::new();
     second.follow(&whom, &first);
     until("the file", || {

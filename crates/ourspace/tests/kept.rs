@@ -1,10 +1,10 @@
-//! What is kept of others, and what is remembered: purges, quotas, whom a node knew. Real programs.
+//! End-to-end tests of purges, quotas and saved peers.
 
 use std::path::PathBuf;
 
 use crate::nodes::{Node, sound, until};
 
-/// An author with a sound, and somebody who has it; the sound's CID, and a part of it.
+/// Returns an author with an audio file, a follower that mirrors it, its CID and some of its bytes.
 fn author_and_reader() -> (Node, Node, String, Vec<u8>) {
     let author = Node::new();
     let file = author.place.folder().join("secret.wav");
@@ -28,7 +28,7 @@ fn holds(node: &Node, secret: &[u8]) -> bool {
     holding(node, secret).is_some()
 }
 
-/// A file of the home that has these bytes.
+/// Finds a file in the data directory that contains `secret`.
 fn holding(node: &Node, secret: &[u8]) -> Option<PathBuf> {
     let home = node.place.home();
     let folders = [home.join("files"), home.to_owned()];
@@ -47,12 +47,12 @@ fn what_is_purged_beside_a_node_is_in_none_of_its_files() {
     let said = reader.place.run(&["purge", &cid]).ok().to_owned();
     assert!(said.contains("blocked and deleted"), "{said}");
     assert!(!holds(&reader, &secret));
-    // Nobody waits for it for ever.
+    // `--wait` does not hang on the purged file.
     reader.place.run(&["mirror", "--wait"]).ok();
-    // Taken off the list, it comes again by itself.
+    // Once unblocked, it is downloaded again automatically.
     reader.place.run(&["purge", &cid, "--undo"]).ok();
     until("the file again", || files_here(&reader) == 1);
-    // A whole account goes as thoroughly, its texts too, also from the public list.
+    // Purging an account also erases its text and removes it from the public follow list.
     let needle = b"NEEDLE1789";
     let texts = |node: &Node| node.texts(&author.account).len();
     author.post(&["a NEEDLE1789 in the hay"]);
@@ -120,7 +120,7 @@ fn a_damaged_file_is_seen_and_comes_again() {
     std::fs::write(&path, bytes).unwrap();
     let (ok, text) = files();
     assert!(!ok && text.contains("1 stored file is corrupted"), "{text}");
-    // As it says.
+    // Purge and unblock the corrupted file to download it again.
     reader.place.run(&["purge", &cid]).ok();
     reader.place.run(&["purge", &cid, "--undo"]).ok();
     until("the file again", || files_here(&reader) == 1);
@@ -153,7 +153,7 @@ fn where_there_is_more_room_more_comes() {
     assert_eq!(files_here(&reader), 1);
 }
 
-/// Nobody is named again, nothing is said on the local network, and the two never stop in peace.
+/// The nodes reconnect without configured peers, mDNS or a clean shutdown.
 #[test]
 fn who_was_met_is_remembered_whoever_dialled_and_whatever_ended_it() {
     let (mut author, mut reader, ..) = author_and_reader();
@@ -163,13 +163,13 @@ fn who_was_met_is_remembered_whoever_dialled_and_whatever_ended_it() {
         !remembered(&author).is_empty() && !remembered(&reader).is_empty()
     });
     let before = remembered(&author);
-    // Whoever followed was killed.
+    // Kill the follower.
     reader.kill();
     author.post(&["one"]);
     reader.start();
     until("the first", || reads(&reader, "one"));
     until("the new place", || remembered(&author) != before);
-    // Whoever was only dialled is elsewhere from now on.
+    // The author, which only accepted connections, restarts at a new address.
     author.kill();
     author.start();
     author.post(&["two"]);

@@ -1,5 +1,4 @@
-//! First contact through a Mainline DHT of this machine: nobody knows anybody, and there are
-//! no other ways.
+//! Bootstrap through a local Mainline DHT, with no known peers and no other discovery.
 
 use std::{
     io::{BufRead as _, BufReader},
@@ -17,7 +16,7 @@ struct Node {
 }
 
 impl Node {
-    /// Knows nobody but a node of the DHT, or not even that.
+    /// Starts a node that knows at most one DHT node.
     fn start(place: &Place, dht: Option<&str>) -> Self {
         let mut words = vec![
             "run",
@@ -37,7 +36,7 @@ impl Node {
         Self { child }
     }
 
-    /// As a person does, with Ctrl-C.
+    /// Stops the node as Ctrl-C does.
     fn stop(&mut self) {
         let id = self.child.id().to_string();
         let told = Command::new("kill").args(["-INT", &id]).status().unwrap();
@@ -60,14 +59,14 @@ fn account(place: &Place) -> String {
         .to_owned()
 }
 
-/// Whether the only post of an account is this one.
+/// Whether `text` is the account's only post.
 fn has(place: &Place, account: &str, text: &str) -> bool {
     let items = place.json(&["timeline", "--account", account]);
     let items = items.as_array().unwrap();
     items.len() == 1 && items[0]["content_text"] == text
 }
 
-/// Follows, and waits until the post is here; fails when it never is.
+/// Follows an account and waits for its post; panics on timeout.
 fn follow(place: &Place, account: &str, text: &str) {
     place.run(&["follow", account]).ok();
     let begin = Instant::now();
@@ -95,7 +94,7 @@ fn two_who_know_nobody_meet_by_rendezvous_and_need_no_first_node_twice() {
         &account(&author),
         "found by nothing but an address",
     );
-    // The reader is told of no node of the DHT any more, and the only other one is gone.
+    // Restart the reader with no configured DHT node, and its only peer offline.
     reading.stop();
     drop(running);
     let _other = Node::start(&other, Some(net.address()));

@@ -1,12 +1,11 @@
-//! A network of real programs on loopback: following, news, mirrors, and what happens when
-//! the author is gone.
+//! Real nodes on loopback: follows, announcements, mirrors and offline authors.
 
 use crate::nodes::{Node, until};
 use crate::schema;
 use crate::support::Place;
 use ourspace_testkit::web_host::WebHost;
 
-/// What is mirrored is shown, and set.
+/// Checks that `mirror` reports a complete copy and can change its settings.
 fn all_is_kept(follower: &Node, whom: &str) {
     let kept = follower.place.json(&["mirror", "--wait"]);
     schema::holds("mirror", &kept);
@@ -27,7 +26,7 @@ fn a_feed_is_followed_kept_and_served_on_when_its_author_is_gone() {
     follower.follow(&author.account, &author);
     let old = ["before anybody followed"];
     until("the old post", || follower.texts(&author.account) == old);
-    // News comes by itself, with its picture.
+    // A new post and its image arrive automatically.
     let picture = author.place.folder().join("dot.png");
     std::fs::write(&picture, DOT).unwrap();
     author.post(&[
@@ -53,7 +52,7 @@ fn a_feed_is_followed_kept_and_served_on_when_its_author_is_gone() {
     for verb in ["follows", "peers", "publish", "doctor"] {
         schema::holds(verb, &follower.place.json(&[verb]));
     }
-    // The author is gone for good, and the follower was killed once.
+    // The author goes offline permanently, and the follower is killed and restarted.
     author.kill();
     follower.kill();
     follower.start();
@@ -106,7 +105,7 @@ fn what_is_edited_deleted_and_forgotten_is_so_everywhere() {
 
 #[test]
 fn a_feed_on_any_web_host_is_found_kept_and_served_on() {
-    // Published by somebody whose node never runs, on a host that knows nothing of it.
+    // The author never runs a node, and publishes on a plain web host.
     let author = Place::new();
     let account = author.json(&["whoami"])["account"]
         .as_str()
@@ -125,12 +124,12 @@ fn a_feed_on_any_web_host_is_found_kept_and_served_on() {
     until("the whole feed", || {
         reader.followed(&account)["mirrored"] == true
     });
-    // Then it is had from the mirror alone.
+    // The feed is then available from the mirror alone.
     drop(host);
     let late = Node::new();
     late.follow(&account, &reader);
     until("the feed from a mirror", || late.texts(&account) == there);
-    // An ordinary feed goes into the same timeline.
+    // A web feed appears in the same timeline.
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("feed.xml"), RSS).unwrap();
     let host = WebHost::start(folder.path()).unwrap();
@@ -164,7 +163,7 @@ fn two_devices_publish_while_parted_and_nothing_is_lost() {
     until("the post at a follower", || {
         follower.texts(&account).len() == 1
     });
-    // Each publishes while the other is not there.
+    // Each publishes while the other is offline.
     laptop.kill();
     phone.post(&["from the phone"]);
     phone.place.run(&["delete", "--yes", &first]).ok();
@@ -175,7 +174,7 @@ fn two_devices_publish_while_parted_and_nothing_is_lost() {
         .run(&["edit", &first, "an edit that comes to nothing"])
         .ok();
     laptop.post(&["from the laptop"]);
-    // They meet, and a follower meets both.
+    // They reconnect, and a follower connects to both.
     phone.start();
     phone.dial(&laptop);
     follower.dial(&laptop);
@@ -211,12 +210,12 @@ fn a_link_is_all_that_a_follower_needs() {
     follower.place.run(&["follow", link]).ok();
     let there = ["found by a link"];
     until("the post", || follower.texts(&author.account) == there);
-    // Read before the node runs, it is dialled when it starts, for it listens here alone.
+    // A link followed before startup is dialed at startup, since the node is loopback-only too.
     let later = Place::new();
     later.run(&["follow", link]).ok();
     let later = Node::of(later);
     until("the post", || later.texts(&author.account) == there);
-    // What leads elsewhere is refused as a whole.
+    // A link with any unsupported parameter is rejected entirely.
     for more in ["&peer=/dns4/example.org/tcp/1", "&at=x", "&peer="] {
         let said = follower.place.run(&["follow", &format!("{link}{more}")]);
         assert!(said.refused(2).contains("link"), "{more}: {}", said.err);
@@ -234,7 +233,7 @@ fn without_a_node_it_is_said_what_to_do() {
             said.err
         );
     }
-    // Looking somebody up needs none of one's own.
+    // `resolve` does not need a running node.
     let author = Node::new();
     author.post(&["hello"]);
     author.place.run(&["publish"]).ok();

@@ -1,22 +1,22 @@
-//! Nodes that post, follow each other and answer each other are killed at any instant and
-//! started again: what was acknowledged is there, also at the others.
+//! Randomly kills and restarts nodes that post, follow and reply to each other. Every acknowledged
+//! post must survive and reach the other nodes.
 //!
-//! `OURSPACE_SOAK_KILLS` says how often (six times if it is not set).
+//! `OURSPACE_SOAK_KILLS` sets the number of kills (default 6).
 
 use std::{collections::BTreeSet, env, process::Stdio, thread, time::Duration};
 
 use crate::nodes::{Node, until};
 use ourspace_testkit::random::Random;
 
-/// What a node has acknowledged.
+/// A node's acknowledged posts.
 #[derive(Default)]
 struct Acknowledged {
     posts: BTreeSet<String>,
-    /// Answers to the first node's first post.
+    /// Replies to the first node's first post.
     answers: BTreeSet<String>,
 }
 
-/// One of the nodes posts, and is killed within some moments of that.
+/// Posts on a node and kills it after a short random delay.
 fn post_and_kill(
     node: &mut Node,
     said: &mut Acknowledged,
@@ -33,7 +33,7 @@ fn post_and_kill(
     let mut posting = posting.stdout(Stdio::null()).spawn().unwrap();
     thread::sleep(Duration::from_micros(random.number() % 150_000));
     node.kill();
-    // The command as well, sometimes: then it has perhaps acknowledged nothing.
+    // Sometimes kill the command too, possibly before it acknowledges.
     if random.once_in(2) {
         posting.kill().unwrap();
     }
@@ -46,7 +46,7 @@ fn post_and_kill(
     node.start();
 }
 
-/// Everybody has what everybody acknowledged.
+/// Waits until every node has every acknowledged post.
 fn all_is_there(nodes: &[Node], said: &[Acknowledged], target: &str) {
     for at in nodes {
         for (of, said) in nodes.iter().zip(said) {
@@ -94,7 +94,7 @@ fn nodes_are_killed_at_any_instant_and_nothing_acknowledged_is_lost() {
         for other in [1, 2].map(|step| (victim + step) % 3) {
             nodes[victim].dial(&nodes[other]);
         }
-        // Now and then all come to have the same before it goes on.
+        // Periodically wait for the nodes to converge.
         if round % 3 == 0 {
             all_is_there(&nodes, &said, &target);
         }

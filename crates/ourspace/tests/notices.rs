@@ -1,8 +1,8 @@
-//! Notices between real programs.
+//! Notices between real nodes.
 
 use crate::nodes::{Node, until};
 
-/// Somebody who has asked something, a follower who has that, and its address.
+/// Returns an author who posted a question, a follower that mirrors it, and the post's URI.
 fn asked() -> (Node, Node, String) {
     let author = Node::new();
     let post = author.post(&["what do you think?"]);
@@ -23,7 +23,7 @@ fn a_stranger_answers_while_the_author_is_away_and_all_see_it_and_its_end() {
         author.place.json(&["notifications"]) != serde_json::json!([])
     });
     author.kill();
-    // Nobody knows the stranger, and the stranger knows one node, which is not the author's.
+    // An unknown account replies. Its only peer is the mirror.
     let stranger = Node::new();
     stranger.dial(&mirror);
     let reply = stranger.post(&["--reply-to", &target, "I think so, too"]);
@@ -31,7 +31,7 @@ fn a_stranger_answers_while_the_author_is_away_and_all_see_it_and_its_end() {
     until("the answer at the mirror", || {
         answers(&mirror) == ["I think so, too"]
     });
-    // The author has heard who follows them, and nothing else yet.
+    // So far the author has only the follow notification.
     let follower = author.unread();
     assert_eq!(follower[0]["reason"], "follow");
     assert_eq!(follower[0]["account"], mirror.account);
@@ -46,9 +46,9 @@ fn a_stranger_answers_while_the_author_is_away_and_all_see_it_and_its_end() {
     assert_eq!(told["item"]["content_text"], "I think so, too");
     author.place.run(&["notifications", "--mark-read"]).ok();
     assert!(author.unread().is_empty());
-    // The author answers, and the stranger is told although they follow nobody.
+    // The author's reply notifies the stranger, who follows no one.
     let uri = format!("ourspace:{}/{reply}", stranger.account);
-    // As the notification shows it, or with its whole name.
+    // By the ID shown in the notification, a prefix, or the full URI.
     for name in [&reply, &reply[..6], &uri] {
         let shown = author.place.json(&["show", name]);
         assert_eq!(shown[0]["content_text"], "I think so, too", "{name}");
@@ -91,7 +91,7 @@ fn what_was_said_last_is_heard_though_its_author_leaves_at_once() {
     stranger.post(&["--reply-to", &target, "I doubt it"]);
     stranger.stop();
     both("another one in its place", &["I doubt it"]);
-    // Whoever follows an author tells the others, when the author had no time to.
+    // A follower of a reply's author forwards the notice if that author had no time to.
     author.follow(&stranger.account, &author);
     stranger.start();
     stranger.dial(&author);

@@ -1,7 +1,7 @@
-//! The API, judged by other people's programs: schemathesis, which invents calls from the description, a
-//! client of tus, and the example app of this repository.
+//! Tests the API with independent clients: schemathesis, which generates calls from the API
+//! description, a tus client, and this repository's example app.
 //!
-//! `cargo xtask test` installs them and says where in `OURSPACE_PEERS`.
+//! `cargo xtask test` installs them under `OURSPACE_PEERS`.
 
 use std::{
     path::{Path, PathBuf},
@@ -21,7 +21,7 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// Runs a program to its end, and gives what it has printed.
+/// Runs a command to completion and returns its standard output.
 fn run(command: &mut Command) -> String {
     let done = command.stdin(Stdio::null()).output().unwrap();
     let said = String::from_utf8_lossy(&done.stdout).into_owned();
@@ -77,8 +77,8 @@ fn the_description_is_true() {
             "--generation-database",
             "none",
         ])
-        // What fits the schema may still be wrong: a post without anything in it, an address with a mistyped
-        // letter. Pieces of files have a type that it cannot invent; the client of tus sends those.
+        // Schema-valid input can still be rejected, such as an empty post or a mistyped address. It
+        // cannot generate the media type of upload chunks; the tus client covers those.
         .args(["--exclude-checks", "positive_data_acceptance"])
         .args(["--exclude-path", "/uploads/{id}"])
         .args(["--no-color", "--request-timeout", "30"]);
@@ -114,7 +114,7 @@ fn a_client_of_tus_sends_a_large_file() {
     let file = &posted["attachments"][0];
     assert_eq!(file["alt"], "A tone", "{posted}");
     assert_eq!(file["mime_type"], "audio/wav");
-    // It is published, and no longer waits.
+    // Publishing consumed the upload.
     let again = program.call("POST /api/v1/items", "", &draft.to_string());
     assert_eq!(again.status, 404);
 }

@@ -1,8 +1,8 @@
-//! The web app in a real browser, on real nodes: what a newcomer does in the first minutes, and every
-//! page on a phone and a desktop, light and dark, from left to right and from right to left.
+//! The web app in a real browser, on real nodes: onboarding, and every page on phone and desktop,
+//! light and dark, LTR and RTL.
 //!
-//! Needs Chromium and Playwright: `cargo xtask test` installs them and says where in
-//! `OURSPACE_PEERS`. With `OURSPACE_SHOTS` set to a folder, it leaves a picture of every page there.
+//! Needs Chromium and Playwright, which `cargo xtask test` installs under `OURSPACE_PEERS`. Set
+//! `OURSPACE_SHOTS` to a directory to save a screenshot of every page.
 
 use std::{
     io::{BufRead as _, BufReader},
@@ -18,8 +18,8 @@ use crate::{
 };
 use serde_json::{Value, json};
 
-/// A program, and what it says, which is heard to the end; it ends with the test, also where that
-/// fails.
+/// A child process and its output pipe, which stays open. Killed when the test ends, even on
+/// failure.
 struct App(Child, BufReader<ChildStdout>);
 
 impl Drop for App {
@@ -29,7 +29,7 @@ impl Drop for App {
     }
 }
 
-/// A program that waits for a person to begin, and the link to it.
+/// Starts a node that awaits setup. Also returns its sign-in link.
 fn beginning(place: &Place) -> (App, Value) {
     let words = "run --local --json --port 0 --feed-port 0 --node-port 0".split(' ');
     let mut command = place.command(&words.collect::<Vec<_>>());
@@ -154,7 +154,7 @@ fn anybodys_browser_checks_a_feed() {
     assert_eq!(altered["feed"], json!(["altered"]));
     assert_eq!(altered["picture"][1], 0, "{report:#}");
     assert_eq!(altered["sound"], "altered");
-    // A block by its CID, as gateways give it; and nothing when it is switched off.
+    // Blocks are served by CID, as by a gateway, until the public server is disabled.
     let root = author.place.json(&["status"])["root"].clone();
     let host = site.split('/').nth(2).unwrap();
     let block = || {
@@ -170,7 +170,7 @@ fn anybodys_browser_checks_a_feed() {
     assert!(std::net::TcpStream::connect(host).is_err());
 }
 
-/// Each line is a post, and the first ones are names, titles, warnings and descriptions, too.
+/// Each line becomes a post; some also serve as names, titles, warnings and alt text.
 #[test]
 fn what_strangers_write_stays_text() {
     let stranger = Node::new();
@@ -180,7 +180,7 @@ fn what_strangers_write_stays_text() {
     std::fs::write(&sound, served::sound()).unwrap();
     for (at, line) in lines.iter().enumerate() {
         let mut words = vec![*line];
-        // Nothing but a tag is no text of its own for some rules.
+        // Some rules do not treat a lone tag as text.
         if at % 4 == 0 {
             words.extend(["--title", line, "--warning", line, "--media"]);
             words.extend([sound.to_str().unwrap(), "--alt", line]);
@@ -259,7 +259,7 @@ fn a_thread_grows_while_its_author_is_away() {
     let job = json!({ "modules": modules, "app": newcomer.app, "link": link });
     let report = browse(include_str!("peers/away.mjs"), &job);
     assert_eq!(report["complaints"], json!([]), "{report:#}");
-    // The follower sees the answer, and the author does on their return.
+    // The follower sees the reply, as does the author once back online.
     let post = served::after(&friend.page("/"), "data-post=\"").to_owned();
     until("the answer", || {
         friend

@@ -1,7 +1,6 @@
-//! A full disk and a read-only one, real ones: file systems in memory that only this test's
-//! processes see.
+//! Real full and read-only disks, using tmpfs mounts private to this test.
 //!
-//! Needs `unshare` of util-linux and user namespaces.
+//! Needs `unshare` from util-linux, and user namespaces.
 
 use std::{fs, process::Output};
 
@@ -11,8 +10,8 @@ use crate::{
     support::{self, Place},
 };
 
-/// Runs a script as the root of a namespace of its own, where `disk` is a file system of so
-/// many KiB with a copy of the home.
+/// Runs a script as root in a new namespace, where `disk` is a file system of `kib` KiB with a copy
+/// of the data directory.
 fn on_a_disk(place: &Place, kib: u32, script: &str) -> Output {
     fs::create_dir_all(place.folder().join("disk")).unwrap();
     let mount = format!(
@@ -62,7 +61,7 @@ fn a_full_disk_is_said_and_changes_nothing() {
         "{out}{err}"
     );
     let read = |name: &str| fs::read_to_string(place.folder().join(name)).unwrap();
-    // Of a picture that has no room nothing stays.
+    // An image that does not fit leaves nothing behind.
     assert_eq!(read("names.full"), "home\nrest\n");
     let without_size = |name: &str| {
         let mut status: serde_json::Value = serde_json::from_str(&read(name)).unwrap();
@@ -114,7 +113,7 @@ fn a_disk_that_is_full_while_importing_is_named() {
     assert_eq!(read("files.before"), read("files.after"));
 }
 
-/// A recording of noise.
+/// Wraps `samples` in a WAV file.
 fn wav(samples: &[u8]) -> Vec<u8> {
     let length = u32::try_from(samples.len()).unwrap();
     let mut wav = b"RIFF".to_vec();

@@ -19,14 +19,14 @@ use crate::{
     net,
 };
 
-/// The environment variable that may say where the home is.
+/// Environment variable for the data directory.
 const VARIABLE: &str = "OURSPACE_HOME";
 
-/// No machine has this program before 2024: a clock that says so was reset, by an empty
-/// battery for example. How far a clock is *ahead* nothing here can tell.
+/// The start of 2024, which predates this program. An earlier time means that the clock was reset,
+/// for example by a dead battery. A clock that is *ahead* cannot be detected here.
 const EARLIEST: Millis = 1_704_067_200_000;
 
-/// What every command takes.
+/// Options shared by all commands.
 #[derive(Debug, Args)]
 pub(crate) struct Global {
     /// Data directory [default: OURSPACE_HOME, or the platform's data directory]
@@ -43,20 +43,19 @@ pub(crate) struct Global {
     pub(crate) json: bool,
 }
 
-/// What every command is given.
+/// State passed to every command.
 #[derive(Debug)]
 pub(crate) struct Context {
-    /// The home's folder, which may not be there yet.
+    /// The data directory, which may not exist yet.
     pub(crate) home: PathBuf,
-    /// Whether answers are JSON.
+    /// Whether output is JSON.
     pub(crate) json: bool,
-    /// Where answers go.
     pub(crate) output: Output,
     daemon: Arc<Remote>,
 }
 
 impl Context {
-    /// Reads what holds for every command.
+    /// Builds the context from the global options and the environment.
     pub(crate) fn new(global: &Global) -> Result<Self, Failure> {
         let named = env::var_os(VARIABLE).filter(|name| !name.is_empty());
         let home = match (&global.home, named) {
@@ -74,7 +73,7 @@ impl Context {
         })
     }
 
-    /// The time of the machine's clock.
+    /// The system time.
     pub(crate) fn now(&self) -> Result<Millis, Failure> {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|_| {
             Failure::refused("this computer's clock is set before 1970: correct it and try again")
@@ -82,12 +81,12 @@ impl Context {
         Ok(Millis::try_from(since.as_millis()).unwrap_or(Millis::MAX))
     }
 
-    /// The time of the machine's clock, to sign with.
+    /// The system time, checked to be plausible for signing.
     pub(crate) fn signing_time(&self) -> Result<Millis, Failure> {
         plausible(self.now()?)
     }
 
-    /// Whether a person sits at a terminal who can be asked.
+    /// Whether interactive prompts are possible.
     pub(crate) fn can_ask(&self) -> bool {
         !self.json && io::stdin().is_terminal() && io::stderr().is_terminal()
     }
@@ -117,12 +116,12 @@ impl Context {
         self.daemon.flush()
     }
 
-    /// The home, to read and write.
+    /// Opens the data directory for writing.
     pub(crate) fn open(&self) -> Result<Home, Failure> {
         Home::open(&self.home).map_err(|error| self.unopened(error))
     }
 
-    /// Why a home does not open; where it waits for something, that is said.
+    /// Explains a failure to open the data directory, mentioning any unfinished setup.
     fn unopened(&self, error: HomeError) -> Failure {
         if self.home.is_file() {
             let home = self.home.display();
@@ -143,13 +142,14 @@ impl Context {
         }
     }
 
-    /// The home, to read.
+    /// Opens the data directory read-only.
     pub(crate) fn open_reader(&self) -> Result<Home, Failure> {
         Home::open_reader(&self.home).map_err(|error| self.unopened(error))
     }
 }
 
-/// What is signed bears this time for ever, and a year from it a grant ends.
+/// Rejects a reset clock: signed timestamps are permanent, and a grant expires a year after its
+/// own.
 fn plausible(now: Millis) -> Result<Millis, Failure> {
     match now < EARLIEST {
         true => Err(Failure::refused(format!(
@@ -161,7 +161,7 @@ fn plausible(now: Millis) -> Result<Millis, Failure> {
     }
 }
 
-/// The platform's folder for an application's data.
+/// The default data directory, under the platform's application data.
 pub(crate) fn default_home() -> Result<PathBuf, Failure> {
     let folder = |name: &str| {
         env::var_os(name)

@@ -9,20 +9,20 @@ use jiff::{Timestamp, tz::TimeZone};
 use ourspace_node::{Home, api::PostView, view::AttachmentView};
 use ourspace_protocol::{account::Account, feed::clean::push_size};
 
-/// The widest text that is still read easily.
+/// Maximum line width, for readability.
 const WIDEST: usize = 96;
 const NARROWEST: usize = 24;
 
-/// Lines of one item in a timeline.
+/// Maximum lines per item in a timeline.
 const LINES: usize = 40;
 
-/// Columns to write in.
+/// Output width in columns.
 fn width() -> usize {
     textwrap::termwidth().clamp(NARROWEST, WIDEST)
 }
 
-/// A text that a terminal only shows: no control characters but line feeds and tabs, and
-/// nothing that turns the direction of what follows it.
+/// Sanitizes text for a terminal: removes bidi overrides and all control characters except line
+/// feeds and tabs.
 pub(crate) fn harmless(text: &str) -> String {
     let overrides = |c| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     text.chars()
@@ -30,8 +30,7 @@ pub(crate) fn harmless(text: &str) -> String {
         .collect()
 }
 
-/// An RFC 3339 date as the person's clock shows it; in UTC when the machine does not know
-/// its time zone.
+/// Formats an RFC 3339 date in the local time zone, or in UTC if that is unknown.
 pub(crate) fn local_date(rfc3339: &str) -> String {
     let Ok(at) = rfc3339.parse::<Timestamp>() else {
         return rfc3339.to_owned();
@@ -40,10 +39,10 @@ pub(crate) fn local_date(rfc3339: &str) -> String {
     at.strftime("%-d %b %Y %H:%M").to_string()
 }
 
-/// Below this, files may not come for want of room.
+/// Free bytes below which downloads may fail.
 const LITTLE: u64 = 64 << 20;
 
-/// What to say where the disk that holds a home is nearly full.
+/// A warning, if the data directory's disk is nearly full.
 pub(crate) fn little_room(home: &Path) -> Option<String> {
     let free = Home::free(home).ok().filter(|free| *free < LITTLE)?;
     Some(format!(
@@ -61,19 +60,19 @@ pub(crate) fn size(bytes: u64) -> String {
     text
 }
 
-/// So many of a thing: `1 post`, `2 posts`.
+/// A count with its noun: `1 post`, `2 posts`.
 pub(crate) fn counted(count: u64, what: &str) -> String {
     let end = if count == 1 { "" } else { "s" };
     format!("{count} {what}{end}")
 }
 
-/// Items, one below the other.
+/// Formats items, separated by blank lines.
 pub(crate) fn items(items: &[PostView]) -> String {
     let items: Vec<String> = items.iter().map(item).collect();
     items.join("\n\n")
 }
 
-/// Items of several accounts: of others it is said who wrote them.
+/// Formats a timeline, labeling other accounts' items with their author.
 pub(crate) fn timeline(
     items: &[PostView],
     own: Account,
@@ -88,7 +87,7 @@ pub(crate) fn timeline(
     items.join("\n\n")
 }
 
-/// An item, of which no more than the beginning is shown where it is very long.
+/// Formats an item, truncating it if it is very long.
 fn brief(shown: &PostView) -> String {
     let whole = item(shown);
     match whole.match_indices('\n').nth(LINES) {
@@ -100,7 +99,7 @@ fn brief(shown: &PostView) -> String {
     }
 }
 
-/// An item.
+/// Formats an item in full.
 pub(crate) fn item(item: &PostView) -> String {
     let content = &item.content;
     let mut out = format!("{}  {}", item.id, local_date(&item.date));
@@ -118,7 +117,7 @@ pub(crate) fn item(item: &PostView) -> String {
     }
     if let Some(about) = &item.about {
         let value = about.value.as_deref().unwrap_or_default();
-        // One replies to something, and reposts or likes it.
+        // "reply to", but "repost of" and "like of".
         let of = if item.kind == "reply" { "to" } else { "of" };
         let line = format!("{} {of} {} {value}", item.kind, about.target);
         push(&mut out, format_args!("\n{}", harmless(line.trim_end())));
@@ -172,7 +171,7 @@ fn attached(n: usize, attachment: &AttachmentView) -> String {
     if !attachment.alt.is_empty() {
         push(&mut line, format_args!(": {}", attachment.alt));
     }
-    // The path is never broken: it is there to be copied.
+    // Do not wrap the path, so that it can be copied.
     format!("{}\n      {}", wrapped(&line, "  "), harmless(&file.url))
 }
 
@@ -188,7 +187,7 @@ fn wrapped(text: &str, indent: &str) -> String {
     lines.join("\n")
 }
 
-/// Appends to a text, which cannot fail.
+/// Appends formatted text, which cannot fail.
 pub(crate) fn push(out: &mut String, what: std::fmt::Arguments<'_>) {
     out.write_fmt(what).unwrap_or(());
 }

@@ -17,8 +17,7 @@ use crate::{
 #[derive(Debug, Clone, Default)]
 pub(crate) struct MediaArgs {
     files: Vec<Wanted>,
-    /// Why they are not what was meant. Said by the command, not by clap, which would add the
-    /// usage of the whole program.
+    /// A usage error. The command reports it, because clap would append the whole program's usage.
     wrong: Option<String>,
 }
 
@@ -28,7 +27,7 @@ struct Wanted {
     alt: Option<String>,
 }
 
-/// A file that is open and has its description.
+/// An open file and its alt text.
 #[derive(Debug)]
 pub(crate) struct Ready {
     path: PathBuf,
@@ -37,19 +36,18 @@ pub(crate) struct Ready {
 }
 
 impl MediaArgs {
-    /// Whether there are none.
     pub(crate) fn is_empty(&self) -> bool {
         self.files.is_empty()
     }
 
-    /// Refuses what cannot be meant, before anything else.
+    /// Reports any usage error. Call it before other work.
     pub(crate) fn check(&self) -> Result<(), Failure> {
         self.wrong
             .as_ref()
             .map_or(Ok(()), |wrong| Err(Failure::usage(wrong)))
     }
 
-    /// Opens the files and asks for what descriptions are missing, before any other work.
+    /// Opens the files and prompts for missing alt text. Call it before other work.
     pub(crate) fn open(&self, context: &Context) -> Result<Vec<Ready>, Failure> {
         let mut ready = Vec::with_capacity(self.files.len());
         for Wanted { path, alt } in &self.files {
@@ -97,7 +95,7 @@ impl Ready {
     }
 }
 
-/// An error with the file that it is about.
+/// Adds the file's path to an attachment error.
 pub(crate) fn named(path: &std::path::Path, error: attach::AttachError) -> Failure {
     match error {
         attach::AttachError::Media(_) | attach::AttachError::Alt(_) => {

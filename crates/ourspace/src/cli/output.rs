@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::failure::Failure;
 
-/// Where answers go.
+/// Writes a command's results and messages.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Output {
     json: bool,
@@ -21,7 +21,7 @@ impl Output {
         Self { json }
     }
 
-    /// Gives an answer: `value` as one JSON document, or `text` for people.
+    /// Prints a result: `value` as one JSON document, or else `text`.
     pub(crate) fn answer<T: Serialize>(
         &self,
         value: &T,
@@ -36,8 +36,8 @@ impl Output {
         self.raw(&document)
     }
 
-    /// As [`answer`](Self::answer), for what is done already and stays done when the answer
-    /// cannot be written: then that is said on standard error.
+    /// Like [`answer`](Self::answer), for a change that is already committed. If printing fails,
+    /// the error says that the command succeeded.
     pub(crate) fn done<T: Serialize>(&self, value: &T, text: &str) -> Result<(), Failure> {
         match self.answer(value, text) {
             Err(Failure::Refused(error)) => Err(Failure::refused(format!(
@@ -47,7 +47,7 @@ impl Output {
         }
     }
 
-    /// Writes exactly this to standard output.
+    /// Writes `text` verbatim to standard output.
     pub(crate) fn raw(&self, text: &str) -> Result<(), Failure> {
         let mut out = io::stdout().lock();
         let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
@@ -57,7 +57,7 @@ impl Output {
         })
     }
 
-    /// Says what must not get lost on standard error.
+    /// Writes essential text to standard error, propagating write errors.
     pub(crate) fn tell(&self, text: &str) -> Result<(), Failure> {
         let mut err = io::stderr().lock();
         err.write_all(text.as_bytes())?;
@@ -65,13 +65,13 @@ impl Output {
         Ok(())
     }
 
-    /// Says something on standard error that is no answer: a hint, a warning, a question.
+    /// Prints a hint, warning or prompt to standard error.
     pub(crate) fn say(&self, text: impl Display) {
-        // Where standard error is gone, there is nobody left to tell.
+        // If standard error is closed, there is nowhere to report that.
         writeln!(io::stderr().lock(), "{text}").ok();
     }
 
-    /// A counter for work of unknown length; drawn only for a person at a terminal.
+    /// A counter for work of unknown length; drawn only in interactive use.
     pub(crate) fn counter(&self, what: &'static str) -> ProgressBar {
         if self.json || !io::stderr().is_terminal() {
             return ProgressBar::hidden();
@@ -83,7 +83,7 @@ impl Output {
         }
     }
 
-    /// A bar for long work; drawn only for a person at a terminal.
+    /// A progress bar; drawn only in interactive use.
     pub(crate) fn progress(&self, total: u64, what: &'static str) -> ProgressBar {
         if self.json || !io::stderr().is_terminal() {
             return ProgressBar::hidden();

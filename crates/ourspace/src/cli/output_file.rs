@@ -11,22 +11,22 @@ use tempfile::{Builder, NamedTempFile};
 
 use crate::failure::Failure;
 
-/// Writes a file; one that is there is replaced.
+/// Writes a file, replacing any existing one.
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
     let written = fill(path, bytes).and_then(|file| file.persist(path).map_err(|e| e.error));
     written.map(drop).map_err(|error| failed(path, &error))
 }
 
-/// Writes a file that must not be there yet.
+/// Writes a file that must not exist yet.
 pub(crate) fn write_new(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
     let written =
         fill(path, bytes).and_then(|file| file.persist_noclobber(path).map_err(|e| e.error));
     written.map(drop).map_err(|error| failed(path, &error))
 }
 
-/// Whether [`write_new`] can work, before anything else is done. Leaves nothing.
+/// Checks up front that [`write_new`] can succeed, leaving no file behind.
 pub(crate) fn check_new(path: &Path) -> Result<(), Failure> {
-    // A link that leads nowhere is something, too.
+    // A dangling symlink counts as existing.
     if path.symlink_metadata().is_ok() {
         return Err(failed(path, &io::ErrorKind::AlreadyExists.into()));
     }
@@ -38,11 +38,11 @@ pub(crate) fn check_new(path: &Path) -> Result<(), Failure> {
         .map_err(|error| failed(path, &error))
 }
 
-/// A file of another name beside it; it goes away when it is not given its own.
+/// Writes a temporary file next to `path`, which is deleted unless persisted.
 fn fill(path: &Path, bytes: &[u8]) -> io::Result<NamedTempFile> {
     let above = path.parent().filter(|above| !above.as_os_str().is_empty());
     let mut builder = Builder::new();
-    // What everybody may see; the person's umask takes away from it.
+    // World-readable, subject to the user's umask.
     builder.permissions(Permissions::from_mode(0o666));
     let mut file = builder
         .prefix(".ourspace-")

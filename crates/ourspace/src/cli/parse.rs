@@ -17,7 +17,7 @@ use ourspace_protocol::{
 
 use crate::failure::Failure;
 
-/// A date: RFC 3339, or a day with or without a time on this machine's clock.
+/// A date: RFC 3339, or a local date with an optional time.
 pub(crate) fn date(text: &str) -> Result<Millis, String> {
     date_in(text, &TimeZone::system())
 }
@@ -60,7 +60,7 @@ fn instant(text: &str, zone: &TimeZone) -> Option<Timestamp> {
     zone.to_timestamp(at).ok()
 }
 
-/// How many are to be shown.
+/// A positive result limit.
 pub(crate) fn limit(text: &str) -> Result<usize, String> {
     match text.parse() {
         Ok(0) => Err("must be 1 or more".to_owned()),
@@ -93,7 +93,6 @@ pub(crate) fn tag(text: &str) -> Result<String, String> {
     clean::tag(text).ok_or_else(|| "not a tag: expected one word of at most 128 bytes".to_owned())
 }
 
-/// An account.
 pub(crate) fn account(text: &str) -> Result<Account, String> {
     let address = text.trim().trim_start_matches('@');
     address
@@ -106,7 +105,7 @@ pub(crate) fn who(text: &str) -> Result<Person, String> {
     text.parse().map_err(|error: TargetError| error.to_string())
 }
 
-/// A port of this machine.
+/// A local port.
 pub(crate) fn port(text: &str) -> Result<u16, String> {
     let wrong = |_| "not a port: expected a number up to 65535, or 0 for any free port".to_owned();
     text.parse().map_err(wrong)
@@ -190,7 +189,7 @@ pub(crate) fn peer(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// Where a feed may lie: a web site, or a node; empty for nowhere.
+/// A feed location: a website or a peer address; empty for none.
 pub(crate) fn place(text: &str) -> Result<String, String> {
     match text {
         "" => Ok(String::new()),
@@ -242,8 +241,7 @@ pub(crate) fn name(text: &str) -> Result<String, String> {
     formed(text.trim().to_lowercase(), forms::name)
 }
 
-/// Whether a text is short enough for where it goes. Said by the command: clap would repeat
-/// the whole text.
+/// Checks a text's length. The command calls this, because clap would echo the whole text.
 pub(crate) fn fits(what: &str, text: Option<&String>, most: usize) -> Result<(), Failure> {
     match text.map(|text| text.trim().len()) {
         Some(len) if len > most => Err(Failure::usage(format!(
@@ -263,7 +261,7 @@ fn formed<E: Display>(
     Ok(text)
 }
 
-/// `N=TEXT`: the description of an attachment by its place from 1.
+/// `N=TEXT`: alt text for attachment `N`, counting from 1.
 pub(crate) fn described(text: &str) -> Result<(usize, String), String> {
     let parts = text.split_once('=');
     let described: Option<(usize, String)> =

@@ -19,10 +19,10 @@ use crate::{
 /// The environment variable that may hold the password.
 const VARIABLE: &str = "OURSPACE_PASSWORD";
 
-/// A password file longer than this is no password file.
+/// Maximum size of a password file, in bytes.
 const LONGEST: u64 = 64 * 1024;
 
-/// The options by which a password is given.
+/// Password options.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct PasswordArgs {
     /// Read the password from this file's first line [default: OURSPACE_PASSWORD, or prompt]
@@ -37,7 +37,7 @@ impl PasswordArgs {
         Self { password_file }
     }
 
-    /// The password that opens something.
+    /// Reads an existing password.
     pub(crate) fn existing(
         &self,
         context: &Context,
@@ -50,7 +50,7 @@ impl PasswordArgs {
         }
     }
 
-    /// A new password, asked for twice.
+    /// Reads a new password, with confirmation if it is typed.
     pub(crate) fn new_password(
         &self,
         context: &Context,

@@ -14,37 +14,36 @@ use crate::{
     failure::Failure,
 };
 
-/// From this line on an edited file is not a part of the text.
+/// Marks the end of the post's text in the editor's file.
 const MARK: &str = "<!-- ourspace: nothing from this line on is published.";
 const HELP: &str = "\
      Write Markdown above. #words become tags, @0x... addresses become mentions.
      Save and close to publish; leave it empty to cancel. -->";
 
-/// Words, and the file they were written in.
+/// A post's text, and the editor's draft file if there is one.
 #[derive(Debug)]
 pub(crate) struct Words {
-    /// What was written.
     pub(crate) text: String,
     file: Option<NamedTempFile>,
 }
 
 impl Words {
-    /// No words.
+    /// Empty text.
     pub(crate) fn none() -> Self {
         Self::of(String::new())
     }
 
-    /// Words that are there already.
+    /// Text without a draft file.
     pub(crate) fn of(text: String) -> Self {
         Self { text, file: None }
     }
 
-    /// Whether they were written in an editor.
+    /// Whether the text was written in an editor.
     pub(crate) fn is_edited(&self) -> bool {
         self.file.is_some()
     }
 
-    /// Hands the words on; when that fails, what was typed in an editor is not lost.
+    /// Passes the text to `publish`, saving the editor's draft if that fails.
     pub(crate) fn publish<T>(
         self,
         context: &Context,
@@ -58,7 +57,7 @@ impl Words {
     }
 }
 
-/// Leaves a file where it is, and says where.
+/// Keeps the draft file and prints its path.
 fn save(file: NamedTempFile, context: &Context) {
     if let Ok((_, path)) = file.keep() {
         let text = format!("your draft is saved in {}", path.display());
@@ -66,7 +65,7 @@ fn save(file: NamedTempFile, context: &Context) {
     }
 }
 
-/// What is on the command line: `None` without any text, standard input for `-`.
+/// The text from the arguments, if any; `-` reads standard input.
 pub(crate) fn given(arguments: &[String]) -> Result<Option<Words>, Failure> {
     match arguments {
         [] => Ok(None),
@@ -75,17 +74,17 @@ pub(crate) fn given(arguments: &[String]) -> Result<Option<Words>, Failure> {
     }
 }
 
-/// Whether text may come in by standard input.
+/// Whether standard input is redirected.
 pub(crate) fn is_piped() -> bool {
     !io::stdin().is_terminal()
 }
 
-/// All of standard input, which is no more than a post may hold.
+/// Reads standard input, up to the size limit of a post.
 pub(crate) fn piped() -> Result<Words, Failure> {
     bounded(io::stdin().lock(), "standard input").map(Words::of)
 }
 
-/// Reads a text; one line end more than a post holds is no harm.
+/// Reads text up to the size limit of a post, plus one byte for a trailing newline.
 fn bounded(input: impl Read, what: &str) -> Result<String, Failure> {
     let longest = limits::TEXT_BYTES as u64 + 1;
     let mut bytes = Vec::new();
@@ -104,7 +103,7 @@ fn bounded(input: impl Read, what: &str) -> Result<String, Failure> {
     })
 }
 
-/// Lets the person at the terminal write, beginning with `old`.
+/// Lets the user write in an editor, starting from `old`.
 pub(crate) fn written(context: &Context, old: &str) -> Result<Words, Failure> {
     let Some(editor) = editor() else {
         context
@@ -117,7 +116,7 @@ pub(crate) fn written(context: &Context, old: &str) -> Result<Words, Failure> {
         .suffix(".md")
         .tempfile()?;
     fs::write(file.path(), format!("{old}\n\n{MARK}\n{HELP}\n"))?;
-    // As every program does: the variable may hold options, so a shell reads it.
+    // By convention the variable may include options, so run it through a shell.
     let status = Command::new("sh")
         .args(["-c", &format!("{editor} \"$1\""), "sh"])
         .arg(file.path())

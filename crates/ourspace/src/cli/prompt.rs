@@ -8,10 +8,10 @@ use zeroize::Zeroizing;
 
 use crate::failure::Failure;
 
-/// What a person types or pastes at once is shorter than this.
+/// Maximum input length, in bytes.
 const LONGEST: u64 = 64 * 1024;
 
-/// Asks for a line that is shown as it is typed.
+/// Prompts for a line, with echo.
 pub(crate) fn line(question: &str) -> Result<Zeroizing<String>, Failure> {
     let mut err = io::stderr().lock();
     write!(err, "{question}")?;
@@ -24,12 +24,12 @@ pub(crate) fn line(question: &str) -> Result<Zeroizing<String>, Failure> {
     Ok(Zeroizing::new(line.trim().to_owned()))
 }
 
-/// Asks for a line that is not shown.
+/// Prompts for a line, without echo.
 pub(crate) fn hidden(question: &str) -> Result<Zeroizing<String>, Failure> {
     Ok(Zeroizing::new(rpassword::prompt_password(question)?))
 }
 
-/// Asks a question that is answered by yes or no; an empty answer is no.
+/// Asks a yes/no question; the default is no.
 pub(crate) fn yes(question: &str) -> Result<bool, Failure> {
     loop {
         match line(&format!("{question} [y/N] "))?.to_lowercase().as_str() {
@@ -40,7 +40,7 @@ pub(crate) fn yes(question: &str) -> Result<bool, Failure> {
     }
 }
 
-/// All of standard input, where nobody sits at it; `what` is expected there.
+/// Reads all of piped standard input; `what` describes it in errors.
 pub(crate) fn piped(what: &str) -> Result<Zeroizing<String>, Failure> {
     let mut bytes = Zeroizing::new(Vec::new());
     io::stdin().lock().take(LONGEST).read_to_end(&mut bytes)?;
@@ -51,7 +51,7 @@ pub(crate) fn piped(what: &str) -> Result<Zeroizing<String>, Failure> {
     })
 }
 
-/// A text without the byte order mark that some editors put before it.
+/// Strips the byte order mark that some editors add.
 pub(crate) fn without_mark(text: &str) -> &str {
     text.strip_prefix('\u{feff}').unwrap_or(text)
 }

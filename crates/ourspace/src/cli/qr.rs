@@ -9,7 +9,7 @@ use ourspace_media::Qr;
 
 use crate::{cli::output_file, failure::Failure};
 
-/// The kinds of pictures.
+/// Image format.
 #[derive(Clone, Copy)]
 enum Kind {
     Svg,
@@ -30,7 +30,7 @@ impl Kind {
     }
 }
 
-/// Whether a picture can have this name, before anything else is done.
+/// Checks up front that the file extension is supported.
 pub(crate) fn check(path: &Path) -> Result<(), Failure> {
     Kind::of(path).map(drop)
 }
@@ -47,7 +47,6 @@ pub(crate) fn show(text: &str, path: Option<&Path>) -> Result<String, Failure> {
     })
 }
 
-/// Writes a code.
 pub(crate) fn write(code: &Qr, path: &Path) -> Result<(), Failure> {
     let bytes = match Kind::of(path)? {
         Kind::Svg => code.svg().into_bytes(),

@@ -18,7 +18,7 @@ use crate::{
     failure::Failure,
 };
 
-/// The options by which a wallet consents.
+/// Options for authorization by the wallet.
 #[derive(Debug, Args)]
 pub(crate) struct WalletArgs {
     #[command(flatten)]
@@ -32,18 +32,18 @@ pub(crate) struct WalletArgs {
     personal_text: bool,
 }
 
-/// How the wallet consents.
+/// The source of the wallet's signatures.
 pub(crate) enum Wallet {
-    /// Its key is here.
+    /// A local key.
     Here(SecretKey),
-    /// It has signed.
+    /// Signatures from an external wallet.
     Signed(Vec<String>),
-    /// It is to be asked.
+    /// An external wallet that has yet to sign.
     Ask,
 }
 
 impl Wallet {
-    /// The consent, if there is one by now.
+    /// The key or signatures, if available.
     pub(crate) fn consent(&self) -> Option<Consent<'_>> {
         match self {
             Self::Here(key) => Some(Consent::Key(key)),
@@ -54,7 +54,7 @@ impl Wallet {
 }
 
 impl WalletArgs {
-    /// Opens the wallet, where it is here.
+    /// Uses the given signatures, or else unlocks the local wallet if there is one.
     pub(crate) fn open(&self, home: &Home, context: &Context) -> Result<Wallet, Failure> {
         if !self.signature.is_empty() {
             return self.signatures().map(Wallet::Signed);
@@ -86,7 +86,7 @@ impl WalletArgs {
         !self.signature.is_empty()
     }
 
-    /// What the wallet is to sign, in the form that was asked for.
+    /// The signing request, in the selected format.
     pub(crate) fn request(&self, value: &impl TypedData) -> Result<String, Failure> {
         match self.personal_text {
             true => Ok(value.personal_text()),
@@ -94,7 +94,7 @@ impl WalletArgs {
         }
     }
 
-    /// The wallet's method for it.
+    /// The wallet's RPC method for that format.
     pub(crate) fn method(&self) -> &'static str {
         match self.personal_text {
             true => "personal_sign",
@@ -120,12 +120,12 @@ pub(crate) fn account_key(
     })
 }
 
-/// What to do instead of signing by hand, where the wallet should be or may be an OurSpace:
-/// `command` is the one that asks for it here.
+/// A hint on avoiding manual signing when the key is, or may be, held by an OurSpace device.
+/// `command` is the command that needs the signature.
 pub(crate) fn elsewhere(home: &Home, command: &str) -> Result<Option<String>, Failure> {
     Ok(match account::origin(home)? {
         Some(Origin::Joined) => {
-            // A revocation reaches this device with the feed; a permission must be handed over.
+            // A revocation arrives with the feed, but a grant must be copied manually.
             let then = match command.starts_with("device revoke") {
                 true => "",
                 false => {
@@ -149,7 +149,7 @@ pub(crate) fn elsewhere(home: &Home, command: &str) -> Result<Option<String>, Fa
     })
 }
 
-/// What is to be signed, in both forms, as JSON.
+/// A signing request in both formats, for JSON output.
 #[derive(serde::Serialize)]
 pub(crate) struct Request {
     typed_data: Value,
@@ -157,7 +157,6 @@ pub(crate) struct Request {
 }
 
 impl Request {
-    /// Of a value.
     pub(crate) fn of(value: &impl TypedData) -> Self {
         Self {
             typed_data: value.typed_data(),

@@ -38,7 +38,7 @@ const AGAIN: Duration = Duration::from_secs(5 * 60);
 const LEAST: Duration = Duration::from_secs(20);
 /// How long a node on IPFS waits to learn whether its port is open before it announces it untested.
 const PROBES: Duration = Duration::from_secs(30);
-/// Feeds of others that are announced, and how many of them at each time: all within half an hour.
+/// Mirrored feeds to announce, in total and per round; a full cycle takes at most 30 minutes.
 const MIRRORS: usize = 18;
 const MIRRORS_AT_ONCE: usize = 3;
 /// Maximum number of addresses dialled per search.
@@ -49,13 +49,13 @@ const DIAL_TIMEOUT: Duration = Duration::from_secs(6);
 /// Options for the Mainline DHT.
 #[derive(Clone, Debug)]
 pub(crate) struct MainlineOptions {
-    /// Whether it is done at all.
+    /// Whether the Mainline DHT is enabled.
     pub(crate) on: bool,
-    /// Nodes of the Mainline DHT to begin with, `host:port`.
+    /// Bootstrap nodes, as `host:port`.
     pub(crate) dht_nodes: Vec<String>,
     /// Whether well-known hosts may be asked when no other node answers.
     pub(crate) well_known: bool,
-    /// Whether addresses in private networks count.
+    /// Whether private addresses are accepted.
     pub(crate) private: bool,
 }
 
@@ -106,10 +106,10 @@ struct Endpoint {
 }
 
 impl Bootstrap {
-    /// Nothing is opened or sent yet.
+    /// Creates the service without any network I/O.
     ///
     /// # Errors
-    /// [`StoreError`] when what the last run knew cannot be read.
+    /// [`StoreError`] if the saved DHT nodes cannot be read.
     pub(crate) fn new(
         node: Node,
         own: Account,
@@ -202,7 +202,7 @@ impl Bootstrap {
         })
     }
 
-    /// Notes the nodes of the Mainline DHT that answered: the next run begins with them.
+    /// Saves responsive Mainline DHT nodes to bootstrap the next run.
     async fn remember(&self) {
         let known = self.rendezvous.nodes().await;
         if known.is_empty() {
@@ -317,7 +317,7 @@ fn is_connected(status: &Status, address: SocketAddr) -> bool {
     bare.any(|at| wanted.iter().any(|one| one == at))
 }
 
-/// Feeds of others that this home keeps for everybody: those that are followed in public and pinned.
+/// Accounts that this node mirrors for everyone: its pinned public follows.
 fn public_mirrors(home: &Home) -> Result<Vec<Account>, StoreError> {
     let reader = home.store().read()?;
     let mut kept = Vec::new();

@@ -27,7 +27,7 @@ impl DemoAccounts {
         }
     }
 
-    /// Who they are, if they are still there.
+    /// The demo accounts, if the process is still running.
     pub(crate) fn who(&mut self) -> Option<Vec<Account>> {
         let runs = matches!(self.process.as_mut()?.try_wait(), Ok(None));
         runs.then(|| self.people.clone())
@@ -40,16 +40,16 @@ impl Drop for DemoAccounts {
             return;
         };
         drop(child.stdin.take());
-        // It tidies up first; how it ended is all the same.
+        // The child cleans up before exiting; its exit status does not matter.
         std::thread::spawn(move || drop(child.wait()));
     }
 }
 
-/// One of them.
+/// A demo account.
 #[derive(Debug, Deserialize)]
 struct Person {
     account: Account,
-    /// Where their node listens.
+    /// Its node's listen addresses.
     listen: Vec<String>,
 }
 
@@ -58,7 +58,7 @@ struct Said {
     people: Vec<Person>,
 }
 
-/// Has them move in; that takes some seconds. Gives where their nodes listen, too.
+/// Starts the demo accounts, which takes a few seconds. Also returns their listen addresses.
 pub(crate) fn invite() -> io::Result<(DemoAccounts, Vec<String>)> {
     let mut child = Command::new(std::env::current_exe()?)
         .args(["demo", "--attached", "--json"])

@@ -53,9 +53,9 @@ pub(crate) struct InProcess {
     pub(crate) player: Player,
     pub(crate) services: Services,
     pub(crate) autostart: Option<Autostart>,
-    /// Example neighbours, while they are there.
+    /// The demo accounts, while they run.
     pub(crate) demo_accounts: Mutex<Option<DemoAccounts>>,
-    /// They move in once, from however many pages they are asked to.
+    /// Ensures that concurrent requests start the demo accounts only once.
     pub(crate) inviting: tokio::sync::Mutex<()>,
 }
 
@@ -73,7 +73,7 @@ impl InProcess {
             .block_on(self.services.stop.run_until_cancelled(work))
     }
 
-    /// A node that does not keep up looks at its home every other second anyway.
+    /// Notifies the node, unless its queue is full: it polls the store every two seconds anyway.
     fn tell(&self, input: Input) {
         if self.control.inputs.try_send(input).is_err() {
             tracing::debug!("could not notify the node of a change");
@@ -125,7 +125,7 @@ impl Daemon for InProcess {
             };
             let peers = worth_dialling(&nodes, &status.listen);
             let all: Vec<String> = peers.iter().map(|peer| peer.as_str().to_owned()).collect();
-            // One that is away now is dialled by the next start, too.
+            // Save the peers, so that the next start retries any that are offline now.
             let noted = NetworkStore::open(home.path())
                 .and_then(|store| store.put_nodes(&all, clock::now()));
             if let Err(error) = noted {

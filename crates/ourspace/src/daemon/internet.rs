@@ -29,15 +29,15 @@ use crate::daemon::{
 /// The network options of `run`.
 #[derive(Clone, Debug)]
 pub(crate) struct NetworkOptions {
-    /// Only on this machine.
+    /// Use loopback only.
     pub(crate) local: bool,
-    /// At this port.
+    /// Listen port.
     pub(crate) port: Option<u16>,
-    /// Nodes to begin with.
+    /// Bootstrap peers.
     pub(crate) peers: Vec<String>,
-    /// What is on.
+    /// Enabled network features.
     pub(crate) switches: Switches,
-    /// How a first node is met.
+    /// Options for finding the first peer.
     pub(crate) meeting: MainlineOptions,
     /// IPFS bootstrap peers and external addresses.
     pub(crate) internet: Internet,

@@ -14,9 +14,9 @@ use ourspace_protocol::{
 
 use crate::daemon::status::NetworkView;
 
-/// The link to an account by a node: first where others have reached it, then through relays,
-/// then in the local network, last through relays there. On this machine alone only where nothing
-/// else is listened at. It ends with the onion address while Tor is on.
+/// Builds an invite link. Addresses are ordered: confirmed external, relayed, LAN, then relayed on
+/// the LAN. Loopback is used only if there is nothing else. The onion address comes last while Tor
+/// is on.
 pub(crate) fn of(account: Account, node: &NetworkView) -> Link {
     let url = node.connectivity.tor.url.as_deref();
     let link = without_onion(account, node);
@@ -85,14 +85,13 @@ fn varied(all: &[(u8, Address)]) -> Vec<&str> {
     [first, rest].concat()
 }
 
-/// Whether it leads through another node.
+/// Whether the address goes through a relay.
 pub(crate) fn relayed(address: &str) -> bool {
     address.contains("/p2p-circuit/")
 }
 
-/// The nodes of a stranger's link that are worth dialling from here: those on the public internet, and
-/// those in a network that this node is in itself. Else a link could make it knock at the
-/// doors of whatever stands beside it.
+/// Filters an untrusted link's peers to public addresses and this node's own subnets. Otherwise a
+/// link could make the node probe other private hosts.
 pub(crate) fn worth_dialling<'l>(peers: &'l [Address], listen: &[String]) -> Vec<&'l Address> {
     let own: Vec<IpAddr> = listen
         .iter()
@@ -111,7 +110,7 @@ pub(crate) fn worth_dialling<'l>(peers: &'l [Address], listen: &[String]) -> Vec
         .collect()
 }
 
-/// Whether both are of one network of 256 addresses.
+/// Whether both are in the same /24.
 fn beside(one: IpAddr, other: Ipv4Addr) -> bool {
     matches!(one, IpAddr::V4(one) if one.octets()[..3] == other.octets()[..3])
 }

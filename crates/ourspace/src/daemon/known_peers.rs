@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{clock::now, daemon::tor::save_peers};
 
-/// Nodes of the last run that are tried at the start.
+/// Number of saved peers to dial at startup.
 pub(crate) const REMEMBERED: usize = 32;
 /// The first and the longest interval between saves. It doubles each time.
 const REMEMBER_FIRST: Duration = Duration::from_secs(1);
@@ -38,7 +38,7 @@ pub(super) async fn keep_remembering(
     }
 }
 
-/// Notes the nodes that are connected, for the next start, if they are not those that were `noted`.
+/// Saves the connected peers for the next start, if they differ from `noted`.
 pub(super) async fn remember(node: &Node, memory: &NetworkStore, noted: &mut BTreeSet<String>) {
     let Ok(status) = node.status().await else {
         return;

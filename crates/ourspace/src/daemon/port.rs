@@ -30,7 +30,7 @@ pub(crate) struct Port {
 }
 
 impl Port {
-    /// One that nobody has asked for.
+    /// A default port with no user override.
     pub(crate) fn usual(usual: u16) -> Self {
         let requested = None;
         Self { requested, usual }

@@ -21,14 +21,14 @@ const PORT: u16 = 7880;
 pub(crate) struct PublicServer {
     site: Arc<Site>,
     runtime: Handle,
-    /// Stay within this machine.
+    /// Listen on loopback only.
     local: bool,
     stop: CancellationToken,
     open: Mutex<Option<(u16, CancellationToken)>>,
 }
 
 impl PublicServer {
-    /// One that is off, and ends with `stop`.
+    /// Creates a disabled server that shuts down with `stop`.
     pub(crate) fn new(site: Arc<Site>, local: bool, stop: CancellationToken) -> Self {
         Self {
             site,
@@ -39,13 +39,13 @@ impl PublicServer {
         }
     }
 
-    /// At which port it listens; none while it is off.
+    /// The listen port; `None` while disabled.
     pub(crate) fn port(&self) -> Option<u16> {
         let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         open.as_ref().map(|(port, _)| *port)
     }
 
-    /// Switches it on or off. Gives where it listens.
+    /// Enables or disables the server. Returns its port.
     pub(crate) async fn set(&self, on: bool) -> Result<Option<u16>, String> {
         if on == self.port().is_some() {
             return Ok(self.port());

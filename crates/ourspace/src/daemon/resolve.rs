@@ -29,27 +29,27 @@ use crate::{
     failure::Failure,
 };
 
-/// After the first record, so long is waited for newer ones.
+/// How long to wait for newer records after the first.
 const SETTLE: Duration = Duration::from_millis(1_500);
-/// The longest that a lookup may take.
+/// Timeout for a lookup.
 const LONGEST: Duration = Duration::from_secs(20);
-/// So long a visitor waits for the first node that answers.
+/// How long a temporary node waits for its first peer.
 const MEETING: Duration = Duration::from_secs(8);
 
 /// A lookup in progress. Dropping it cancels the lookup.
 pub(crate) struct Resolution {
     told: mpsc::Receiver<ResolverKind>,
     until: Instant,
-    /// Whether the account is followed here, and who takes in what is found of it.
+    /// Whether the account is followed, in which case results go to `inputs`.
     followed: bool,
     inputs: Option<mpsc::Sender<Input>>,
 }
 
 impl Resolution {
-    /// Asks all ways, beginning with what the home knows of where the feed is.
+    /// Queries all resolvers, including the feed's locally known locations.
     ///
     /// # Errors
-    /// [`StoreError`] when the home cannot be read.
+    /// [`StoreError`] if the store cannot be read.
     pub(crate) fn begin(
         home: &Home,
         ways: &[Arc<dyn Resolver>],
@@ -72,12 +72,12 @@ impl Resolution {
         })
     }
 
-    /// What is found of somebody who is followed here is taken in by the node that runs.
+    /// Forwards resolved records to the running node if the account is followed.
     pub(crate) fn pass_on(&mut self, inputs: mpsc::Sender<Input>) {
         self.inputs = Some(inputs).filter(|_| self.followed);
     }
 
-    /// The next step; none when there is nothing more to say, or enough was found.
+    /// The next step; `None` once the lookup has finished or settled.
     pub(crate) async fn next(&mut self) -> Option<WayView> {
         let way = timeout_at(self.until, self.told.recv()).await.ok()??;
         if let ResolverKind::Found(found) = &way {
@@ -93,7 +93,7 @@ impl Resolution {
     }
 }
 
-/// What this home has itself: the first way to look.
+/// A resolver for locally stored heads, queried first.
 struct Here(Heads);
 
 impl Resolver for Here {
@@ -119,8 +119,8 @@ impl Lookup for Told {
     }
 }
 
-/// A node for the time of one question: it has a name of its own, follows nobody, keeps nothing
-/// and passes nothing on.
+/// A temporary node for one lookup. It has its own peer ID, and follows, stores and forwards
+/// nothing.
 pub(crate) struct Visitor {
     pub(crate) ways: Vec<Arc<dyn Resolver>>,
     pub(crate) node: Node,
@@ -129,11 +129,10 @@ pub(crate) struct Visitor {
 }
 
 impl Visitor {
-    /// Enters the network by the nodes of the last run and those that are named; waits some
-    /// seconds for one that answers.
+    /// Bootstraps from saved and `named` peers, waiting a few seconds for one to respond.
     ///
     /// # Errors
-    /// [`Failure`] when no socket can be opened.
+    /// [`Failure`] if no socket can be opened.
     pub(crate) async fn enter(
         home: &Path,
         named: &[String],
@@ -143,7 +142,7 @@ impl Visitor {
         let mut seed = [0; 32];
         getrandom::fill(&mut seed).map_err(|error| Failure::refused(error.to_string()))?;
         let mut peers = named.to_vec();
-        // What was remembered helps, and is not needed.
+        // Saved peers are optional.
         if let Ok(memory) = NetworkStore::open(home) {
             peers.extend(memory.nodes(REMEMBERED).unwrap_or_default());
         }
@@ -168,7 +167,7 @@ impl Visitor {
         let (_, sites) = web(egress)?;
         let stop = CancellationToken::new();
         let running = tokio::spawn(task.run(stop.clone()));
-        // It follows nobody, so there is nothing that it could tell.
+        // It follows no accounts, so its events can be discarded.
         tokio::spawn(async move { while events.recv().await.is_some() {} });
         // Through Tor, nobody is met by chance.
         if !egress.tor_only || !config.peers.is_empty() {
@@ -184,15 +183,15 @@ impl Visitor {
         })
     }
 
-    /// Leaves.
+    /// Shuts the node down.
     pub(crate) async fn leave(self) {
         self.stop.cancel();
-        // It has ended, or panicked, which was told then.
+        // Any panic has already been reported.
         drop(self.task.await);
     }
 }
 
-/// Waits for a node that is in the DHT; whoever meets none asks the web hosts all the same.
+/// Waits for a DHT peer. After a timeout, the lookup can still query web hosts.
 async fn meet(node: &Node) {
     let until = Instant::now() + MEETING;
     while Instant::now() < until {

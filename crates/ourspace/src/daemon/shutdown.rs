@@ -12,15 +12,15 @@ use tokio::sync::mpsc;
 
 use crate::clock::now;
 
-/// The longest that it takes.
+/// Maximum shutdown delay.
 const LONGEST: Duration = Duration::from_secs(4);
-/// How often it is looked whether it is done.
+/// Interval between completion checks.
 const LOOK: Duration = Duration::from_millis(50);
-/// What is older has had its time.
+/// Older items have had time to propagate.
 const LATELY: Millis = 60 * 1000;
 
-/// Waits until others have what was published in the last minute, where anybody is there. Being told to stop once
-/// more ends it.
+/// Waits for connected peers, if any, to receive items from the last minute. A second Ctrl-C
+/// cancels the wait.
 pub(crate) async fn hand_over(home: &Home, node: &Node, inputs: &mpsc::Sender<Input>) {
     let Ok(status) = node.status().await else {
         return;
@@ -38,7 +38,7 @@ pub(crate) async fn hand_over(home: &Home, node: &Node, inputs: &mpsc::Sender<In
 }
 
 async fn all(home: &Home, (node, inputs): (&Node, &mpsc::Sender<Input>), since: Millis) {
-    // A command may have published it a moment ago.
+    // A command may have just published something.
     drop(inputs.send(Input::Changed).await);
     while waits(home).unwrap_or(false) {
         tokio::time::sleep(LOOK).await;
@@ -58,14 +58,14 @@ async fn all(home: &Home, (node, inputs): (&Node, &mpsc::Sender<Input>), since: 
     tokio::join!(stored, told);
 }
 
-/// Whether anything was published since.
+/// Whether anything was published after `since` or is still unannounced.
 fn is_new(home: &Home, since: Millis) -> Result<bool, HomeError> {
     let heads = home.store().read()?.heads(home.account()?)?;
     let newest = heads.newest().map(|head| head.record().timestamp);
     Ok(newest.is_some_and(|newest| newest > since) || waits(home)?)
 }
 
-/// Whether something is still to be announced.
+/// Whether the outbox has pending announcements.
 fn waits(home: &Home) -> Result<bool, HomeError> {
     Ok(!home.store().read()?.outbox(1)?.is_empty())
 }

@@ -6,59 +6,56 @@ use ourspace_protocol::{account::Account, time::Millis};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// How a node's network is doing.
+/// A node's network status.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct NetworkView {
-    /// Its peer id.
+    /// The local peer ID.
     pub(crate) peer: String,
-    /// Where it can be reached, as multiaddrs with the peer id.
+    /// Listen addresses, as multiaddrs with the peer ID.
     pub(crate) listen: Vec<String>,
-    /// Those that others have reached it at.
+    /// Addresses confirmed as reachable by peers.
     pub(crate) confirmed: Vec<String>,
     /// Connected nodes.
     pub(crate) peers: Vec<PeerView>,
     /// Nodes in the routing table of the DHT.
     pub(crate) routing: usize,
-    /// Rows that are kept for the DHT.
+    /// Number of DHT entries stored.
     pub(crate) rows: usize,
-    /// How far other clocks are ahead, in milliseconds.
+    /// How far peers' clocks are ahead of ours, in milliseconds.
     pub(crate) clock: Option<i64>,
-    /// What its own connections through relays have carried.
+    /// Traffic on this node's relayed connections.
     pub(crate) relayed: RelayedView,
-    /// What was counted.
+    /// Named event counters.
     pub(crate) counts: BTreeMap<String, u64>,
     /// How it is reached, and what it is searching for. An older node that still runs sends none.
     #[serde(default)]
     pub(crate) connectivity: Connectivity,
 }
 
-/// Bytes of connections through relays since the start, as they are encrypted.
+/// Encrypted bytes transferred over relayed connections since startup.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct RelayedView {
-    /// That came.
     pub(crate) bytes_in: u64,
-    /// That went.
     pub(crate) bytes_out: u64,
 }
 
 /// A connected node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct PeerView {
-    /// Its peer id.
+    /// The peer ID.
     pub(crate) peer: String,
-    /// How it is connected.
+    /// The connection's address.
     pub(crate) address: String,
-    /// Its program.
+    /// The peer's agent string.
     pub(crate) agent: String,
-    /// Through a relay.
+    /// Whether the connection is relayed.
     pub(crate) relayed: bool,
-    /// Through a relay first, until a direct way was found.
+    /// Whether a relayed connection was upgraded to a direct one.
     pub(crate) punched: bool,
-    /// Speaks our protocol.
+    /// Whether the peer speaks the OurSpace protocol.
     pub(crate) ourspace: bool,
-    /// Accounts that both follow in public.
+    /// Number of public follows in common.
     pub(crate) overlap: usize,
-    /// Round trip in milliseconds.
     pub(crate) round_trip_ms: Option<f64>,
 }
 
@@ -101,33 +98,31 @@ impl NetworkView {
 pub(crate) struct WayView {
     /// `found`, `refused` or `ended`.
     pub(crate) step: String,
-    /// By which way.
+    /// The resolver's name.
     pub(crate) source: String,
-    /// From whom.
+    /// The responding peer or host.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) from: Option<String>,
-    /// Since the beginning, in milliseconds.
+    /// Time since the lookup started.
     pub(crate) elapsed_ms: f64,
-    /// Why it is not believed.
+    /// The reason for a rejection.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) why: Option<String>,
-    /// What was found.
+    /// The record found.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) record: Option<RecordView>,
 }
 
-/// A record.
+/// Summary of a signed record.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct RecordView {
-    /// Whose.
     pub(crate) account: Account,
     /// When it was signed.
     pub(crate) timestamp: Millis,
     /// Root of the feed.
     pub(crate) root: String,
-    /// Where it can be had.
+    /// Where the feed can be downloaded.
     pub(crate) locations: Vec<String>,
-    /// Who signed it.
     pub(crate) signer: Account,
 }
 

@@ -39,7 +39,7 @@ use crate::{
 pub(crate) struct WebServer {
     router: AppRouter,
     key: Key,
-    /// The address of the app, without the code that lets a browser in.
+    /// The app's address, without the sign-in code.
     address: SocketAddr,
     stop: CancellationToken,
     tasks: Vec<JoinHandle<()>>,
@@ -48,7 +48,7 @@ pub(crate) struct WebServer {
 }
 
 impl WebServer {
-    /// Serves the app at a port. It shows nothing yet. `home` is none where there is no account.
+    /// Starts the app's listener, with no pages yet. `home` is `None` if there is no account.
     pub(crate) async fn listen(
         (port, folder): (Port, &Path),
         home: Option<&Home>,
@@ -78,18 +78,17 @@ impl WebServer {
         self.address.port()
     }
 
-    /// The link that lets a browser in.
+    /// The sign-in link.
     pub(crate) fn link(&self) -> String {
         format!("http://{}/enter/{}", self.address, self.key.code())
     }
 
-    /// Shows the first pages; something comes when a person has made the account.
+    /// Serves the setup pages. The receiver signals when the account has been created.
     pub(crate) fn begin(&self, home: PathBuf) -> mpsc::Receiver<()> {
         self.router.begin(home, clock::now)
     }
 
-    /// Shows the app of a home, answers the commands of its person, and serves its feed at another
-    /// port. Gives the address of the feed.
+    /// Serves the app, the control socket and, on another port, the feed. Returns the feed's URL.
     pub(crate) async fn open(
         &mut self,
         home: Arc<Home>,
@@ -97,7 +96,7 @@ impl WebServer {
         port: Port,
         tox: Option<ToxOptions>,
     ) -> Result<String, Failure> {
-        // Where the account was just made, browsers that are in stay in.
+        // Keep browsers signed in if the account was just created.
         self.key.clone().of(&home)?;
         let served = match node {
             Some(node) => Arc::clone(&node.served),
@@ -177,16 +176,16 @@ impl WebServer {
         })
     }
 
-    /// Waits until nothing is answered any more, after it was told to stop.
+    /// Waits for the servers to exit after a stop request.
     pub(crate) async fn ended(self) {
         for task in self.tasks {
-            // It has ended, or panicked, which was told then.
+            // Any panic has already been reported.
             drop(task.await);
         }
     }
 }
 
-/// A key of the app that nobody knows.
+/// Generates a random app key.
 pub(crate) fn new_key() -> Result<Key, Failure> {
     let mut random = [0; 32];
     getrandom::fill(&mut random).map_err(|error| Failure::refused(error.to_string()))?;

@@ -40,34 +40,33 @@ use crate::{
     net,
 };
 
-/// The port at which other nodes are listened for, if it is free: routers may be told of it.
+/// Preferred port for peer connections; fixed so that it can be forwarded on a router.
 pub(crate) const PORT: u16 = 4011;
 
-/// The longest that is waited for the own sockets.
+/// How long to wait for the node's listen addresses.
 const LISTENING: Duration = Duration::from_secs(5);
 
-/// A node that runs until it is told to stop.
+/// A running node.
 pub(crate) struct Running {
-    /// The network.
+    /// Handle to the network task.
     pub(crate) node: Node,
-    /// What comes to the runtime.
+    /// The runtime's input channel.
     pub(crate) inputs: mpsc::Sender<Input>,
-    /// What it is built of.
     pub(crate) parts: Adapters,
     /// What finds other nodes.
     pub(crate) uplink: Uplink,
-    /// What came since the start.
+    /// Download statistics since startup.
     pub(crate) transfers: Arc<Transfers>,
-    /// What gives blocks of the home's feeds.
+    /// The block source for stored feeds.
     pub(crate) served: Arc<Served>,
-    /// What tells what happens.
+    /// Broadcasts node events.
     pub(crate) happened: EventBus,
     memory: Arc<NetworkStore>,
     stop: CancellationToken,
     tasks: Vec<JoinHandle<()>>,
 }
 
-/// Starts a node on a home.
+/// Starts a node on a data directory.
 ///
 /// # Errors
 /// [`Failure`].
@@ -132,7 +131,7 @@ pub(crate) fn start(home: &Arc<Home>, options: &NetworkOptions) -> Result<Runnin
     Ok(running)
 }
 
-/// How a node is set up that listens at the addresses that are given then.
+/// Returns a function that builds the node's configuration from its listen addresses.
 fn config(
     options: &NetworkOptions,
     memory: &Arc<NetworkStore>,
@@ -156,7 +155,7 @@ fn config(
     })
 }
 
-/// What a runtime works with.
+/// Builds the runtime's adapters.
 fn parts(
     home: &Arc<Home>,
     node: &Node,
@@ -199,14 +198,14 @@ fn parts(
     Ok(adapters)
 }
 
-/// What asks web hosts, and feeds on them.
+/// Creates the HTTP client and the adapter for feeds on web hosts.
 pub(crate) fn web(egress: &Egress) -> Result<(Client, Arc<Sites>), Failure> {
     let client = services::http_client(egress, Purpose::Feeds)?;
     Ok((client.clone(), services::sites(client, egress)))
 }
 
-/// Connects to nodes that links have named while no node ran, those that are worth it from where
-/// this one listens.
+/// Dials the peers of invite links that were followed while the node was stopped, filtered by its
+/// listen addresses.
 async fn dial_linked(node: Node, linked: Vec<String>) {
     let linked: Vec<Address> = linked.iter().filter_map(|text| text.parse().ok()).collect();
     let until = Instant::now() + LISTENING;
@@ -234,8 +233,8 @@ async fn run(runtime: Runtime, stop: CancellationToken) {
     }
 }
 
-/// What the network tells goes to the runtime and to the mailroom. A mailroom that does not
-/// keep up holds up nobody: mailboxes are compared again.
+/// Routes network events to the runtime and the notice service. A slow notice service never blocks
+/// this, since mailboxes are resynced later.
 async fn pass_on(
     mut events: mpsc::Receiver<Event>,
     (inputs, transfers): (mpsc::Sender<Input>, Arc<Transfers>),
@@ -298,7 +297,7 @@ fn listen(
     Ok(at(0)?)
 }
 
-/// So long is waited for the sockets to be open.
+/// Timeout for opening all sockets.
 const OPENING: Duration = Duration::from_secs(3);
 
 impl Running {
@@ -346,12 +345,11 @@ impl Running {
         Ok(())
     }
 
-    /// Where other nodes reach this one: addresses of other machines' networks first.
+    /// The node's listen addresses, non-loopback first.
     pub(crate) async fn listening(&self) -> Vec<String> {
         let (mut listen, tor) = (Vec::new(), &self.uplink.tor);
         let open = async {
-            // Each address of the machine is told by itself: when nothing has come since the last
-            // look, that is all.
+            // Addresses are reported one at a time, so poll until the list stops changing.
             while let Ok(status) = self.node.status().await {
                 let before = std::mem::replace(&mut listen, status.listen);
                 let has_onion = listen.iter().any(|one| one.starts_with("/onion3/"));
@@ -371,7 +369,7 @@ impl Running {
         listen
     }
 
-    /// Ends it: what is known of the network is remembered.
+    /// Saves the known peers and stops the node.
     pub(crate) async fn stop(self) {
         shutdown::hand_over(&self.parts.home, &self.node, &self.inputs).await;
         remember(&self.node, &self.memory, &mut BTreeSet::new()).await;
@@ -380,7 +378,7 @@ impl Running {
         remember_ipfs(&self.node, &self.memory, &mut Vec::new()).await;
         self.stop.cancel();
         for task in self.tasks {
-            // It has ended, or panicked, which was told then.
+            // Any panic has already been reported.
             drop(task.await);
         }
     }
@@ -402,7 +400,7 @@ fn is_whole(listen: &[String]) -> bool {
     !tcp.is_empty() && tcp == quic
 }
 
-/// No network beyond this machine's own, and no IPFS.
+/// Switches for loopback-only operation, without the public IPFS network.
 pub(crate) fn loopback() -> Switches {
     Switches {
         relay: true,

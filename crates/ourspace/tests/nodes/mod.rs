@@ -1,4 +1,4 @@
-//! Nodes: real programs on loopback.
+//! Fixture: real node processes on loopback.
 
 #![expect(clippy::print_stderr, reason = "test helpers fail by panicking")]
 
@@ -54,7 +54,7 @@ impl Node {
         let log = self.place.folder().join("node.log");
         let log = std::fs::File::options().create(true).append(true).open(log);
         command.stderr(log.unwrap());
-        // Whoever looks for a reason may want to hear more.
+        // Forward the log level for debugging.
         if let Some(level) = std::env::var_os("OURSPACE_LOG") {
             command.env("OURSPACE_LOG", level);
         }
@@ -107,7 +107,7 @@ impl Node {
             .split_whitespace()
             .collect();
         let ticks = |at: usize| fields[at].parse::<u32>().unwrap();
-        // In hundredths of a second, whatever the kernel counts in (proc_pid_stat(5)).
+        // Ticks are 1/100 s, regardless of the kernel's timer rate (proc_pid_stat(5)).
         f64::from(ticks(11) + ticks(12)) / 100.0
     }
 
@@ -124,7 +124,7 @@ impl Node {
         self.place.run(&["peers", "--dial", &other.listen]).ok();
     }
 
-    /// The texts of an account's posts that are here, newest first.
+    /// The texts of an account's stored posts, newest first.
     pub(crate) fn texts(&self, of: &str) -> Vec<String> {
         let items = self.place.json(&["timeline", "--account", of]);
         let items = items.as_array().unwrap().iter();
@@ -147,7 +147,7 @@ impl Node {
         });
     }
 
-    /// The texts of the answers to an item.
+    /// The texts of an item's replies.
     pub(crate) fn answers(&self, target: &str) -> Vec<String> {
         let thread = self.place.json(&["thread", target]);
         schema::holds("thread", &thread);
@@ -156,14 +156,14 @@ impl Node {
         texts.collect()
     }
 
-    /// What others have done that concerns this account, and was not read.
+    /// Unread notifications.
     pub(crate) fn unread(&self) -> Vec<Value> {
         let all = self.place.json(&["notifications", "--unread"]);
         schema::holds("notifications", &all);
         all.as_array().unwrap().clone()
     }
 
-    /// What `follows` says of an account.
+    /// An account's entry in the output of `follows`.
     pub(crate) fn followed(&self, whom: &str) -> Value {
         let all = self.place.json(&["follows"]);
         let mut all = all["accounts"].as_array().unwrap().iter();
@@ -177,7 +177,7 @@ impl Drop for Node {
         let log = std::fs::read_to_string(self.place.folder().join("node.log"));
         let log = log.unwrap_or_default();
         if thread::panicking() {
-            // Beside the failure, for whoever looks for its reason.
+            // Print the log next to the failure, for debugging.
             eprintln!("what the node of {} has said:\n{log}", self.account);
             return;
         }
@@ -185,7 +185,7 @@ impl Drop for Node {
     }
 }
 
-/// Waits until `holds`; fails when it never does.
+/// Polls until `holds` is true; panics on timeout.
 pub(crate) fn until(what: &str, holds: impl FnMut() -> bool) {
     within(Duration::from_secs(60), what, holds);
 }
@@ -199,7 +199,7 @@ pub(crate) fn within(timeout: Duration, what: &str, mut holds: impl FnMut() -> b
     }
 }
 
-/// A sound of its own: a quarter of a second, 16 bits, 8,000 a second.
+/// A distinct WAV for each `number`: 0.25 s, 16-bit, 8 kHz.
 pub(crate) fn sound(number: u8) -> Vec<u8> {
     let samples: Vec<u8> = (0..2_000_u32)
         .flat_map(|at| (((at * u32::from(number) * 37) % 4_001) as u16).to_le_bytes())

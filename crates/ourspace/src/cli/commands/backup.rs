@@ -11,7 +11,6 @@ use super::Outcome;
 use crate::cli::{context::Context, password::PasswordArgs};
 use ourspace_node::disk::{self, Need};
 
-/// What `backup` takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace backup ourspace.backup
@@ -30,7 +29,6 @@ pub(crate) struct Arguments {
     no_media: bool,
 }
 
-/// What `restore` takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace restore ourspace.backup
@@ -64,7 +62,6 @@ struct RestoreAnswer {
     media: bool,
 }
 
-/// Makes a backup.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     disk::make_room(&context.home, Need::Open);
     let home = match context.open() {
@@ -72,7 +69,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         opened => opened?,
     };
     let password = match home.keystore_path().exists() {
-        // Its password is checked, so it need not be asked for twice.
+        // The password is checked against the keystore, so it needs no confirmation.
         true => {
             let question = "Account password (used to encrypt the backup): ";
             arguments.password.existing(context, question)?
@@ -109,7 +106,6 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Restores one.
 pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcome {
     let question = "Backup password: ";
     let password = arguments.password.existing(context, question)?;

@@ -8,7 +8,6 @@ use clap_complete::Shell;
 use super::Outcome;
 use crate::cli::context::Context;
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  ourspace completions bash > ~/.local/share/bash-completion/completions/ourspace"

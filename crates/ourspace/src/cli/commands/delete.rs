@@ -13,7 +13,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace delete k3qx
@@ -32,17 +31,15 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Serialize)]
 struct Deleted {
-    /// In whose feed.
     account: Account,
-    /// What was deleted.
+    /// The deleted items.
     ids: Vec<ItemId>,
-    /// Root of the feed without it.
+    /// The feed's new root.
     root: Cid,
-    /// When that was signed.
+    /// Timestamp of the new record.
     timestamp: Millis,
 }
 
-/// Deletes them.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let reader = context.read_only_node()?;
     let account = reader.account();

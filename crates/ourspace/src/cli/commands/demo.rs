@@ -25,7 +25,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 The demo accounts only connect to each other on this computer. Their data is stored in a
@@ -40,14 +39,14 @@ pub(crate) struct Arguments {
     attached: bool,
 }
 
-/// What it answers, on one line.
+/// The JSON output, printed on one line.
 #[derive(Debug, Serialize)]
 struct Answer<'a> {
     folder: String,
     people: Vec<PersonAnswer<'a>>,
 }
 
-/// A neighbour.
+/// A demo account.
 #[derive(Debug, Serialize)]
 struct PersonAnswer<'a> {
     name: &'a str,
@@ -58,7 +57,7 @@ struct PersonAnswer<'a> {
     listen: &'a [String],
 }
 
-/// Runs them until it is told to stop.
+/// Runs the demo accounts until stopped.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
@@ -69,7 +68,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         .tempdir()?;
     let requests = arguments.attached.then(read_requests);
     let done = runtime.block_on(until_stopped(context, folder.path(), requests));
-    // Whatever still reads there has ended.
+    // Stop all tasks before deleting their directory.
     drop(runtime);
     folder.close()?;
     done
@@ -99,7 +98,7 @@ async fn until_stopped(
     folder: &std::path::Path,
     requests: Option<mpsc::Receiver<Target>>,
 ) -> Outcome {
-    // A window that is closed hangs up: what was made goes then, too.
+    // Closing the terminal sends SIGHUP, which must also trigger cleanup.
     let signals = [
         signal(SignalKind::interrupt())?,
         signal(SignalKind::terminate())?,

@@ -21,22 +21,20 @@ use crate::{
     failure::Failure,
 };
 
-/// Clocks may differ by so much, in milliseconds.
+/// Tolerated clock skew, in milliseconds.
 const CLOCK: i64 = 2 * 60 * 1000;
 
-/// Bytes for which there must be room.
+/// Size of the disk write test, in bytes.
 const SPACE: usize = 1 << 20;
 
-/// What it takes: nothing.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  ourspace doctor\n  ourspace doctor --json")]
 pub(crate) struct Arguments {}
 
-/// Looks.
 pub(crate) fn run(context: &Context) -> Outcome {
     let mut findings = match Client::connect(&context.home)? {
         None => {
-            // Where there is no home, that is what is said.
+            // Report a missing data directory first.
             let tor = TorView::stored(&context.open_reader()?)?;
             let mut findings = vec![Finding {
                 what: "node",
@@ -88,7 +86,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
     })
 }
 
-/// Whether what the home holds can be read.
+/// Checks that the data directory is readable.
 fn posts(context: &Context) -> Finding {
     let read = || -> Result<(), Failure> {
         let home = context.open_reader()?;
@@ -102,7 +100,7 @@ fn posts(context: &Context) -> Finding {
     }
 }
 
-/// Whether the kept files are as they were, where the home can be read.
+/// Checks stored files for corruption, if the data directory is readable.
 fn files(context: &Context) -> Option<Finding> {
     let kept = verify::kept(&context.open_reader().ok()?).ok()?;
     let damaged = kept.damaged.len() as u64;
@@ -144,7 +142,7 @@ fn backups(context: &Context) -> Option<Finding> {
     })
 }
 
-/// Whether this device may publish, where the home can be read.
+/// Checks that this device may publish, if the data directory is readable.
 fn device(context: &Context) -> Option<Finding> {
     let home = context.open_reader().ok()?;
     let warnings = account::warnings(&home, context.now().ok()?).ok()?;
@@ -217,13 +215,13 @@ fn peers(network: &NetworkView) -> Finding {
     }
 }
 
-/// Whether it listens on this machine alone.
+/// Whether the node listens on loopback only.
 fn keeps_to_itself(network: &NetworkView) -> bool {
     let here = |address: &String| address.starts_with("/ip4/127.");
     !network.listen.is_empty() && network.listen.iter().all(here)
 }
 
-/// Whether something can be written.
+/// Checks that the disk is writable and has free space.
 fn disk(home: &Path) -> Finding {
     let written = tempfile::tempfile_in(home).and_then(|mut file| {
         file.write_all(&[0; SPACE])?;

@@ -11,7 +11,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace edit k3qx
@@ -55,7 +54,6 @@ impl Arguments {
     }
 }
 
-/// Publishes it.
 pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     let reader = context.read_only_node()?;
     let id = item_ref::own_item(reader.home(), &arguments.item)?;
@@ -75,7 +73,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         && !arguments.names_something()
     {
         let text = "the new text is empty; nothing was changed (to delete, use `ourspace delete`)";
-        // An emptied file in the editor is how one says no.
+        // Emptying the file in the editor cancels the edit.
         return Err(match words.is_some_and(|words| words.is_edited()) {
             true => Failure::refused(text),
             false => Failure::usage(text),

@@ -27,7 +27,6 @@ copied last:
   rsync -a --exclude 'record.*' site/ host:blog/
   rsync -a --delete-after site/ host:blog/";
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
@@ -57,7 +56,7 @@ pub(crate) struct Arguments {
     stop: bool,
 }
 
-/// What it answers.
+/// The JSON output.
 #[derive(Debug, Serialize)]
 struct Answer {
     account: Account,

@@ -23,7 +23,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Follows are public by default: they appear in your feed, and your node announces that it
@@ -65,7 +64,7 @@ pub(crate) struct Arguments {
     peers: Vec<String>,
 }
 
-/// How.
+/// Follow options.
 #[derive(Debug, Args)]
 #[group(skip)]
 struct Manner {
@@ -134,13 +133,12 @@ struct Answer {
     #[serde(skip_serializing_if = "Option::is_none")]
     url: Option<String>,
     quiet: bool,
-    /// Whether a node runs that fetches the feed now.
+    /// Whether a node is running to fetch the feed.
     node: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<Warning>,
 }
 
-/// Follows.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let target = context.target_of(&arguments.whom, Among::Everyone)?;
     let options = arguments.options(&target)?;
@@ -227,7 +225,7 @@ fn report(context: &Context, warnings: &[Warning], lookup_error: Option<String>)
     }
 }
 
-/// What a person is told: also where nothing can come yet.
+/// The confirmation message, with a hint if nothing can be downloaded yet.
 fn said(whom: &str, node: Option<&mut Client>, somewhere: bool) -> Result<String, Failure> {
     let Some(node) = node else {
         return Ok(format!(

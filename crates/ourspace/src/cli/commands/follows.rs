@@ -19,7 +19,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace follows
@@ -31,14 +30,13 @@ pub(crate) struct Arguments {
     retry: Option<Person>,
 }
 
-/// What it answers.
+/// The JSON output.
 #[derive(Debug, Serialize)]
 struct Answer {
     accounts: Vec<FollowStatus>,
     feeds: Vec<WebFeedView>,
 }
 
-/// Shows them.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let home = context.open_reader()?;
     if let Some(account) = context.optional_account(arguments.retry.as_ref())? {

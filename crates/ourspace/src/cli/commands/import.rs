@@ -14,7 +14,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Dates, links and threads are preserved. Importing again creates no duplicates: posts edited
@@ -45,7 +44,6 @@ pub(crate) struct Arguments {
     profile: bool,
 }
 
-/// Imports.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let since = match &arguments.since {
         Some(text) => Some(import::parse_date(text).ok_or_else(|| {

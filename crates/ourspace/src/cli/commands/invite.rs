@@ -11,7 +11,6 @@ use crate::{
     daemon::{control, invite_link},
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 To follow you, a friend runs `ourspace follow LINK`, or pastes or scans it under People.

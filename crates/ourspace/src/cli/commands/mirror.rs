@@ -27,14 +27,13 @@ use ourspace_node::{
     mirror::DiskProblem,
 };
 
-/// How often it is looked how far the node has come.
+/// Interval between progress checks.
 const LOOK: Duration = Duration::from_millis(200);
-/// Nothing more comes after so long, where the node has tried everything.
+/// Idle time after which to stop waiting, once the node has tried everything.
 const SETTLED: Duration = Duration::from_secs(3);
 /// How long to wait without download progress before reporting a failure.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(
     group = ArgGroup::new("pin_or_not").args(["pin", "unpin"]),
@@ -98,7 +97,6 @@ impl Arguments {
     }
 }
 
-/// Shows it, or changes it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let whom = context.optional_account(arguments.whom.as_ref())?;
     if let Some(whom) = whom.filter(|_| arguments.changes()) {
@@ -149,7 +147,7 @@ fn not_followed(whom: Account) -> Failure {
     ))
 }
 
-/// The own feed is no mirror.
+/// The error for naming the user's own account, which is not a mirror.
 fn own(whom: Account) -> Failure {
     Failure::refused(format!(
         "{whom} is your own account, which is always stored in full; run `ourspace status` to \
@@ -195,7 +193,7 @@ fn wait(whom: Option<Account>, home: &Home, context: &Context) -> Result<(), Fai
             ));
         };
         let all = shown.accounts.iter().map(|one| one.media.media_bytes).sum();
-        // A file is here when all of it is; what has come of it shows before.
+        // Files count as stored only when complete, so add partial downloads to the progress.
         let coming = first.saturating_add(came.saturating_sub(begun));
         let now = (shown, coming.min(all));
         if now != last.0 {
@@ -231,18 +229,18 @@ fn wait(whom: Option<Account>, home: &Home, context: &Context) -> Result<(), Fai
     }
 }
 
-/// What the quota or the deny-list leave out never comes.
+/// Whether nothing is left to download, apart from files excluded by the quota or deny-list.
 fn settled(one: &MirrorView) -> bool {
     !one.state.behind && (one.state.settled || one.is_whole())
 }
 
-/// Bytes of media that are here.
+/// Bytes of media stored locally.
 fn media_here(shown: &MirrorsView) -> u64 {
     let accounts = shown.accounts.iter();
     accounts.map(|one| one.media.media_bytes_here).sum()
 }
 
-/// Bytes that have come of these since the node runs; none when it does not.
+/// Bytes downloaded for these accounts since the node started; `None` if it is not running.
 fn came(shown: &MirrorsView, context: &Context) -> Result<Option<u64>, Failure> {
     let Some(mut node) = Client::connect(&context.home)? else {
         return Ok(None);
@@ -252,7 +250,7 @@ fn came(shown: &MirrorsView, context: &Context) -> Result<Option<u64>, Failure> 
     Ok(Some(accounts.filter_map(|one| all.get(&one.account)).sum()))
 }
 
-/// Says of whom something is missing, and why, where that is known.
+/// The stall error: lists the incomplete accounts, with reasons where known.
 fn nothing_comes(shown: &MirrorsView) -> Failure {
     let mut said = format!(
         "no progress for {} seconds (the node will keep trying); still missing:",
@@ -301,7 +299,7 @@ fn text(shown: &MirrorsView) -> String {
         let size = (media.media_bytes - media.media_bytes_here.min(media.media_bytes))
             .checked_div(away)
             .unwrap_or(0);
-        // What is free is less than one of them takes, or hardly anything.
+        // Full means less free space than an average missing file, or than 10% of the limit.
         let full = |kept: u64, most: u64| most.saturating_sub(kept) < size.max(most / 10);
         let left_out = one.state.settled && away > 0;
         let no_room =

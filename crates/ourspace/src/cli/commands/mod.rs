@@ -67,7 +67,7 @@ mod vault;
 mod verify;
 mod whoami;
 
-/// What a command gives: an exit code, or why it did not do what it was asked.
+/// A command's result: an exit code or an error.
 pub(crate) type Outcome = Result<ExitCode, Failure>;
 
 const NOTES: &str = "\
@@ -245,8 +245,8 @@ impl Recovery {
     }
 }
 
-/// What is to be done. Without a command, that is `run`; its options may stand before it, too, and
-/// before no other.
+/// Selects the command, defaulting to `run`. Only `run` accepts its options before the command
+/// name.
 fn chosen(arguments: Arguments) -> Result<Command, Failure> {
     let nothing = run::Arguments::default();
     match arguments.command {
@@ -264,14 +264,14 @@ fn chosen(arguments: Arguments) -> Result<Command, Failure> {
 pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     let command = chosen(arguments)?;
     let told = match &command {
-        // It may run for weeks: what is to be said comes first.
+        // It may run for weeks, so print warnings first.
         Command::Run(_) => {
             warn(context);
             true
         }
-        // Its own answer holds them.
+        // Its output already includes the warnings.
         Command::Status(_) => true,
-        // Beside a verdict of another feed they would be taken for a part of it.
+        // Local warnings would be mistaken for part of the other feed's report.
         Command::Verify(arguments) => arguments.is_of_a_folder(),
         _ => false,
     };
@@ -288,8 +288,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     Ok(done)
 }
 
-/// Says what the person should know soon. Where that cannot be found out, the command has
-/// nothing to do with it.
+/// Prints account warnings. Failing to read them does not affect the command.
 fn warn(context: &Context) {
     let warnings = context.open_reader().ok().and_then(|home| {
         let now = context.now().ok()?;

@@ -13,7 +13,6 @@ use crate::cli::{
     parse,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace notifications
@@ -31,7 +30,6 @@ pub(crate) struct Arguments {
     mark_read: bool,
 }
 
-/// Shows them.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = match arguments.mark_read {
         true => context.node()?,

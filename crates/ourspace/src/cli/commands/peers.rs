@@ -31,7 +31,6 @@ const DIAL_TIMEOUT: Duration = Duration::from_secs(10);
 /// Peers that are not OurSpace nodes are listed up to this many: a DHT lookup connects to dozens.
 const IPFS_SHOWN: usize = 5;
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace peers
@@ -42,22 +41,21 @@ pub(crate) struct Arguments {
     dial: Option<String>,
 }
 
-/// The node of a home, or what to do when there is none.
+/// Connects to the running node.
 ///
 /// # Errors
-/// [`Failure`] when none runs.
+/// [`Failure`], with a hint, if none is running.
 pub(super) fn node(context: &Context) -> Result<Client, Failure> {
     if let Some(node) = Client::connect(&context.home)? {
         return Ok(node);
     }
-    // Where there is no home, that is what is said.
+    // Report a missing data directory first.
     context.open_reader()?;
     Err(Failure::refused(
         "the node is not running: start it with `ourspace` in another terminal",
     ))
 }
 
-/// Shows them.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let mut node = node(context)?;
     let view = match &arguments.dial {
@@ -72,7 +70,7 @@ fn look(node: &mut Client) -> Result<NetworkView, Failure> {
     Ok(serde_json::from_value(node.one(&Request::Network)?)?)
 }
 
-/// Connects to a node, and waits until it answers.
+/// Dials a peer and waits for the connection.
 fn dial(node: &mut Client, address: &str) -> Result<NetworkView, Failure> {
     let named = address.rsplit_once("/p2p/").map(|(_, peer)| peer);
     let known: BTreeSet<String> = look(node)?.peers.into_iter().map(|one| one.peer).collect();
@@ -85,7 +83,7 @@ fn dial(node: &mut Client, address: &str) -> Result<NetworkView, Failure> {
         let view = look(node)?;
         let here = view.peers.iter().any(|one| match named {
             Some(peer) => one.peer == peer,
-            // It is somebody who was not there before, or who is at this address.
+            // Without a peer ID, accept a peer at this address or any new OurSpace peer.
             None => one.address.starts_with(address) || one.ourspace && !known.contains(&one.peer),
         });
         if here {

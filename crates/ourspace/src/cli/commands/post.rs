@@ -46,7 +46,6 @@ Posts are written in Markdown. Text comes from the arguments, standard input, or
 $EDITOR. #words become tags and @0x... or @example.org become mentions. To refer to a post, use its
 ID (at least the first 4 characters), its ourspace:ADDRESS/ID link, or the URL of its page.";
 
-/// What it takes.
 #[derive(Debug, Default, Args)]
 #[command(after_help = EXAMPLES)]
 #[command(group = ArgGroup::new("relation").args(["reply_to", "quote", "repost", "like"]))]
@@ -109,7 +108,7 @@ struct LabelArgs {
 }
 
 impl Arguments {
-    /// Refuses what does not go together, before anything else.
+    /// Rejects conflicting options before any other work.
     fn check(&self) -> Result<(), Failure> {
         self.media.check()?;
         parse::fits("title", self.title.as_ref(), limits::LINE_BYTES)?;
@@ -141,7 +140,6 @@ impl Arguments {
     }
 }
 
-/// Publishes it.
 pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     arguments.check()?;
     let now = context.now()?;
@@ -151,7 +149,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             rfc3339(date)
         )));
     }
-    // What can be refused is refused before the person writes.
+    // Fail early, before the user writes the text.
     drop(context.open_reader()?);
     let media = arguments.media.open(context)?;
     let words = text(&arguments, context)?;
@@ -166,7 +164,7 @@ fn date(given: Option<parse::PublicDate>, context: &Context) -> Result<Option<Mi
     })
 }
 
-/// The words: none are needed beside files, nor to pass on or like.
+/// Reads the text, which attachments, reposts and likes do not require.
 fn text(arguments: &Arguments, context: &Context) -> Result<Words, Failure> {
     if let Some(words) = post_text::given(&arguments.text)? {
         return Ok(words);
@@ -265,7 +263,7 @@ fn encryption(node: &Node, audience: Option<&str>) -> Result<&'static str, Failu
     })
 }
 
-/// What it is about, and the text that is left: that of a like is its emoji.
+/// Returns the relation and the remaining text. A like consumes the text as its emoji.
 fn relate(
     home: &Home,
     relation: &RelationArgs,
@@ -286,10 +284,10 @@ fn relate(
     Ok((related, text))
 }
 
-/// What a like says: nothing, or an emoji; words belong into a reply.
+/// Parses a like's optional emoji, rejecting text.
 fn emoji(text: &str) -> Result<Option<String>, Failure> {
     let text = text.trim();
-    // Emoji beyond the first plane are letters to Unicode, too: flags for example.
+    // Unicode classifies some emoji outside the BMP as alphabetic.
     let word = |c: char| c.is_whitespace() || (c.is_alphabetic() && c < '\u{1f000}');
     match text {
         "" => Ok(None),

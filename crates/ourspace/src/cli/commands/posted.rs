@@ -9,22 +9,22 @@ use ourspace_protocol::{
 };
 use serde::Serialize;
 
-/// An item that was published.
+/// A published item.
 #[derive(Debug, Serialize)]
 pub(crate) struct Posted {
-    /// In whose feed.
+    /// The author.
     account: Account,
-    /// Its id there.
+    /// The ID within the author's feed.
     pub(crate) id: ItemId,
-    /// Its name in every feed.
+    /// The global identifier.
     uri: String,
     /// The path of its page in the feed's tree.
     url: String,
-    /// Root of the feed that has it.
+    /// The feed's root after publishing.
     root: Cid,
-    /// When that was signed.
+    /// Timestamp of that root's record.
     timestamp: Millis,
-    /// Whether anything is different from before.
+    /// Whether the feed changed.
     pub(crate) changed: bool,
     /// Warnings about its files.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -25,7 +25,7 @@ use crate::{
     failure::Failure,
 };
 
-/// Two parts, or nothing.
+/// A `NAME=VALUE` argument; `None` if empty.
 type Pair = Option<(String, String)>;
 
 const EXAMPLES: &str = "\
@@ -41,7 +41,6 @@ Only the fields you specify are changed. An empty value clears a field, and a re
 option replaces the whole list. Your profile and following list are public. Payments go to
 your account address; other payment addresses are shown as unverified.";
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
@@ -115,7 +114,7 @@ struct FollowArgs {
     unfollow: Option<String>,
 }
 
-/// Changes it, and shows it.
+/// Applies any changes and shows the profile.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let target = |text: &Option<String>| {
         text.as_ref()
@@ -214,7 +213,7 @@ fn change(node: &Node, arguments: &Arguments) -> Result<(), Failure> {
     Ok(())
 }
 
-/// A picture; an empty name for none.
+/// Loads a profile image; an empty path clears it.
 fn picture(
     path: Option<&OsStr>,
     mut add: impl FnMut(std::fs::File) -> Result<Attachment, AttachError>,

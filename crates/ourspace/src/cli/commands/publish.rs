@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use super::{Outcome, peers::node};
 use crate::{cli::context::Context, daemon::control::Request};
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace publish
@@ -20,16 +19,15 @@ pub(crate) struct Arguments {
     as_here: bool,
 }
 
-/// What it answers.
+/// The JSON output.
 #[derive(Debug, Serialize, Deserialize)]
 struct Answer {
-    /// Nodes that keep the record now.
+    /// Number of peers that stored the record.
     holders: usize,
-    /// Nodes that were asked to.
+    /// Number of peers asked to store it.
     asked: usize,
 }
 
-/// Announces.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if arguments.as_here {
         restore_guard::is_up_to_date(&context.open()?)?;

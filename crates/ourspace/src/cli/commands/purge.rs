@@ -25,7 +25,6 @@ const LOOK: Duration = Duration::from_millis(50);
 /// How long to wait for the node to erase purged data.
 const ERASE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Your node won't download, store or serve a purged account or file until you unblock it with
@@ -44,14 +43,13 @@ pub(crate) struct Arguments {
     undo: bool,
 }
 
-/// What it answers.
+/// The JSON output.
 #[derive(Debug, Serialize)]
 struct Answer {
     purged: String,
     undone: bool,
 }
 
-/// Purges.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let what = named(&arguments.what, context)?;
     let node = match (what, arguments.undo) {
@@ -93,7 +91,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Whether it is on the deny-list, and whether it can be dropped by itself: a page or a piece of a file cannot.
+/// Whether the target is on the deny-list, and whether it can be deleted on its own, which a page
+/// or file chunk cannot.
 fn known(snapshot: &Snapshot<'_>, what: Purge) -> Result<(bool, bool), Failure> {
     Ok(match what {
         Purge::Account(account) => (snapshot.is_blocked(account)?, true),
@@ -101,7 +100,7 @@ fn known(snapshot: &Snapshot<'_>, what: Purge) -> Result<(bool, bool), Failure> 
     })
 }
 
-/// Waits until the node that runs has rewritten its packs; says whether it has.
+/// Waits for the running node to rewrite its packs. Returns false on timeout.
 fn wait(node: &Node) -> Result<bool, Failure> {
     let until = Instant::now() + ERASE_TIMEOUT;
     while node.snapshot()?.has_pending_purges()? {
@@ -117,7 +116,7 @@ fn named(text: &str, context: &Context) -> Result<Purge, Failure> {
     match parse::who(text) {
         Ok(Person::DisplayName(_)) => {}
         Ok(who) => return Ok(Purge::Account(context.account_of(&who)?)),
-        // It was meant as one.
+        // The user meant an address.
         Err(why) if text.starts_with("0x") => return Err(Failure::usage(why.to_string())),
         Err(_) => {}
     }

@@ -59,7 +59,6 @@ const UNCHECKED: &str = "\
 The successor phrase was not checked against the lost account. That check needs its signed
 record (--record FILE), which is at .well-known/ourspace/record.cbor in any copy of its site.";
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
@@ -94,17 +93,17 @@ pub(crate) struct Arguments {
 /// `spec/schemas/recover.json`.
 #[derive(Serialize)]
 struct Answer {
-    /// The account that continues the lost one.
+    /// The successor account.
     account: Account,
     fingerprint: String,
     device: Account,
     expires: String,
     /// The lost account.
     continues: Account,
-    /// Whether a record of the lost account names this successor.
+    /// Whether a record of the lost account commits to this successor.
     checked: bool,
     statement: PathBuf,
-    /// Words of the next successor, shown this once; null when they were confirmed.
+    /// The next successor phrase, shown only once; null if it was confirmed interactively.
     successor_words: Option<Words>,
     /// The recovery phrase that guardians' codes gave, shown this once.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -113,7 +112,6 @@ struct Answer {
 
 type Words = Vec<&'static str>;
 
-/// Recovers.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Unread::check(arguments.mnemonic.as_ref(), &arguments.rest)?;
     let named = arguments
@@ -134,7 +132,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     let place = account::place(&context.home)?;
     if place == Place::Free {
-        // Where a recovery was interrupted, the statement may be there.
+        // Only for a fresh start: an interrupted recovery may have written the statement.
         arguments.check_statement()?;
     }
     let (lost, wallet) = read_key(asks, named)?;
@@ -164,8 +162,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 impl Arguments {
-    /// A statement is never written over another file. What cannot be written is known before
-    /// anything is made.
+    /// Checks up front that the statement can be written without overwriting a file.
     fn check_statement(&self) -> Result<(), Failure> {
         output_file::check_new(&self.statement).map_err(|error| match error {
             Failure::Refused(error) => Failure::refused(format!("--statement: {error}")),
@@ -223,7 +220,7 @@ fn read_key(asks: bool, named: Option<Account>) -> Result<(Account, New), Failur
 fn read_record(path: &Path) -> Result<Vec<u8>, Failure> {
     let failed = |error| Failure::refused(format!("could not read {}: {error}", path.display()));
     let mut bytes = Vec::new();
-    // One byte more than a record has shows that it is none.
+    // Read one extra byte to detect an oversized file.
     fs::File::open(path)
         .map_err(failed)?
         .take(limits::RECORD_BYTES as u64 + 1)
@@ -275,7 +272,7 @@ impl Recovering<'_> {
             phrase::show(wallet)?;
             phrase::show(&next)?;
         } else {
-            // The words come first: no account without words that were shown.
+            // Print the phrases first, so that no account exists whose phrases were never shown.
             let grant = &prepared.identity.grant.get().grant;
             self.answer(
                 statement,
@@ -295,7 +292,7 @@ impl Recovering<'_> {
         }
     }
 
-    /// After an interruption, or when the words were confirmed.
+    /// Finishes without printing phrases, after an interruption or once they are confirmed.
     fn done(&self, statement: &SignedSuccession) -> Outcome {
         let identity = ourspace_node::identity::Identity::load(self.home)?;
         let grant = &identity.grant.get().grant;

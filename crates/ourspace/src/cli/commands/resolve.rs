@@ -20,7 +20,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace resolve 0x52908400098527886E0F7030069857D2E4169EE7
@@ -45,7 +44,7 @@ pub(crate) struct Arguments {
     trace: bool,
 }
 
-/// What it answers.
+/// The JSON output.
 #[derive(Debug, Serialize)]
 struct Answer {
     #[serde(flatten)]
@@ -56,7 +55,6 @@ struct Answer {
     trace: Vec<WayView>,
 }
 
-/// Looks.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let account = context.account_of(&arguments.account)?;
     let mut steps: Vec<WayView> = Vec::new();
@@ -79,7 +77,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
         None => visit((arguments, account), context, &mut take)?,
     }
-    // Each one that was found is newer than, or beside, what was found before.
+    // Each record found is newer than, or concurrent with, the earlier ones.
     let newest = steps
         .iter()
         .filter_map(|step| Some((step.record.as_ref()?, step)));
@@ -110,7 +108,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Where no node runs, one is there for this question.
+/// Runs the lookup on a temporary node, for when none is running.
 fn visit(
     (arguments, account): (&Arguments, Account),
     context: &Context,

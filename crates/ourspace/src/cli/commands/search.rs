@@ -10,7 +10,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace search green tea
@@ -28,7 +27,6 @@ pub(crate) struct Arguments {
     limit: usize,
 }
 
-/// Shows what is found.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if arguments.words.iter().all(|words| words.trim().is_empty()) {
         return Err(Failure::usage(

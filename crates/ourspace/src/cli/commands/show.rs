@@ -8,7 +8,6 @@ use ourspace_node::item_ref;
 use super::Outcome;
 use crate::cli::{context::Context, format};
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace show k3qx
@@ -19,7 +18,6 @@ pub(crate) struct Arguments {
     items: Vec<String>,
 }
 
-/// Shows them.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let mut items = Vec::with_capacity(arguments.items.len());

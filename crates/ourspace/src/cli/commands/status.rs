@@ -16,34 +16,32 @@ use crate::{
     daemon::{control, status::RelayedView},
 };
 
-/// What it takes: nothing.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  ourspace status\n  ourspace status --json")]
 pub(crate) struct Arguments {}
 
-/// What it answers.
+/// The JSON output.
 #[derive(Debug, Serialize)]
 struct Answer<'s> {
     #[serde(flatten)]
     status: &'s Status,
-    /// Where other nodes reach this one; empty when no node runs.
+    /// Listen addresses; empty if the node is not running.
     listen: Vec<String>,
     /// Connected nodes.
     peers: usize,
-    /// What its own connections through relays have carried since it started.
+    /// Traffic on this node's relayed connections since startup.
     relayed: RelayedView,
-    /// Accounts that are followed.
+    /// Number of followed accounts.
     follows: usize,
-    /// Those of them whose feed is here.
+    /// Number of followed accounts whose feed is stored.
     mirroring: usize,
-    /// Feeds of the ordinary web that are followed.
+    /// Number of followed web feeds.
     web_feeds: usize,
-    /// What a node that runs has done and refused since it started, by name.
+    /// Named counters of the node's actions and rejections since startup.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     counts: BTreeMap<String, u64>,
 }
 
-/// Shows it.
 pub(crate) fn run(context: &Context) -> Outcome {
     let home = context.open_reader()?;
     let status = status::status(&home, context.now()?)?;

@@ -15,7 +15,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace thread k3qx
@@ -26,7 +25,6 @@ pub(crate) struct Arguments {
     item: String,
 }
 
-/// Shows it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let home = node.home();

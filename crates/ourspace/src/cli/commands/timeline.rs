@@ -16,7 +16,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace timeline
@@ -35,7 +34,6 @@ pub(crate) struct Arguments {
     account: Option<Person>,
 }
 
-/// Shows it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let (own, limit) = (node.account(), arguments.limit);
@@ -81,15 +79,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-/// A place in a timeline.
+/// A position in a timeline.
 struct Before {
-    /// In one account's.
+    /// For a single account's timeline.
     key: ItemKey,
-    /// In that of the home.
+    /// For the home timeline.
     cursor: Cursor,
 }
 
-/// The place in the feed that a date or an item names.
+/// Resolves a date or item reference to a position.
 fn place(node: &Node, before: &str) -> Result<Before, Failure> {
     if let Ok(date) = parse::date(before) {
         let id = ItemId([0; 10]);
@@ -99,7 +97,7 @@ fn place(node: &Node, before: &str) -> Result<Before, Failure> {
         });
     }
     let named = item_ref::item(node.home(), before);
-    // Words are no name of an item, even where they have the letters of one.
+    // A plain word may look like an ID prefix; report it as a usage error.
     if matches!(named, Err(WhichError::Unknown(_))) && before.parse::<ItemId>().is_err() {
         return Err(Failure::usage(format!(
             "--before {:?} is not a date or a known post",
@@ -112,7 +110,7 @@ fn place(node: &Node, before: &str) -> Result<Before, Failure> {
     let cursor = snapshot.cursor(account, id)?;
     match (key, cursor) {
         (Some(key), Some(cursor)) => Ok(Before { key, cursor }),
-        // A like or vote stands in no timeline; its date does.
+        // Likes and votes are not in timelines, so use the date.
         (Some(key), None) => Ok(Before {
             key,
             cursor: Cursor::before(key.date)?,

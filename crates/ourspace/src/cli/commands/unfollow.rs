@@ -10,7 +10,6 @@ use super::Outcome;
 use crate::cli::context::Context;
 use ourspace_node::disk::{self, Need};
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace unfollow 0x52908400098527886E0F7030069857D2E4169EE7")]
@@ -20,13 +19,12 @@ pub(crate) struct Arguments {
     whom: String,
 }
 
-/// What it answers.
+/// The JSON output.
 #[derive(Debug, Serialize)]
 struct Answer<'a> {
     whom: &'a str,
 }
 
-/// Forgets.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     disk::make_room(&context.home, Need::Delete);
     let target = context.target_of(&arguments.whom, Among::Follows)?;

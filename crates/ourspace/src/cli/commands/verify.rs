@@ -17,10 +17,9 @@ Examples:
 
 Works offline. Exits with 0 if everything matches the signed record, and 1 otherwise.";
 
-/// Errors that people are shown; JSON has more.
+/// Maximum errors in text output; JSON has more.
 const SHOWN: usize = 20;
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
@@ -32,13 +31,12 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// Whether it is about another feed than this home's.
+    /// Whether a given directory is verified instead of the data directory.
     pub(crate) fn is_of_a_folder(&self) -> bool {
         self.path.is_some()
     }
 }
 
-/// Checks it.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let bar = context.output.counter("files");
     let mut progress = || bar.inc(1);
@@ -58,7 +56,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     })
 }
 
-/// The lines for people.
+/// Formats the text output.
 fn describe(report: &Report) -> String {
     let mut text = String::new();
     // Writing to a `String` cannot fail.
@@ -75,7 +73,7 @@ fn describe(report: &Report) -> String {
         line("note", Some(note.clone()));
     }
     for fault in report.errors.iter().take(SHOWN) {
-        // Names come from strangers: what a terminal would obey is not passed on.
+        // Paths are untrusted, so escape terminal control characters.
         let path: String = fault.path.escape_debug().collect();
         line("error", Some(format!("{path}: {}", fault.error)));
     }

@@ -22,7 +22,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 While your node is running, the invite link includes up to four of its network addresses, so
@@ -46,16 +45,15 @@ pub(crate) struct Arguments {
     statement: Option<PathBuf>,
 }
 
-/// What it answers.
+/// The JSON output.
 #[derive(Debug, Serialize)]
 struct Answer {
     #[serde(flatten)]
     whoami: Whoami,
-    /// Whom to follow, and nodes to begin with.
+    /// The invite link.
     link: String,
 }
 
-/// Shows whose home it is.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let home = context.open_reader()?;
     let whoami = account::whoami(&home, context.now()?)?;
@@ -68,7 +66,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         })?;
         output_file::write_new(path, &statement.to_bytes())?;
     }
-    // What every wallet's camera reads (EIP-681); the 1 says nothing about a chain here.
+    // EIP-681, which every wallet can scan. The chain ID 1 has no significance here.
     let qr = Qr::of(&format!("ethereum:{}@1", whoami.account))?;
     if let Some(path) = &arguments.qr {
         qr::write(&qr, path)?;
@@ -100,7 +98,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The lines for people.
+/// Formats the text output.
 fn describe(whoami: &Whoami) -> String {
     let mut text = format!(
         "account      {}\nfingerprint  {}\ndevice       {}\n",

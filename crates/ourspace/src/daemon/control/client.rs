@@ -15,17 +15,17 @@ use crate::{daemon::status::NetworkView, failure::Failure, net::connect_local};
 /// How long to wait for a response before treating the node as unresponsive.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A connection to the node of a home.
+/// A connection to the running node.
 #[derive(Debug)]
 pub(crate) struct Client {
     stream: BufReader<UnixStream>,
 }
 
 impl Client {
-    /// Connects; none when no node runs.
+    /// Connects, or returns `None` if no node is running.
     ///
     /// # Errors
-    /// [`Failure`] when there is a node that cannot be reached.
+    /// [`Failure`] if a running node is unreachable.
     pub(crate) fn connect(home: &Path) -> Result<Option<Self>, Failure> {
         match connect_local(&socket_path(home)) {
             Ok(stream) => {
@@ -44,10 +44,10 @@ impl Client {
         }
     }
 
-    /// Asks, and gives each part of the answer to `take` as it comes.
+    /// Sends a request and streams each part of the response to `take`.
     ///
     /// # Errors
-    /// [`Failure`]: what the node says, or that it does not answer.
+    /// [`Failure`] if the node reports an error or does not respond.
     pub(crate) fn ask(
         &mut self,
         request: &Request,
@@ -69,7 +69,7 @@ impl Client {
         }
     }
 
-    /// Asks what is answered with one part.
+    /// Sends a request that has a single-part response.
     ///
     /// # Errors
     /// As [`ask`](Self::ask).
@@ -94,8 +94,8 @@ pub(crate) fn network(home: &Path) -> Result<NetworkView, Failure> {
     }
 }
 
-/// Tells the node, if one runs, that a command has changed something. It would find out by
-/// itself in a moment, so a failure is none.
+/// Notifies the running node, if any, of a change. Errors are ignored, because the node soon
+/// detects changes itself.
 pub(crate) fn changed(home: &Path) {
     if let Ok(Some(mut client)) = Client::connect(home)
         && client.ask(&Request::Changed, |_| Ok(())).is_err()

@@ -22,20 +22,20 @@ use ourspace_node::{contacts::Identifier, preview::Depth};
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::{Deserialize, Serialize};
 
-/// Bytes of a request.
+/// Maximum request size, in bytes.
 const REQUEST: u64 = 16 * 1024;
-/// Longer paths cannot be those of sockets everywhere.
+/// Longest portable Unix socket path.
 const LONGEST: usize = 100;
 
-/// What a node is asked.
+/// A request to the node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "snake_case", deny_unknown_fields)]
 pub(crate) enum Request {
-    /// Something was changed in the home.
+    /// The data directory has changed.
     Changed,
-    /// There may be more to fetch of everybody.
+    /// Check all followed accounts for more to fetch.
     Again,
-    /// Something was purged: nothing is given from before that.
+    /// Content was purged: stop serving earlier versions.
     Purged,
     /// The Tox client and the presence of contacts.
     Chat,
@@ -74,34 +74,30 @@ pub(crate) enum Request {
         /// The question.
         query: PeopleQuery,
     },
-    /// How is it doing?
+    /// Get the network status.
     Network,
-    /// How many bytes have come of each account since it runs?
+    /// Get the bytes downloaded per account since startup.
     Came,
     /// Connect to a node.
     Dial {
-        /// Its address.
         address: String,
     },
     /// Look for the newest records of an account.
     Resolve {
-        /// Whose.
         account: Account,
-        /// Where the feed may be, besides.
+        /// Additional feed locations to try.
         locations: Vec<String>,
     },
     /// Search for a followed account again at once.
     Retry {
-        /// Whose.
         account: Account,
     },
     /// Put the newest record of an account into the DHT, and announce it.
     Publish,
-    /// Look for an account's newest records, and fetch what is missing of its feed.
+    /// Look up an account's newest records and fetch the missing parts of its feed.
     Find {
-        /// Whose.
         account: Account,
-        /// Where the feed may be, besides.
+        /// Additional feed locations to try.
         locations: Vec<String>,
     },
 }
@@ -115,19 +111,19 @@ pub(crate) enum PeopleQuery {
     Names(Vec<Account>),
 }
 
-/// One line of an answer.
+/// One line of a response.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Line {
-    /// A part.
+    /// A part of the result.
     Part(serde_json::Value),
-    /// It is done.
+    /// The request succeeded.
     Done,
-    /// It was not done.
+    /// The request failed.
     Failed(String),
 }
 
-/// Where the socket of a home is.
+/// Path of a data directory's control socket.
 pub(crate) fn socket_path(home: &Path) -> PathBuf {
     let path = home.join("node.sock");
     if path.as_os_str().len() <= LONGEST {

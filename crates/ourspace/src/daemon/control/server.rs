@@ -30,22 +30,21 @@ use crate::{
     net::listen_local,
 };
 
-/// What answers commands.
+/// The handler of control requests.
 #[derive(Clone)]
 pub(crate) struct Control {
-    /// The home.
     pub(crate) home: Arc<Home>,
-    /// The network.
+    /// Handle to the network task.
     pub(crate) node: Node,
-    /// What comes to the runtime.
+    /// The runtime's input channel.
     pub(crate) inputs: mpsc::Sender<Input>,
-    /// Ways to the newest record.
+    /// Resolvers for record lookups.
     pub(crate) ways: Vec<Arc<dyn Resolver>>,
     /// What finds other nodes.
     pub(crate) uplink: Uplink,
-    /// What gives blocks of the home's feeds.
+    /// The block source for stored feeds.
     pub(crate) served: Arc<Served>,
-    /// What came of whom.
+    /// Download statistics per account.
     pub(crate) transfers: Arc<Transfers>,
     /// The message service.
     pub(crate) messenger: Arc<Messenger>,
@@ -55,10 +54,10 @@ pub(crate) struct Control {
     pub(crate) stop: CancellationToken,
 }
 
-/// Answers commands until the program ends.
+/// Serves control requests until the process exits.
 ///
 /// # Errors
-/// [`Failure`] when the socket cannot be made.
+/// [`Failure`] if the socket cannot be created.
 pub(crate) fn serve(control: Control) -> Result<(), Failure> {
     let path = socket_path(control.home.path());
     let listener = listen(&path)?;
@@ -75,8 +74,8 @@ pub(crate) fn serve(control: Control) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Whoever holds the home's lock is its only node: what lies here was left by one that was
-/// killed.
+/// Binds the socket. We hold the data directory's lock, so an existing socket was left by a killed
+/// node.
 fn listen(path: &Path) -> Result<UnixListener, Failure> {
     if let Some(folder) = path.parent() {
         fs::DirBuilder::new()
@@ -175,7 +174,7 @@ impl Control {
             Ok(()) => Line::Done,
             Err(why) => Line::Failed(why),
         };
-        // Whoever asked may have gone.
+        // The client may have disconnected.
         drop(tell.send(last).await);
     }
 

@@ -17,12 +17,12 @@ use crate::{
     failure::Failure,
 };
 
-/// A neighbour who is there.
+/// A running demo account.
 pub(super) struct DemoAccount {
     pub(super) person: Person,
-    /// Their app.
+    /// The app's sign-in link.
     pub(super) app: String,
-    /// Their feed.
+    /// The feed's URL.
     pub(super) url: String,
     pub(super) listen: Vec<String>,
     home: Arc<Home>,
@@ -32,14 +32,14 @@ pub(super) struct DemoAccount {
     _claim: Claim,
 }
 
-/// Any port that is free.
+/// Any free port.
 const ANY: Port = Port {
     requested: Some(0),
     usual: 0,
 };
 
 impl DemoAccount {
-    /// Starts the node of a person, who knows these nodes.
+    /// Starts the account's node with `peers` as bootstrap peers.
     pub(super) async fn start(person: Person, peers: Vec<String>) -> Result<Self, Failure> {
         let claim = Claim::claim(&Home::open_reader(&person.home)?)?;
         let home = Arc::new(Home::open_resident(&person.home)?);
@@ -82,7 +82,7 @@ impl DemoAccount {
     }
 }
 
-/// On this machine only, and announced nowhere.
+/// Loopback-only options that announce nothing.
 fn options(peers: Vec<String>) -> NetworkOptions {
     NetworkOptions {
         local: true,

@@ -56,7 +56,7 @@ struct SampleAnswer {
     minutes_ago: Millis,
 }
 
-/// Somebody whose home is ready.
+/// A demo account with a prepared data directory.
 #[derive(Clone, Debug)]
 pub(super) struct Person {
     pub(super) name: String,

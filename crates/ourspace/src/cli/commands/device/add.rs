@@ -23,7 +23,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What `device add` takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace device add ourspace-join:AbCd…
@@ -45,7 +44,6 @@ pub(super) struct AddArguments {
     qr: Option<PathBuf>,
 }
 
-/// What `device renew` takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace device renew
@@ -71,13 +69,13 @@ struct Answer {
     /// Whether the wallet has signed.
     complete: bool,
     expires: String,
-    /// What the other device takes; null for this device and before the signature.
+    /// The other device's confirmation code; null for this device and before signing.
     answer: Option<String>,
-    /// What the wallet is to sign; null when it has.
+    /// The signing request; null once the wallet has signed.
     request: Option<Request>,
 }
 
-/// Allows a new device.
+/// Authorizes a new device.
 pub(super) fn add(arguments: &AddArguments, context: &Context) -> Outcome {
     let request = JoinRequest::decode(&arguments.code)?;
     if let Some(path) = &arguments.qr {
@@ -110,7 +108,7 @@ pub(super) fn add(arguments: &AddArguments, context: &Context) -> Outcome {
     granting.run(device, false, "device add CODE")
 }
 
-/// Renews a device.
+/// Renews a device's grant.
 pub(super) fn renew(arguments: &RenewArguments, context: &Context) -> Outcome {
     if let Some(path) = &arguments.qr {
         qr::check(path)?;
@@ -143,7 +141,7 @@ impl Granting<'_> {
             devices::waits(self.home, device)?;
         }
         let now = self.context.signing_time()?;
-        // What is refused anyhow is refused before the password is asked for.
+        // Validate before prompting for the password.
         devices::propose(self.home, device, known, now)?;
         let wallet = self.wallet.open(self.home, self.context)?;
         let draft = devices::draft(self.home, device, known, now)?;
@@ -188,7 +186,7 @@ impl Granting<'_> {
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Prints what the wallet is to sign; on a terminal, waits for the signature.
+    /// Prints the signing request and, on a terminal, waits for the signature.
     fn wait(&self, grant: &Grant, command: &str) -> Outcome {
         let value = Answer {
             device: grant.device,

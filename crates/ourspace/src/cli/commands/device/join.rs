@@ -26,7 +26,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace --home new-device device join
@@ -56,15 +55,15 @@ pub(super) struct Arguments {
 struct Answer {
     device: Account,
     fingerprint: String,
-    /// What the first device answers; null once it has.
+    /// The link code; null once the existing device has confirmed it.
     code: Option<String>,
-    /// Whether this machine is a device of the account now.
+    /// Whether this device is now linked.
     complete: bool,
     account: Option<Account>,
     expires: Option<String>,
 }
 
-/// Shows the code, or takes the answer.
+/// Shows the link code, or accepts a confirmation code.
 pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let expected = arguments.account.as_deref().map(address).transpose()?;
     if let Some(text) = &arguments.answer {
@@ -80,7 +79,7 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let home = init::begin(context, arguments.tor_only)?;
     let request = devices::ask_to_join(&home)?;
     let code = request.encode();
-    // In upper case it fits the denser mode of QR codes, and means the same.
+    // The code is case-insensitive, and uppercase allows QR's denser alphanumeric mode.
     let qr = Qr::of(&code.to_ascii_uppercase())?;
     if let Some(path) = &arguments.qr {
         qr::write(&qr, path)?;
@@ -97,8 +96,8 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
 }
 
-/// A home that waits for an answer, or one that has its account already: then the answer
-/// renews its permission.
+/// Opens a data directory that awaits a confirmation code. If it already has an account, the code
+/// renews its grant.
 fn waiting(context: &Context) -> Result<Home, Failure> {
     match account::place(&context.home) {
         Ok(Place::Free) => Err(Failure::refused(format!(

@@ -25,7 +25,6 @@ An authorized device can publish, edit and delete posts for one year. It cannot 
 authorize other devices or change the account. Its posts stay valid after it expires.
 Revoke a lost or stolen device: even after it expires, a thief could sign backdated posts.";
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = ABOUT)]
 pub(crate) struct Arguments {
@@ -68,7 +67,6 @@ The current device is marked. Devices that this node has not seen yet are not li
     Join(join::Arguments),
 }
 
-/// Runs the command.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     match &arguments.command {
         Command::List => list(context),
@@ -111,7 +109,7 @@ fn describe(view: &DeviceView) -> String {
     text
 }
 
-/// Reads an address that a person typed.
+/// Parses a user-supplied address.
 fn address(text: &str) -> Result<Account, Failure> {
     text.parse()
         .map_err(|error| Failure::usage(format!("{text:?}: {error}")))

@@ -20,7 +20,6 @@ use crate::{
     failure::Failure,
 };
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace device revoke 0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266
@@ -38,7 +37,7 @@ pub(super) struct Arguments {
     wallet: WalletArgs,
 }
 
-/// A device that stays, with what it is to be given.
+/// A remaining device and its new confirmation code.
 #[derive(Serialize)]
 struct Staying {
     device: Account,
@@ -54,9 +53,9 @@ struct Answer {
     epoch: u64,
     root: String,
     timestamp: Millis,
-    /// Other devices that stay and what each takes with `device join --answer`.
+    /// The other remaining devices, with their codes for `device join --answer`.
     staying: Vec<Staying>,
-    /// What the wallet is to sign: the revocation, then a grant for each device.
+    /// Signing requests: the revocation, then a grant for each device.
     requests: Vec<Request>,
 }
 
@@ -102,7 +101,7 @@ fn answer(revocation: &Revocation) -> Answer {
     }
 }
 
-/// Prints what the wallet is to sign.
+/// Prints the signing requests.
 fn ask(
     arguments: &Arguments,
     (home, revocation): (&Home, &Revocation),

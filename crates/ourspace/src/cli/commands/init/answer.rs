@@ -11,36 +11,36 @@ use serde_json::Value;
 use super::{super::Outcome, phrase::New};
 use crate::{cli::context::Context, failure::Failure};
 
-/// Whether new words are part of an answer for people.
+/// Whether the text output includes new phrases.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Shown {
     /// They were shown and confirmed.
     Already,
-    /// This is the one time.
+    /// They are shown now, for the only time.
     Now,
 }
 
-/// What `init` answers; `spec/schemas/init.json`.
+/// The JSON output of `init`: `spec/schemas/init.json`.
 #[derive(Serialize)]
 pub(crate) struct Answer {
     account: Account,
     fingerprint: String,
     device: Account,
     wallet: WalletPlace,
-    /// Whether the account is there now; if not, the wallet's signature is missing.
+    /// False while the wallet's signature is pending.
     complete: bool,
     expires: String,
-    /// New words, shown this once; null when they were given or there are none.
+    /// The new recovery phrase, shown only once; null if it was supplied or there is none.
     words: Option<Vec<&'static str>>,
     successor_words: Option<Vec<&'static str>>,
-    /// What the wallet is to sign; null when nothing is missing.
+    /// The signing request; null if no signature is pending.
     typed_data: Option<Value>,
-    /// The same for wallets without typed data.
+    /// The request as text, for wallets without typed data support.
     personal_text: Option<String>,
 }
 
 impl Answer {
-    /// Of a device's grant; the wallet is elsewhere.
+    /// Builds the output from a grant, assuming an external wallet.
     pub(crate) fn of(grant: &Grant) -> Self {
         Self {
             account: grant.account,
@@ -56,7 +56,7 @@ impl Answer {
         }
     }
 
-    /// The wallet is here.
+    /// Marks the wallet as local.
     pub(crate) fn here(self) -> Self {
         Self {
             wallet: WalletPlace::Here,
@@ -64,7 +64,7 @@ impl Answer {
         }
     }
 
-    /// With the words that are new.
+    /// Adds any newly generated phrases.
     pub(crate) fn with_words(self, wallet: &New, successor: Option<&New>) -> Self {
         Self {
             words: wallet.words(),
@@ -73,7 +73,7 @@ impl Answer {
         }
     }
 
-    /// With a new successor's words.
+    /// Adds a newly generated successor phrase.
     pub(crate) fn with_successor(self, successor: Option<&New>) -> Self {
         Self {
             successor_words: successor.and_then(New::words),
@@ -81,7 +81,7 @@ impl Answer {
         }
     }
 
-    /// The wallet has still to sign this.
+    /// Marks `grant` as awaiting the wallet's signature.
     pub(crate) fn waiting_for(self, grant: &Grant) -> Self {
         Self {
             complete: false,
@@ -91,13 +91,13 @@ impl Answer {
         }
     }
 
-    /// Gives it.
+    /// Prints the output.
     pub(crate) fn give(&self, context: &Context, shown: Shown) -> Outcome {
         context.output.answer(self, self.text(shown))?;
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Gives it with another text.
+    /// Prints the output, using `text` as its text form.
     pub(crate) fn give_as(&self, context: &Context, text: &str) -> Result<(), Failure> {
         context.output.answer(self, text)
     }
@@ -117,7 +117,7 @@ impl Answer {
         text
     }
 
-    /// New words on a line each; they are shown only here.
+    /// New phrases, one per line. They are not shown anywhere else.
     pub(super) fn words_text(&self) -> String {
         let mut text = String::new();
         let lists = [

@@ -24,7 +24,7 @@ use crate::{
     failure::Failure,
 };
 
-/// The options.
+/// External wallet options.
 #[derive(Debug, Args)]
 pub(super) struct Elsewhere {
     /// Use an account in an external wallet, and print a request for it to sign
@@ -44,7 +44,7 @@ pub(super) struct Elsewhere {
 }
 
 impl Elsewhere {
-    /// The account, if its wallet is elsewhere.
+    /// The account given with `--wallet`, if any.
     pub(super) fn wallet(&self) -> Result<Option<Account>, Failure> {
         let parse = |text: &String| {
             text.parse()
@@ -54,7 +54,7 @@ impl Elsewhere {
     }
 }
 
-/// Makes what the wallet is to sign, or takes its signature.
+/// Creates the signing request, or accepts its signature.
 pub(super) fn run(arguments: &Arguments, wallet: Account, context: &Context) -> Outcome {
     let tells = arguments.yes || arguments.elsewhere.signature.is_some();
     if !tells && !context.can_ask() {
@@ -92,7 +92,7 @@ pub(super) fn run(arguments: &Arguments, wallet: Account, context: &Context) -> 
     }
 }
 
-/// Reads a signature where it is said to be.
+/// Returns the signature argument, reading standard input for `-`.
 pub(crate) fn signature(text: &str) -> Result<String, Failure> {
     match text {
         "-" => Ok(prompt::piped("a signature")?.to_string()),
@@ -100,7 +100,7 @@ pub(crate) fn signature(text: &str) -> Result<String, Failure> {
     }
 }
 
-/// What is asked of a wallet that is elsewhere.
+/// The signing flow for an external wallet.
 struct Asking<'a> {
     arguments: &'a Arguments,
     context: &'a Context,
@@ -109,7 +109,7 @@ struct Asking<'a> {
 }
 
 impl Asking<'_> {
-    /// Makes the grant and the successor, shows all of it and keeps the grant.
+    /// Creates and shows the grant and successor, then saves the pending grant.
     fn begin(&self, wallet: Account) -> Outcome {
         account::set_aside(self.home)?;
         account::note_existing(self.home, false)?;
@@ -127,13 +127,13 @@ impl Asking<'_> {
             account::wait_elsewhere(self.home, &grant, named)?;
             return self.wait(&grant);
         }
-        // The words come first: nothing waits whose words were not shown.
+        // Print the phrase first, so that no grant is pending for a phrase that was never shown.
         self.print(&grant, successor.as_ref())?;
         account::wait_elsewhere(self.home, &grant, named)?;
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Asks again for what waits already.
+    /// Repeats the request for a pending grant.
     fn again(&self, grant: &Grant) -> Outcome {
         if self.asks {
             return self.wait(grant);
@@ -142,7 +142,7 @@ impl Asking<'_> {
         Ok(ExitCode::SUCCESS)
     }
 
-    /// What the wallet is to sign, in the form that was asked for.
+    /// The signing request, in the selected format.
     fn request(&self, grant: &Grant) -> Result<String, Failure> {
         match self.arguments.elsewhere.personal_text {
             true => Ok(grant.personal_text()),
@@ -155,7 +155,7 @@ impl Asking<'_> {
             .waiting_for(grant)
             .with_successor(successor);
         if !self.context.json {
-            // Standard output is for the wallet alone.
+            // Standard output is reserved for the signing request.
             self.context.output.tell(&answer.words_text())?;
         }
         answer.give_as(self.context, &self.request(grant)?)?;

@@ -40,7 +40,6 @@ Phrases are never accepted as arguments, because other programs can read the com
 --mnemonic - reads them from standard input: the recovery phrase and, if you already have
 one, the successor phrase below it. Numbers and punctuation are ignored.";
 
-/// What it takes.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
@@ -61,7 +60,6 @@ pub(crate) struct Arguments {
     no_successor: bool,
 }
 
-/// Makes the account.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     arguments.source.check()?;
     if let Some(wallet) = arguments.elsewhere.wallet()? {
@@ -69,7 +67,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     let place = account::place(&context.home)?;
     let asks = asks(arguments.yes, context)?;
-    // Everything is asked, read and checked before the home is made.
+    // Collect and validate all input before creating the data directory.
     let mut password = match asks {
         true => None,
         false => Some(arguments.password.new_password(context, "")?),
@@ -106,7 +104,7 @@ pub(super) fn begin(context: &Context, tor_only: bool) -> Result<Home, Failure> 
     Ok(home)
 }
 
-/// Whether the person is asked; where that is impossible, `--yes` must say that it is meant.
+/// Whether to prompt the user. Non-interactive use requires `--yes`.
 pub(super) fn asks(yes: bool, context: &Context) -> Result<bool, Failure> {
     if yes {
         return Ok(false);
@@ -181,7 +179,7 @@ impl Making<'_> {
             account::finish(self.home, &prepared, &wallet.key, password, now)?;
             answer.give(self.context, Shown::Already)
         } else {
-            // The words come first: no account without words that were shown.
+            // Print the phrases first, so that no account exists whose phrases were never shown.
             answer.give(self.context, Shown::Now)?;
             let made = account::finish(self.home, &prepared, &wallet.key, password, now);
             made.map(|_| ExitCode::SUCCESS)
@@ -189,7 +187,7 @@ impl Making<'_> {
         }
     }
 
-    /// Whether an interrupted `init` is to be finished.
+    /// Whether to resume an interrupted `init`.
     fn goes_on(&self, account: Account, wanted: Option<&SecretKey>) -> Result<bool, Failure> {
         match wanted {
             Some(key) if key.address() == account => return Ok(true),
@@ -235,7 +233,7 @@ impl Making<'_> {
     }
 }
 
-/// The words are out already: what is to be thought of them.
+/// Adds a note to an error that occurred after the phrases were printed.
 fn unfinished(failure: Failure) -> Failure {
     match failure {
         Failure::Refused(error) => Failure::Refused(error.context(

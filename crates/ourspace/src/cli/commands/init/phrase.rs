@@ -6,9 +6,9 @@ use ourspace_wallet::{Mnemonic, MnemonicError, SecretKey, mnemonic::Length};
 
 use crate::{cli::prompt, failure::Failure};
 
-/// How many words are to be typed again.
+/// Number of words that the user must retype.
 const CONFIRMED: usize = 3;
-/// Removes what is on the screen, and what was scrolled away.
+/// Clears the screen and the scrollback.
 const CLEAR: &str = "\x1b[2J\x1b[3J\x1b[H";
 
 const OF_ACCOUNT: &str = "\
@@ -18,14 +18,14 @@ const OF_SUCCESSOR: &str = "\
 This is your SUCCESSOR PHRASE. Write it on a separate sheet and store it somewhere else,
 just as safely. Anyone who has it can declare another account the successor of yours.";
 
-/// A key, with its words when they are new and must be shown.
+/// A key, with its phrase if that is new and must be shown.
 pub(crate) struct New {
     pub(crate) key: SecretKey,
     list: Option<(Mnemonic, &'static str)>,
 }
 
 impl New {
-    /// A key whose words, if there are any, the person has already.
+    /// A user-supplied key, with no phrase to show.
     pub(crate) fn given(key: SecretKey) -> Self {
         Self { key, list: None }
     }
@@ -38,12 +38,12 @@ impl New {
         })
     }
 
-    /// A new list for an account.
+    /// Generates a recovery phrase.
     pub(crate) fn wallet(length: Length) -> Result<Self, Failure> {
         Self::make(length, OF_ACCOUNT)
     }
 
-    /// A new list for a successor.
+    /// Generates a successor phrase.
     pub(crate) fn successor(length: Length) -> Result<Self, Failure> {
         Self::make(length, OF_SUCCESSOR)
     }
@@ -62,7 +62,7 @@ impl New {
     }
 }
 
-/// Shows a new list and has some of its words typed again; then it leaves the screen.
+/// Shows a new phrase, has the user retype some words, and clears it from the screen.
 pub(crate) fn show(new: &New) -> Result<(), Failure> {
     let Some((list, about)) = &new.list else {
         return Ok(());
@@ -103,7 +103,7 @@ fn confirm(place: usize, word: &str) -> Result<(), Failure> {
     }
 }
 
-/// Some places of a list, ascending, other ones each time.
+/// Picks random word positions, in ascending order.
 fn places(len: usize) -> Result<Vec<usize>, Failure> {
     let mut places = Vec::new();
     while places.len() < CONFIRMED.min(len) {
@@ -119,7 +119,7 @@ fn places(len: usize) -> Result<Vec<usize>, Failure> {
     Ok(places)
 }
 
-/// The key of a list that nobody can be asked about again.
+/// Derives the key of a phrase that was supplied non-interactively.
 pub(crate) fn key_of(text: &str, name: &str) -> Result<SecretKey, Failure> {
     Ok(parse(text, name)?.account_key()?)
 }
@@ -127,7 +127,7 @@ pub(crate) fn key_of(text: &str, name: &str) -> Result<SecretKey, Failure> {
 /// Parses such a phrase.
 pub(crate) fn parse(text: &str, name: &str) -> Result<Mnemonic, Failure> {
     Mnemonic::parse(text).map_err(|error| {
-        // The hint is for the eyes of somebody who types, not for logs.
+        // The suggested word is for interactive use; keep it out of logs.
         let error = match error {
             MnemonicError::UnknownWord { position, .. } => MnemonicError::UnknownWord {
                 position,
@@ -139,7 +139,7 @@ pub(crate) fn parse(text: &str, name: &str) -> Result<Mnemonic, Failure> {
     })
 }
 
-/// Asks for a list until it is one; with `or_none`, an empty line is none.
+/// Prompts until a valid phrase is entered. With `or_none`, an empty line returns `None`.
 pub(crate) fn read_list(question: &str, or_none: bool) -> Result<Option<SecretKey>, Failure> {
     loop {
         let text = prompt::hidden(question)?;

@@ -23,7 +23,7 @@ use crate::{
     failure::Failure,
 };
 
-/// A word of the command line that may be a secret by mistake: never printed.
+/// An argument that may be a secret passed by mistake; never printed.
 #[derive(Clone)]
 pub(crate) struct Unread(Zeroizing<String>);
 
@@ -42,7 +42,7 @@ impl fmt::Debug for Unread {
 }
 
 impl Unread {
-    /// Only `-`, standard input, is taken, and no words beside it.
+    /// Accepts only `-` (standard input), with no further arguments.
     pub(crate) fn check(given: Option<&Self>, rest: &[Self]) -> Result<(), Failure> {
         match given {
             _ if !rest.is_empty() => {}
@@ -57,7 +57,7 @@ impl Unread {
     }
 }
 
-/// The options.
+/// Options for the source of the account key.
 #[derive(Debug, Args)]
 pub(super) struct Source {
     /// Read an existing recovery phrase from standard input (only `-` is accepted)
@@ -81,22 +81,21 @@ pub(super) struct Source {
     words: String,
 }
 
-/// Keys that were given.
+/// User-supplied keys.
 #[derive(Debug, Default)]
 pub(super) struct Lists {
-    /// The account's.
+    /// The account key.
     pub(super) wallet: Option<SecretKey>,
-    /// The successor's.
     pub(super) successor: Option<SecretKey>,
 }
 
 impl Source {
-    /// Refuses what cannot be meant, before anything is touched.
+    /// Validates the arguments before anything is changed.
     pub(super) fn check(&self) -> Result<(), Failure> {
         Unread::check(self.mnemonic.as_ref(), &self.rest)
     }
 
-    /// How long new lists are.
+    /// Length of generated phrases.
     pub(super) fn length(&self) -> Length {
         match self.words.as_str() {
             "24" => Length::TwentyFour,
@@ -104,7 +103,7 @@ impl Source {
         }
     }
 
-    /// The keys that were given.
+    /// Reads the user-supplied keys.
     pub(super) fn lists(
         &self,
         context: &Context,
@@ -131,7 +130,7 @@ impl Source {
     }
 }
 
-/// Opens the file with the account's key; its password may be another than the new one.
+/// Decrypts the imported keystore, whose password may differ from the new one.
 fn open(path: &Path, password: &str) -> Result<SecretKey, Failure> {
     match keystore::open(path, password) {
         Ok(key) => Ok(key),
@@ -144,7 +143,7 @@ fn open(path: &Path, password: &str) -> Result<SecretKey, Failure> {
     }
 }
 
-/// Both lists from the person at the terminal.
+/// Prompts for both phrases.
 fn asked() -> Result<Lists, Failure> {
     let wallet = read_list("Recovery phrase (input hidden): ", false)?;
     let successor = loop {
@@ -160,7 +159,7 @@ fn asked() -> Result<Lists, Failure> {
     Ok(Lists { wallet, successor })
 }
 
-/// Who has the account's words must not have its successor's.
+/// Rejects identical keys: a leaked recovery phrase must not also expose the successor.
 fn differ(wallet: Option<&SecretKey>, successor: Option<&SecretKey>) -> Result<(), InitError> {
     match (wallet, successor) {
         (Some(wallet), Some(successor)) if wallet.address() == successor.address() => {

@@ -43,11 +43,11 @@ use crate::{
     failure::Failure,
 };
 
-/// The ports that are tried first, of the app and of the feed: bookmarks go on working.
+/// Preferred ports for the app and the feed, so that bookmarks keep working.
 const APP: u16 = 7878;
 const FEED: u16 = 7879;
 
-/// What it takes, beside all commands.
+/// Options of `run`, also accepted without a command.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 #[group(skip)]
 pub(crate) struct Arguments {
@@ -129,10 +129,10 @@ impl Arguments {
     }
 }
 
-/// What it answers, on one line.
+/// The JSON output, printed on one line.
 #[derive(Debug, Serialize)]
 struct Answer<'a> {
-    /// The own feed; absent before there is an account.
+    /// URL of the user's feed; absent until there is an account.
     #[serde(skip_serializing_if = "Option::is_none")]
     url: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -144,11 +144,11 @@ struct Answer<'a> {
     /// The feed's URL for `git clone`, while GitTorrent is on.
     #[serde(skip_serializing_if = "Option::is_none")]
     gittorrent: Option<String>,
-    /// The app; the address lets a browser in.
+    /// The app's sign-in link.
     app: &'a str,
 }
 
-/// Runs until it is told to stop.
+/// Runs the node until stopped.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let options = arguments.network.options()?;
     arguments.tox()?;
@@ -167,10 +167,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     again.map_or(Ok(ExitCode::SUCCESS), |command| Err(restart::exec(command)))
 }
 
-/// A home, and the right to be its node; none where it can only be read.
+/// A data directory and the lock for running its node; no lock if it is read-only.
 type Opened = (Arc<Home>, Option<Claim>);
 
-/// The home; none where there is no account and nothing was begun: a browser leads through that.
+/// Opens the data directory. Returns `None` if the account has yet to be set up in the browser.
 fn open(context: &Context) -> Result<Option<Opened>, Failure> {
     disk::make_room(&context.home, Need::Open);
     let reader = match Home::open_reader(&context.home) {
@@ -188,14 +188,14 @@ fn open(context: &Context) -> Result<Option<Opened>, Failure> {
             crate::daemon::shutdown::truncate_log(&home);
             Ok(Some((Arc::new(home), Some(running))))
         }
-        // Nothing can be taken in, so nobody is asked for anything.
+        // Nothing can be stored, so do not contact peers.
         Err(error) if error.is_read_only() => Ok(Some((Arc::new(reader), None))),
         Err(error) => Err(error.into()),
     }
 }
 
-/// Whether nothing was begun there that a command has to finish. A wallet that was asked in a browser and
-/// never answered is asked again.
+/// Whether setup can run in the browser, because no CLI setup is pending. An unanswered wallet
+/// request from a browser is repeated.
 fn begins_in_browser(home: &Path) -> Result<bool, Failure> {
     Ok(match account::place(home)? {
         Place::Free => true,
@@ -293,12 +293,12 @@ async fn listen_addresses(node: Option<&wiring::Running>) -> Vec<String> {
 async fn shut_down(node: wiring::Running, home: &Home) {
     let served = Arc::clone(&node.served);
     node.stop().await;
-    // Old versions that are given to others are read from snapshots, which hold on to the log.
+    // Old versions are served from snapshots, which pin the write-ahead log.
     served.forget_past();
     crate::daemon::shutdown::truncate_log(home);
 }
 
-/// Ends with the first signal that asks for it.
+/// Returns a token that SIGINT or SIGTERM cancels.
 fn stopping() -> Result<CancellationToken, Failure> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
@@ -314,7 +314,7 @@ fn stopping() -> Result<CancellationToken, Failure> {
     Ok(stop)
 }
 
-/// Waits until a person has made an account in their browser; none where they stop before.
+/// Waits for the user to create an account in the browser; `None` if stopped first.
 async fn begin(
     pages: &WebServer,
     arguments: &Arguments,
