@@ -1,4 +1,4 @@
-//! The promise of the tree: it is a function of the set of items, not of history.
+//! The tree depends only on the set of items, not on the order of changes.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ use proptest::{collection::vec, prelude::*, sample::Index};
 
 const ACCOUNT: Account = Account([7; 20]);
 
-/// A feed with the paths that its changes have led to.
+/// A feed's state and the tree that its changes produced.
 #[derive(Default, Clone)]
 struct Feed {
     state: MemoryState,
@@ -51,7 +51,7 @@ impl Feed {
     }
 }
 
-/// The paths at which two trees differ: all that a failing test need say.
+/// The paths at which two trees differ, for short failure messages.
 fn differences(a: &Feed, b: &Feed) -> Vec<String> {
     let paths = a.tree.keys().chain(b.tree.keys());
     let mut paths: Vec<String> = paths
@@ -64,7 +64,7 @@ fn differences(a: &Feed, b: &Feed) -> Vec<String> {
 
 const NONE: [String; 0] = [];
 
-/// Ids of which every sixth or so ends a page, so that a short test has many pages.
+/// IDs of which about one in six ends a page, so that a short test has many pages.
 fn ids() -> Vec<ItemId> {
     let all = (0_u32..12_000).map(|n| {
         let mut id = [0; 10];
@@ -96,7 +96,7 @@ prop_compose! {
         size in 1_u64..4,
     ) -> Item {
         let id = *id.get(&ids);
-        // Mostly the id decides the date, as it does for one author; sometimes it moves.
+        // The date usually follows from the ID, as for a single author, but sometimes differs.
         let date = if later == 2 { date } else { u64::from(id.0[0]) };
         let mut item = Item::new(id, date, text);
         if later > 0 {
@@ -114,7 +114,7 @@ prop_compose! {
     }
 }
 
-/// A profile whose pictures are those of items, at times by another size.
+/// A profile that shares its images with items, sometimes with a different size.
 fn profile(n: u64) -> Profile {
     let picture = |at: u64| Stamped {
         value: Some(Attachment::new(file((at % 3) as u8, 1 + at % 4), "me")),
@@ -170,7 +170,7 @@ fn changes() -> impl Strategy<Value = Changes> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
 
-    /// One after the other, backwards, twice, and all at once: one tree.
+    /// Applies the changes in order, in reverse, twice and as one batch.
     #[test]
     fn every_history_gives_the_same_tree(all in vec(changes(), 1..14)) {
         let forward = Feed::of(&all);
@@ -198,7 +198,7 @@ proptest! {
         prop_assert_eq!(differences(&forward, &at_once), NONE);
     }
 
-    /// Two devices that each know a part, then learn the other's.
+    /// Each device applies its own changes, then the other's.
     #[test]
     fn two_devices_agree(ours in vec(changes(), 0..8), theirs in vec(changes(), 0..8)) {
         let mut a = Feed::of(&ours);
@@ -212,7 +212,7 @@ proptest! {
         prop_assert_eq!(differences(&a, &b), NONE);
     }
 
-    /// What the tree names can be rendered again from the state, byte for byte.
+    /// Files in the tree can be re-rendered from the state, byte for byte.
     #[test]
     fn rendered_files_are_the_named_ones(all in vec(changes(), 1..8)) {
         let feed = Feed::of(&all);
@@ -223,7 +223,7 @@ proptest! {
         }
     }
 
-    /// One pass over everything gives exactly the files that the tree names.
+    /// A full render produces exactly the files in the tree.
     #[test]
     fn one_pass_gives_all_files(changes in vec(changes(), 1..8)) {
         let feed = Feed::of(&changes);

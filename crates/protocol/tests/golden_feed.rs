@@ -1,7 +1,6 @@
-//! Renderer 1 gives these bytes for ever: the sample feed and a corpus of Markdown, file
-//! by file. They are part of the format. A difference is never mended by writing the
-//! golden files anew (`OURSPACE_GOLDEN=write` does that) but by a new renderer version,
-//! unless this one has never been released.
+//! Golden files for renderer 1: the sample feed and a Markdown corpus. These bytes are part of the
+//! format and must never change. Changing the output requires a new renderer version; regenerate
+//! the files (`OURSPACE_GOLDEN=write`) only if this version was never released.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -28,7 +27,7 @@ fn tree() -> BTreeMap<String, Vec<u8>> {
     sample::files(&sample::sample(&MediaSet::stand_in())).unwrap()
 }
 
-/// The files under a folder by their path in it.
+/// Collects the files under `folder`, keyed by relative path.
 fn on_disk(folder: &Path, prefix: &str, all: &mut BTreeMap<String, Vec<u8>>) {
     for entry in fs::read_dir(folder).unwrap() {
         let entry = entry.unwrap();
@@ -75,8 +74,7 @@ fn the_sample_feed_is_what_it_was() {
     }
 }
 
-/// `markdown.json` is a list of `{"text", "html"}`; `attacks.txt` beside the unit tests is
-/// in it too.
+/// `markdown.json` is a list of `{"text", "html"}` that includes the unit tests' `attacks.txt`.
 #[test]
 fn markdown_is_what_it_was() {
     let path = folder().join("markdown.json");
@@ -102,7 +100,7 @@ fn markdown_is_what_it_was() {
     }
 }
 
-/// Every relative address in a page leads to a file of the tree.
+/// Every relative URL in a page resolves to a file in the tree.
 #[test]
 fn no_link_within_the_tree_is_broken() {
     let tree = tree();
@@ -171,8 +169,8 @@ fn resolve(from: &str, url: &str) -> String {
     }
 }
 
-/// The crates whose code or tables decide what comes out stand at one version, in the
-/// lock file and in the manifest (`cargo install` may ignore the lock file).
+/// Crates whose code or tables affect the output are pinned in both the lock file and the manifest
+/// (`cargo install` may ignore the lock file).
 #[test]
 fn the_render_path_is_pinned() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");

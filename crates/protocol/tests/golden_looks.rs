@@ -1,6 +1,6 @@
-//! What words say badly, by examples: excerpts, sizes, durations, labels of links, colours
-//! of thumbhashes, faces, banners and codes of addresses. As the golden feed, these bytes
-//! stay as long as renderer 1 does (`OURSPACE_GOLDEN=write` writes them anew).
+//! Golden examples of output that is hard to specify in prose: excerpts, sizes, durations, link
+//! labels, thumbhash colors, avatars, banners and address QR codes. Like the golden feed, these
+//! bytes are frozen for renderer 1 (`OURSPACE_GOLDEN=write` regenerates them).
 
 use std::{env, fs, path::Path};
 
@@ -90,7 +90,7 @@ fn attachments() -> Vec<Item> {
     vec![with(files.to_vec()), with(sounds.to_vec())]
 }
 
-/// Pictures with thumbhashes of every lightness and colour.
+/// Images whose thumbhashes vary in lightness and color.
 fn colours() -> Vec<Item> {
     let pictures = (0..24_u8).map(|n| {
         let hash = sha256(&[n]);
@@ -133,7 +133,7 @@ fn relations() -> Vec<Item> {
         .collect()
 }
 
-/// The file of an item's page and of its feed, alone in a feed.
+/// Renders the pages and feed files of a feed that has only `items`.
 fn files(account: Account, items: Vec<Item>) -> Vec<(String, String)> {
     let mut state = MemoryState::new();
     items.iter().for_each(|item| check::item(item).unwrap());

@@ -1,4 +1,4 @@
-//! How dense the network is, and whether a place of it is crowded.
+//! Network density estimation and Sybil cluster detection.
 
 use ourspace_protocol::{
     hash::sha256,
@@ -30,7 +30,7 @@ fn nearest(nodes: &[Key], place: &Key, number: usize) -> Vec<Key> {
     far.into_iter().map(|(_, node)| node).collect()
 }
 
-/// So many nodes that stand nearer to a place than any other.
+/// `number` Sybil nodes that are closer to `place` than any other node.
 fn crowd(place: &Key, number: usize) -> Vec<Key> {
     let ids =
         (0..number as u64).map(|node| sha256(&[b"crowd".as_slice(), &node.to_le_bytes()].concat()));
@@ -41,7 +41,7 @@ fn crowd(place: &Key, number: usize) -> Vec<Key> {
     .collect()
 }
 
-/// What a node learns by nine probes.
+/// The density estimate after nine probes.
 fn learnt(nodes: &[Key], rng: &mut Rng) -> Density {
     let mut density = Density::new(20);
     for _ in 0..9 {
@@ -62,7 +62,7 @@ fn the_size_of_the_network_is_told_from_a_few_places() {
         assert!((0.6..1.7).contains(&told), "{size} nodes, told {told}");
     }
     assert_eq!(Density::new(20).spacing(), None);
-    // Five nodes say nothing.
+    // Five nodes are too few for an estimate.
     assert_eq!(Spacing::of(&place("five"), &net(5), 20), None);
 }
 
@@ -96,8 +96,8 @@ fn a_crowd_at_one_s_own_place_says_nothing_about_the_network() {
     assert!((1_800.0..5_000.0).contains(&told), "{told}");
 }
 
-/// Forty liars stand nearest; the lookups beside the first one show the honest nodes of the
-/// region all the same.
+/// With forty Sybils closest to the key, the additional lookups still find the region's honest
+/// nodes.
 #[test]
 fn the_region_is_seen_around_a_crowd() {
     let nodes = net(3_000);

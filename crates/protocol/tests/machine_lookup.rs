@@ -1,4 +1,4 @@
-//! Lookups: when enough was heard, and who is given the newest.
+//! DHT lookups: termination and read repair.
 
 use ourspace_protocol::{
     heads::Heads,
@@ -30,7 +30,7 @@ fn a_stranger_is_not_content_with_many_who_agree() {
     let known = &mut KnownGrants::new();
     for peer in 0..19 {
         let heard = lookup.found(Some(peer), &old, NOW, known).unwrap();
-        // The first one is shown at once, the others are the same.
+        // The first response is reported immediately; the rest are duplicates.
         assert_eq!(heard.len(), usize::from(peer == 0));
         assert!(!lookup.is_settled(NOW + 1_000));
     }
@@ -72,7 +72,7 @@ fn who_knows_the_newest_has_heard_enough_when_half_have_it() {
         let heard = lookup.found(Some(peer), &rows::encode(&old), NOW, known);
         assert_eq!(heard.unwrap(), []);
     }
-    // Only the old is out there: so nobody has it.
+    // Peers have only the old record, so none counts as a holder.
     assert!(!lookup.is_settled(NOW + 60_000));
     assert_eq!(lookup.holders(), 0);
     for peer in 20..30 {
@@ -88,7 +88,7 @@ fn who_knows_the_newest_has_heard_enough_when_half_have_it() {
 fn a_record_is_not_hidden_by_what_is_beside_it() {
     let author = TestKey::named("author");
     let row = rows::encode(&heads(&author, NOW - 5));
-    // The same record with one more entry, which is none.
+    // The same record, followed by an invalid one.
     let with_junk = [&[0x82], &row[1..], &[0x41, 0]].concat();
     let known = &mut KnownGrants::new();
     let mut lookup = Lookup::new(author.address());

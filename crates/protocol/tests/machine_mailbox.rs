@@ -1,4 +1,4 @@
-//! Mailboxes: what stays, what gives way, and that two of them become one.
+//! Mailbox retention, eviction and convergence.
 
 use ourspace_protocol::{
     account::Account,
@@ -40,7 +40,7 @@ fn a_hundred_thousand_strangers_displace_nobody_who_is_near() {
             assert_eq!(offered, Offered::In(None));
         }
     }
-    // Some honest strangers, from other parts of the network than the flood.
+    // Honest strangers, from subnets other than the flood's.
     for stranger in 0..20 {
         let entry = entry(5_000 + stranger, Standing::Stranger(100 + stranger));
         mailbox.offer(key(5_000 + stranger, 1), entry, NOW);
@@ -66,7 +66,7 @@ fn a_hundred_thousand_strangers_displace_nobody_who_is_near() {
 #[test]
 fn what_is_still_to_be_handed_over_gives_way_to_nobody() {
     let mut mailbox = Mailbox::new(SECRET, []);
-    // The own ones are the oldest, and more than anybody else's.
+    // Our own notices are the oldest, and outnumber any other author's.
     for item in 0..10 {
         let own = Entry {
             date: NOW - 1_000,
@@ -85,7 +85,7 @@ fn what_is_still_to_be_handed_over_gives_way_to_nobody() {
     let offered = mailbox.offer(key(7, 50), late, NOW);
     assert!(matches!(offered, Offered::In(Some((other, _))) if other != key(7, 0).0));
     assert!((0..10).all(|item| mailbox.get(&key(7, item)).is_some()));
-    // Up to a bound: then the oldest of the own ones gives way.
+    // Beyond the limit, our own oldest notice is evicted.
     for item in 100..3_000 {
         let own = entry(10_000 + item, Standing::Own);
         mailbox.offer(key(7, item), own, NOW);
@@ -110,7 +110,7 @@ fn whoever_is_near_and_sends_too_much_only_displaces_themselves() {
         assert!(mailbox.get(&key(friend, 1)).is_some());
     }
     assert_eq!(mailbox.len(), limits::MAILBOX - limits::MAILBOX_STRANGERS);
-    // An older one than all of theirs is not taken.
+    // A notice older than all of this author's is rejected.
     let old = Entry {
         date: NOW - 1,
         ..entry(7, Standing::Near)
@@ -181,7 +181,7 @@ fn two_full_ones_come_to_rest() {
         one.offer(key(spam, 1), entry, NOW);
         other.offer(key(spam, 1), entry, NOW);
     }
-    // Each keeps others; what one offers the other again is taken once at most.
+    // The mailboxes retain different notices; a repeated offer is accepted at most once.
     let swap = |from: &Mailbox, to: &mut Mailbox| {
         let keys = from.marked(&from.marks(u64::MAX));
         let taken = keys.iter().filter(|key| {
@@ -195,7 +195,7 @@ fn two_full_ones_come_to_rest() {
         swap(&other, &mut one);
     }
     assert_eq!((swap(&one, &mut other), swap(&other, &mut one)), (0, 0));
-    // The same with people who are near, one notice each.
+    // The same for near authors, with one notice each.
     let mut one = Mailbox::new(1, []);
     let mut other = Mailbox::new(2, []);
     for near in 0..3_000 {

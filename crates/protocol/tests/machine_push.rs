@@ -1,4 +1,4 @@
-//! Push on virtual time: what reaches whom, how often and when.
+//! Broadcast simulation in virtual time: coverage, duplicates and latency.
 
 use std::{
     collections::{BTreeMap, BTreeSet, BinaryHeap},
@@ -18,7 +18,7 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::{NOW, TestKey, record, sign_record};
 
-/// One way over a link.
+/// One-way link latency.
 const DELAY: Millis = 50;
 
 type Peer = usize;
@@ -26,7 +26,7 @@ type Peer = usize;
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct At(std::cmp::Reverse<(Millis, u64)>);
 
-/// Nodes, and what is on its way between them.
+/// Simulated nodes and the messages in flight between them.
 struct World {
     nodes: Vec<Push<Peer>>,
     links: BTreeSet<(Peer, Peer)>,
@@ -34,7 +34,7 @@ struct World {
     events: BTreeMap<u64, (Peer, Input<Peer>)>,
     number: u64,
     now: Millis,
-    /// When each node got each record first, and how often records came to it.
+    /// Time at which each node first received each record.
     got: BTreeMap<(Peer, [u8; 32]), Millis>,
     received: u64,
     words: u64,
@@ -42,7 +42,7 @@ struct World {
 }
 
 impl World {
-    /// Nodes that follow an account, without links.
+    /// Unconnected nodes that follow `account`.
     fn apart(number: usize, account: Account) -> Self {
         let mut world = Self {
             nodes: (0..number)
@@ -74,7 +74,7 @@ impl World {
         let mut world = Self::apart(number, account);
         let mut rng = Rng::new(9);
         for peer in 0..number {
-            // A ring, so that everybody can be reached, and others by chance.
+            // A ring keeps the graph connected; the other links are random.
             world.connect(peer, (peer + 1) % number, account);
             for _ in 1..degree / 2 {
                 let other = usize::try_from(rng.below(number as u64)).unwrap();
@@ -142,7 +142,7 @@ impl World {
         }
     }
 
-    /// Lets everything happen until `until`.
+    /// Advances the simulation to `until`.
     fn run(&mut self, until: Millis) {
         loop {
             let arrival = self.queue.peek().map(|At(at)| at.0.0);
@@ -184,7 +184,7 @@ fn news(author: &TestKey, number: u64) -> Arc<Announcement> {
     Arc::new(Announcement::of(verified, None).unwrap())
 }
 
-/// Publishes at node 0 and gives how many got it, and the delays in order.
+/// Publishes at node 0. Returns the number of recipients and their sorted delays.
 fn publish(world: &mut World, news: Arc<Announcement>) -> (usize, Vec<Millis>) {
     let (begin, digest) = (world.now, news.record().digest());
     world.input(0, Input::Publish(news));
@@ -246,7 +246,7 @@ fn nodes_that_keep_news_to_themselves_hold_up_nobody_for_long() {
     let (reached, delays) = publish(&mut world, news(&author, 9));
     assert_eq!(reached, 199);
     assert!(delays[195] <= 3_000, "{delays:?}");
-    // And the next one finds the new ways.
+    // The next announcement uses the repaired tree.
     let (_, delays) = publish(&mut world, news(&author, 10));
     println!("{delays:?}");
     assert!(delays[190] <= 1_000, "{delays:?}");
@@ -320,7 +320,7 @@ fn old_and_repeated_news_goes_no_further() {
         again,
         [Effect::Send(2, Message::Prune(vec![Topic::of(account)]))]
     );
-    // Of an account that is not followed, nothing is done.
+    // Announcements of accounts that are not followed are ignored.
     let stranger = TestKey::named("stranger");
     assert_eq!(
         node.handle(
@@ -351,7 +351,7 @@ fn who_is_met_after_the_news_hears_of_it_at_once() {
     let digest = news(&author, 1).record().digest();
     let after = world.got[&(1, digest)] - begin;
     assert!(after <= 1_000, "{after} ms");
-    // One that was in the home already when the node started is told as well.
+    // A record that was already stored at startup is announced too.
     let (account, missed) = (author.address(), news(&author, 2));
     world.input(0, Input::Leave(account));
     let known = vec![Known {
@@ -364,7 +364,7 @@ fn who_is_met_after_the_news_hears_of_it_at_once() {
     assert!(delays[0] <= 1_000, "{delays:?}");
 }
 
-/// A mirror hears of it from a web host, and its neighbours hear of it from nobody else.
+/// A mirror gets the record from a web host and is its peers' only source.
 #[test]
 fn what_one_has_learnt_by_another_way_reaches_all_who_are_near() {
     let author = TestKey::named("author");
@@ -401,7 +401,7 @@ fn who_passes_news_on_is_known_to_have_it() {
 fn a_flood_of_an_author_is_not_passed_on_and_the_newest_of_it_is() {
     let author = TestKey::named("author");
     let flood: Vec<_> = (0..2_500).map(|number| news(&author, number)).collect();
-    // From somebody who keeps to no pace, and from this node's own person.
+    // Floods from a peer that ignores the rate limit, and from the local user.
     let ways: [fn(_) -> _; 2] = [|news| Input::News { peer: 3, news }, Input::Publish];
     for way in ways {
         let mut world = World::apart(4, author.address());
@@ -416,13 +416,13 @@ fn a_flood_of_an_author_is_not_passed_on_and_the_newest_of_it_is() {
         assert!(world.received < 2 * 1_100, "{}", world.received);
         let newest = flood[2_499].record().digest();
         assert!(world.got.contains_key(&(2, newest)));
-        // A moment later all is as before.
+        // Latency returns to normal shortly afterwards.
         let (_, delays) = publish(&mut world, news(&author, 9_999));
         assert!(delays.iter().all(|after| *after <= 2 * DELAY), "{delays:?}");
     }
 }
 
-/// Sixty who all know each other, and met the author last; their tree has no link too many.
+/// A full mesh of sixty nodes that connected to the author last, with a fully pruned tree.
 fn grown(author: &TestKey) -> World {
     let mut world = World::apart(60, author.address());
     for one in (0..60).rev() {

@@ -1,4 +1,4 @@
-//! Rows of the DHT: nobody without a key changes, hides or crowds them out.
+//! DHT entries cannot be changed, hidden or crowded out without the key.
 
 use ourspace_protocol::{
     heads::Heads,
@@ -60,7 +60,7 @@ fn a_row_only_gets_newer() {
     assert_eq!(put(&mut keeper, key, &new), Ok(Put::New));
     assert_eq!(put(&mut keeper, key, &old), Err(RowRefusal::Older));
     assert_eq!(keeper.get(&key), Some(new.as_slice()));
-    // A device beside it is added, whoever puts which first.
+    // A second device's record is merged in, regardless of order.
     let device = TestKey::named("device");
     let granted = sign_grant(grant(&author, &device), &author);
     let second = sign_record(record(&author), Some(granted), &device);
@@ -142,7 +142,7 @@ fn rows_that_are_far_go_first_and_followed_ones_stay() {
         .collect();
     assert!(here.len() > 20 && here.len() < 60, "{}", here.len());
     assert_eq!(kept.len(), here.len() + gone.len());
-    // Those nearest to the node are here.
+    // The entries closest to the node are retained.
     let mut all: Vec<Key> = (0..200)
         .map(|number| rows::key_of(TestKey::named(&format!("author {number}")).address()))
         .collect();

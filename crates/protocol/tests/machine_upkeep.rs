@@ -1,4 +1,4 @@
-//! What a node does now and then for those it follows: soon where it matters, and little of it.
+//! DHT maintenance for followed accounts: prompt where it matters, and infrequent otherwise.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +30,8 @@ fn following(count: u16) -> Upkeep {
     upkeep
 }
 
-/// Everything that is done until a time, and when. Looks find all copies; searches name so many.
+/// Runs all tasks until `until` and returns them with their times. Lookups find all copies;
+/// searches return `named` providers.
 fn run(
     upkeep: &mut Upkeep,
     until: Millis,
@@ -84,7 +85,7 @@ fn who_has_company_searches_every_other_day() {
     let done = run(&mut following(500), START + 10 * 24 * HOUR, (1, 2));
     let searches = count(&done, is_search);
     assert!((2_500..3_500).contains(&searches), "{searches}");
-    // Each row is looked at once a day, for the other one looks too.
+    // Each entry is checked once a day, because the other member checks it too.
     let looks = count(&done, is_look);
     assert!((4_500..5_500).contains(&looks), "{looks}");
 }
@@ -106,12 +107,12 @@ fn who_is_alone_searches_soon_and_again_and_looks_for_the_row() {
 #[test]
 fn at_a_start_there_is_time_to_meet_those_who_are_known() {
     let mut upkeep = following(500);
-    // Nobody is connected for five seconds.
+    // No peers are connected for five seconds.
     let alone = run(&mut upkeep, START + 5 * SECOND, (0, 0));
     let met = run(&mut upkeep, START + HOUR, (1, 1));
     let searches = count(&alone, is_search) + count(&met, is_search);
     assert!(searches < 80, "{searches}");
-    // Who is followed later is searched for as soon as one who is followed alone.
+    // A later follow is searched for as promptly as if it were the only one.
     let later = START + HOUR;
     upkeep.join(account(900), false, later);
     let done = run(&mut upkeep, later + 8 * SECOND, (0, 0));
@@ -133,7 +134,7 @@ fn a_look_that_ends_while_the_row_is_put_does_not_have_it_put_again() {
     assert_eq!(puts(&mut upkeep, START + 5 * SECOND), 1);
     upkeep.looked(account(0), few, 1, START + 8 * SECOND);
     assert_eq!(puts(&mut upkeep, START + HOUR), 0);
-    // Much later that is no chance any more.
+    // Much later, the same result can no longer be a race with the put.
     upkeep.looked(account(0), few, 1, START + HOUR);
     assert_eq!(puts(&mut upkeep, START + 2 * HOUR), 1);
 }
@@ -142,7 +143,7 @@ fn a_look_that_ends_while_the_row_is_put_does_not_have_it_put_again() {
 fn a_row_is_not_looked_for_at_once_where_somebody_is_named() {
     let looks = |named| {
         let mut upkeep = following(500);
-        // The first search of each, with nobody connected yet.
+        // Each account's first search, with no peers connected yet.
         let mut done = Vec::new();
         while count(&done, is_search) < 400 {
             let at = upkeep.wake().unwrap().max(START);
@@ -198,7 +199,7 @@ fn what_is_kept_is_said_little_by_little() {
     assert!((4..12).contains(&within(2 * MINUTE)), "{said:?}");
     let hour = within(HOUR);
     assert!((14..26).contains(&hour), "{hour} in the first hour");
-    // Who is followed later does not wait for that.
+    // A later follow does not wait for that schedule.
     let later = START + 36 * HOUR;
     upkeep.join(account(900), false, later);
     let done = run(&mut upkeep, later + 10 * SECOND, (3, 1));
@@ -228,7 +229,7 @@ fn of_many_keepers_some_twenty_say_so_and_the_others_when_these_are_gone() {
             upkeep.join(account(1), false, START);
             let said = count(&run(&mut upkeep, START + HOUR, (swarm - 1, 20)), is_provide);
             at_first += said;
-            // The DHT still names twenty, of whom none is there.
+            // The DHT still lists twenty providers, all offline.
             upkeep.mind(START + HOUR, |_| 0);
             let alone = run(&mut upkeep, START + HOUR + MINUTE, (0, 20));
             assert_eq!(said + count(&alone, is_provide), 1, "{seed} of {swarm}");

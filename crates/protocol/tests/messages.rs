@@ -1,4 +1,4 @@
-//! Messages between nodes: what is written is read, and nothing else.
+//! Peer messages round-trip, and other input is rejected.
 
 use ourspace_protocol::{
     account::Account,

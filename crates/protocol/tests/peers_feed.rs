@@ -1,9 +1,8 @@
-//! Other people's programs read the sample feed and find in it what is in it.
+//! Third-party programs read the sample feed correctly.
 //!
-//! Needs xsltproc, newsboat, gPodder, Chromium and Firefox from the system, feedparser,
-//! Pillow and ffmpeg in a Python environment, playwright-core, puppeteer-core and
-//! axe-core for Node.js: `cargo xtask test` installs them and says where in
-//! `OURSPACE_PEERS`.
+//! Needs xsltproc, newsboat, gPodder, Chromium and Firefox from the system; feedparser, Pillow and
+//! ffmpeg in a Python environment; and playwright-core, puppeteer-core and axe-core for Node.js.
+//! `cargo xtask test` installs them and sets `OURSPACE_PEERS`.
 
 use std::{fs, path::Path, process::Command};
 
@@ -52,7 +51,7 @@ impl Site {
         format!("ourspace:{}/{}", self.sample.account, item.id)
     }
 
-    /// Writes the copy of the feed that has absolute addresses.
+    /// Writes a copy of the feed with absolute URLs.
     fn write_absolute(&self, base: &str) {
         let items = &self.sample.items;
         let entries: Vec<Entry<'_>> = items
@@ -250,7 +249,7 @@ fn collect(folder: &Path, files: &mut Vec<Vec<u8>>) {
     }
 }
 
-/// What browsers are asked to look at, and what must be seen.
+/// Checks the site's pages in `browser` for the expected content, and returns the report.
 fn browse(site: &Site, browser: &str) -> Value {
     let names = |kind: &str, extension: &str| {
         let mut all: Vec<String> = fs::read_dir(site.path().join(kind))
@@ -307,7 +306,7 @@ fn assert_no_complaint(report: &Value) {
     assert!(report["pages"].as_u64().unwrap() > 10, "{report}");
 }
 
-/// A site whose posts are the corpus of attacks on Markdown.
+/// A site whose posts include the Markdown attack corpus.
 fn attacked() -> Site {
     let mut site = Site::new();
     let corpus = include_str!("../src/feed/markdown/tests/attacks.txt");

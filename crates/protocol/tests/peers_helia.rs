@@ -1,7 +1,7 @@
-//! The same files give the same root with Helia's UnixFS importer.
+//! Helia's UnixFS importer computes the same root for the same files.
 //!
-//! Needs Node.js with `ipfs-unixfs-importer` and `@helia/unixfs`: `cargo xtask test`
-//! installs them and says where in `OURSPACE_PEERS`.
+//! Needs Node.js with `ipfs-unixfs-importer` and `@helia/unixfs`. `cargo xtask test` installs them
+//! and sets `OURSPACE_PEERS`.
 
 #![expect(clippy::expect_used, reason = "a test's helpers fail by panicking")]
 
@@ -37,7 +37,7 @@ fn file(path: impl Into<String>, size: usize, seed: u32) -> File {
     File { path, size, seed }
 }
 
-/// One import: the files, whether in a folder, and by which layout if not the profile's.
+/// An import: its files, whether to wrap them in a directory, and any layout overrides.
 #[derive(serde::Serialize)]
 struct Job {
     files: Vec<File>,
@@ -126,7 +126,7 @@ fn import(layout: Layout, file: &File) -> Link {
     }
 }
 
-/// The root of a folder, and how many blocks its directories have.
+/// Returns the root link and the number of directory blocks.
 fn tree(files: &[File]) -> (Link, usize) {
     let mut changes: Vec<(String, Option<Link>)> = files
         .iter()
@@ -195,8 +195,8 @@ fn folders_of_all_sizes() {
         )
     };
     let mut jobs = vec![flat(1), flat(10), flat(4_500), flat(5_000), flat(20_000)];
-    // 4,765 links of 55 bytes and 4 of data: what the last name makes of it is the limit,
-    // one byte less, one byte more.
+    // 4,765 links of 55 bytes and 4 bytes of data. The last name puts the size one byte below, at,
+    // or one byte above the limit.
     for last in [20, 21, 22] {
         let mut files: Vec<_> = (0..4_765u32)
             .map(|at| file(format!("name-{at:06}"), 1, at))
@@ -243,9 +243,9 @@ fn nested_folders() {
     compare(&[folder(files)]);
 }
 
-/// Helia's importer does not count the links of folders when it decides whether to shard
-/// a folder (it has no CIDs for them yet), and leaves one block of any size. Its file
-/// system calls do count them: a folder of folders is sharded where ours is.
+/// Helia's importer ignores links to subdirectories when deciding whether to shard (it has no CIDs
+/// for them yet), and emits one block of any size. Its file system API does count them, and shards
+/// at the same size as we do.
 #[test]
 fn folders_of_folders_are_sharded_by_size() {
     let path = |at: u32| format!("{at:08}/index.html");
@@ -263,7 +263,7 @@ fn folders_of_folders_are_sharded_by_size() {
     for (count, theirs) in counts.into_iter().zip(helia(&jobs)) {
         let (ours, blocks) = tree(&folders(count));
         assert_eq!(ours.cid, theirs.cid, "{count} folders");
-        // One block for each folder and one for all of them, or many.
+        // One block per subdirectory plus one for the parent, or more if it is sharded.
         let sharded = count == 5_042;
         assert_eq!(blocks > count as usize + 1, sharded, "{count} folders");
     }

@@ -1,7 +1,7 @@
-//! Other programs hash and sign the same bytes: viem, ethers, MetaMask's eth-sig-util and
-//! eth-account; and MetaMask's own validator accepts what we would ask it to sign.
+//! Our hashes and signatures match viem, ethers, MetaMask's eth-sig-util and eth-account, and
+//! MetaMask's validator accepts our signing requests.
 //!
-//! What they are asked are the typed data and texts of every valid test vector.
+//! The inputs are the typed data and texts of every valid test vector.
 
 #![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
@@ -77,7 +77,7 @@ fn spec(file: &str) -> Json {
     serde_json::from_slice(&fs::read(path).unwrap()).unwrap()
 }
 
-/// Everything that is signed in the valid vectors, by digest.
+/// All signed values in the valid vectors, deduplicated by digest.
 fn signed_values() -> Vec<Json> {
     let mut found = BTreeMap::new();
     for file in ["records.json", "grants.json", "successions.json"] {
@@ -101,7 +101,7 @@ fn signed_values() -> Vec<Json> {
     values
 }
 
-/// The 65 bytes that wallets write: r, s and 27 or 28.
+/// The 65-byte form that wallets use: r, s and v (27 or 28).
 fn long_form(signature: &Signature) -> String {
     let mut bytes = signature.0.to_vec();
     bytes.push(27 + (bytes[32] >> 7));
@@ -140,8 +140,7 @@ fn asked(values: &[Json]) -> Vec<Json> {
     asked.collect()
 }
 
-/// What the wallet's key makes of a value: digest, its signature, hash of the text, its
-/// signature.
+/// The digest and the text hash of `value`, each followed by the wallet's signature.
 fn expected(value: &Json) -> [String; 4] {
     let key = TestKey::named("wallet");
     let digest = hash_of(&value["digest"]);
@@ -194,7 +193,7 @@ fn eth_account_hashes_and_signs_alike() {
     assert_eq!(answers, json!(expected));
 }
 
-/// What MetaMask's validator says when a page asks the wallet's account to sign.
+/// Runs signing requests for the wallet's account through MetaMask's validator.
 fn validate(requests: &[Json]) -> Vec<String> {
     serde_json::from_value(node(&json!({"validate": requests}))).unwrap()
 }
@@ -207,7 +206,7 @@ fn metamask_accepts_our_requests() {
         let data = &value["typed_data"];
         for chain in ["0x1", "0x89"] {
             requests.push(json!({"data": data, "from": from, "chain": chain}));
-            // Pages hand it over as a text.
+            // Web pages pass typed data as a string.
             requests.push(json!({"data": data.to_string(), "from": from, "chain": chain}));
         }
         requests.push(json!({"text": value["personal_text"], "from": from}));
@@ -217,10 +216,10 @@ fn metamask_accepts_our_requests() {
     }
 }
 
-/// A word of MetaMask's reason, and what it should refuse.
+/// A substring of MetaMask's error, and the change that should cause it.
 type Refused = (&'static str, fn(&mut Json));
 
-/// The wallet's grant, with a change that MetaMask should refuse.
+/// The wallet's grant, with a change that MetaMask should reject.
 fn changed_grant(change: fn(&mut Json)) -> Json {
     let from = TestKey::named("wallet").address();
     let mut data = signed_values()

@@ -1,5 +1,5 @@
-//! What must hold for any records: one encoding, no verdict that a changed bit survives,
-//! heads that do not depend on the order of arrival.
+//! Property tests for records: the encoding is unique, any flipped bit invalidates a record, and
+//! heads do not depend on arrival order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +33,7 @@ fn scheme(random: &mut Random) -> Scheme {
     }
 }
 
-/// A valid record of the wallet by one of `devices` devices or by itself.
+/// A valid record, signed by the wallet or by one of `devices` devices.
 fn valid(random: &mut Random, devices: usize) -> SignedRecord {
     let wallet = TestKey::named("wallet");
     let device = random.below(devices + 1);
@@ -132,7 +132,7 @@ fn knowing_the_grant_changes_no_verdict() {
     }
 }
 
-/// The heads of chapter 2.7, by its words.
+/// Reference model of heads that follows spec section 2.7 literally.
 fn model(records: &[Verified<SignedRecord>]) -> Vec<[u8; 32]> {
     let epoch = records.iter().map(|one| one.record().epoch).max();
     let mut newest = BTreeMap::<Account, &Verified<SignedRecord>>::new();

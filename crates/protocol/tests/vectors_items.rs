@@ -1,5 +1,4 @@
-//! The test vectors of `spec/04-feed.md`: items, profiles and follows that are allowed and
-//! those that are not.
+//! Test vectors for `spec/04-feed.md`: valid and invalid items, profiles and follows.
 
 use std::collections::BTreeSet;
 
@@ -45,11 +44,11 @@ fn items() {
         );
         refusals.insert(refusal);
     }
-    // Every refusal that an item can meet; the rest is about profiles.
+    // Every error that applies to items; the rest apply to profiles.
     assert_eq!(refusals.len(), 27, "{refusals:?}");
 }
 
-/// The verdicts on a list of vectors whose values stand under `key`; the refusals met.
+/// Checks vectors whose values are under `key`, and returns the errors seen.
 fn judge<T: Serialize + DeserializeOwned>(
     vectors: &Value,
     key: &str,

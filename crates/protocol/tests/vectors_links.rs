@@ -1,4 +1,4 @@
-//! The test vectors of chapter 8.6: links that are allowed and those that are not.
+//! Test vectors for spec section 8.6: valid and invalid invite links.
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,7 @@
-//! The independent reader of `spec/reader/` gives the same verdict on every vector and on
-//! ten thousand mutations, and reads the same out of what is valid.
+//! Differential test against the independent reader in `spec/reader/`: validation results and
+//! decoded values must match on every vector and on ten thousand mutations.
 //!
-//! Needs Python with eth-account: `cargo xtask test` installs it and says where in
-//! `OURSPACE_PEERS`.
+//! Needs Python with eth-account. `cargo xtask test` installs it and sets `OURSPACE_PEERS`.
 
 #![expect(clippy::panic, reason = "a peer that is absent or fails ends the test")]
 
@@ -25,7 +24,7 @@ use ourspace_testkit::{
 use serde_json::Value as Json;
 
 const MUTATIONS: usize = 10_000;
-/// The machine's cores.
+/// Number of reader processes, one per core.
 const READERS: usize = 2;
 
 fn spec() -> PathBuf {
@@ -55,7 +54,7 @@ fn vectors() -> Vec<Vector> {
         .collect()
 }
 
-/// What the independent reader says of the inputs.
+/// Runs the independent reader on `inputs` and returns its results.
 fn ask(inputs: &[Input]) -> Vec<Json> {
     let mut child = reader(&["batch"])
         .stdin(Stdio::piped())
@@ -120,8 +119,7 @@ fn the_reader_notices_a_wrong_vector() {
     for name in files {
         let file = format!("{name}.json");
         let text = fs::read_to_string(spec().join("vectors").join(&file)).unwrap();
-        // A verdict, a field, a head, a merged text, a page, a weight, a link are others than they
-        // should be.
+        // Corrupt one each of a verdict, field, head, merged text, page, weight and link.
         let text = [
             ("\"verdict\": \"from_the_future\"", "\"verdict\": \"valid\""),
             ("\"timestamp\": 0,", "\"timestamp\": 1,"),
@@ -182,8 +180,8 @@ fn same_verdict_on_mutations() {
         *counts.entry(verdict).or_default() += 1;
     }
     println!("{counts:#?}");
-    // The mutations reach every verdict there is: 21 of records and successions, two more
-    // of deltas, and valid ones.
+    // The mutations cover every result: 21 errors for records and successions, two more for deltas,
+    // and valid.
     assert_eq!(counts.len(), 24, "{counts:#?}");
     assert!(counts["valid"] > MUTATIONS / 10, "{counts:#?}");
     assert!(counts["malformed"] < MUTATIONS / 2, "{counts:#?}");

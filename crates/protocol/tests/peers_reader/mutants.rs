@@ -1,5 +1,4 @@
-//! Broken and nearly broken inputs: bytes changed anywhere, and fields changed before
-//! somebody signs.
+//! Invalid and borderline inputs, made by mutating arbitrary bytes, or fields before signing.
 
 use ourspace_protocol::{
     dag::cid::{Cid, Codec},
@@ -18,7 +17,7 @@ use ourspace_testkit::{
     vectors::{Hex, Input, Vector},
 };
 
-/// A mutation.
+/// Generates one mutated input.
 pub(crate) fn one(random: &mut Random, vectors: &[Vector]) -> Input {
     match random.below(10) {
         0..=2 => bytes(random, vectors),
@@ -44,7 +43,7 @@ fn bytes(random: &mut Random, vectors: &[Vector]) -> Input {
     input
 }
 
-/// Gives a delta the hash that its record would have, mostly.
+/// Usually updates a delta's expected hash to match its bytes.
 fn rehash(random: &mut Random, input: &mut Input) {
     if let Input::Delta { bytes, hash } = input
         && !random.once_in(20)
@@ -139,7 +138,7 @@ fn text(random: &mut Random, usually: &str) -> String {
     }
 }
 
-/// Sometimes another signature: a bit flipped, a number out of range, a high s.
+/// Occasionally corrupts the signature: a flipped bit, an out-of-range scalar or a high s.
 fn signature(random: &mut Random, signature: &mut Signature) {
     if !random.once_in(15) {
         return;
@@ -261,7 +260,7 @@ fn a_succession(random: &mut Random) -> Input {
     }
 }
 
-/// Puts something else into a field, or into a field of a field.
+/// Replaces a random field or nested field.
 fn broken(random: &mut Random, tree: &mut Tree, fields: usize) {
     let mut path = vec![random.below(fields)];
     if random.once_in(2) {
@@ -300,13 +299,13 @@ fn broken(random: &mut Random, tree: &mut Tree, fields: usize) {
     }
 }
 
-/// The parts of a valid delta, some of them changed as texts.
+/// A valid delta with the text of some parts mutated.
 fn a_delta(random: &mut Random, vectors: &[Vector]) -> Input {
     let decoded = loop {
         let vector = random.pick(vectors).unwrap();
         if let (Input::Delta { bytes, hash }, "valid") = (&vector.input, vector.verdict.as_str()) {
             let hash = hash.0.as_slice().try_into().unwrap();
-            // The largest one would be most of what both readers have to read.
+            // Rarely pick the largest delta, which would dominate both readers' input.
             if bytes.0.len() < 10_000 || random.once_in(30) {
                 break Delta::from_bytes(&bytes.0, &hash).unwrap();
             }
@@ -362,8 +361,8 @@ fn canonical<T: serde::Serialize>(value: &T) -> String {
     ourspace_protocol::feed::model::canonical(value)
 }
 
-/// Sometimes one place of a JSON text is another: a character, a number, a word, a key
-/// gone or twice.
+/// Sometimes mutates a JSON text: changes a character, number or word, or removes or duplicates a
+/// key.
 fn changed(random: &mut Random, text: String) -> String {
     if !random.once_in(2) {
         return text;

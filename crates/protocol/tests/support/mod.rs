@@ -1,4 +1,4 @@
-//! Running other people's programs on a sample feed.
+//! Helpers for running third-party programs on a sample feed.
 
 #![expect(
     clippy::expect_used,
@@ -15,7 +15,7 @@ use std::{
 use ourspace_testkit::sample::{Media, MediaSet};
 use serde_json::Value;
 
-/// The folder with the peers that are not in the system: `venv` and `node/node_modules`.
+/// Directory of the peers that are not installed system-wide: `venv` and `node/node_modules`.
 pub(crate) fn peers() -> PathBuf {
     let folder = std::env::var_os("OURSPACE_PEERS")
         .expect("OURSPACE_PEERS must name the folder with the peers; cargo xtask test sets it");
@@ -31,7 +31,7 @@ pub(crate) fn node() -> Command {
     Command::new(if own.exists() { own } else { "node".into() })
 }
 
-/// Runs a peer to its end and gives what it wrote.
+/// Runs a peer to completion and returns its stdout.
 pub(crate) fn run(command: &mut Command) -> String {
     let output = command
         .stdin(Stdio::null())
@@ -47,13 +47,13 @@ pub(crate) fn run(command: &mut Command) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Runs a peer whose answer is JSON.
+/// Runs a peer and parses its output as JSON.
 pub(crate) fn ask(command: &mut Command) -> Value {
     let answer = run(command);
     serde_json::from_str(&answer).unwrap_or_else(|error| panic!("{error}: {answer}"))
 }
 
-/// Pictures, sound and video that really decode, made by Pillow and ffmpeg.
+/// Generates decodable images, audio and video with Pillow and ffmpeg.
 pub(crate) fn media(folder: &Path) -> MediaSet {
     run(python()
         .arg("-c")

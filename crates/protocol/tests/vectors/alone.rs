@@ -1,4 +1,4 @@
-//! Grants that travel alone, and successions.
+//! Standalone grants and successions.
 
 use ourspace_protocol::{
     account::Account,
@@ -56,7 +56,7 @@ fn whole_grants() -> Vec<Case> {
     ]
 }
 
-/// A verdict, a name, and what makes the grant so.
+/// The expected error, the case's name, and the change that causes the error.
 type Refused = (&'static str, &'static str, fn(&mut Grant));
 
 fn refused_grants() -> Vec<Case> {
@@ -142,12 +142,12 @@ fn committed() -> (Account, [u8; 32]) {
     )
 }
 
-/// A succession by typed data, changed before it is signed.
+/// A succession signed as typed data after applying `change`.
 fn typed(change: fn(&mut Succession)) -> Vec<u8> {
     reveal(change, Scheme::TypedData, &successor()).to_bytes()
 }
 
-/// Judged by somebody who knows the commitment.
+/// A case in which the reader knows the commitment.
 fn case(name: &str, about: &str, bytes: Vec<u8>) -> Case {
     Case::succession(name, about, bytes, committed())
 }

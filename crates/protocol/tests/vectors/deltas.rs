@@ -1,4 +1,4 @@
-//! Deltas.
+//! Test vectors for deltas.
 
 use ourspace_protocol::{
     dag::cid::{Cid, Codec},
@@ -279,7 +279,7 @@ fn malformed() -> Vec<Case> {
             broken(&[2], Tree::Raw(head(4, 1 << 40))),
         ),
         bad("items_more_than_bytes", {
-            // 20 values in 6 bytes: malformed before the first one is looked at.
+            // 20 values cannot fit in 6 bytes, so this fails before the first is decoded.
             let items = [head(4, 20), Tree::text("{}").encode()].concat();
             broken(&[2], Tree::Raw(items))
         }),
@@ -304,13 +304,13 @@ fn malformed() -> Vec<Case> {
     ]
 }
 
-/// A delta with this text as its only item, which is not the canonical JSON of one.
+/// A delta whose only item is `text`, which is not an item's canonical JSON.
 fn item(name: &str, text: &str) -> Case {
     let about = "The text is not the canonical JSON of an item.";
     Case::delta(name, about, tree(&[text]).encode()).is("malformed_source")
 }
 
-/// A good item with something replaced in its text.
+/// A valid item with `from` replaced by `to` in its JSON.
 fn changed(name: &str, from: &str, to: &str) -> Case {
     let good = canonical(&post("x"));
     assert!(good.contains(from), "{good}");

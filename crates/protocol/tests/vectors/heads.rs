@@ -1,4 +1,4 @@
-//! Sets of records, in several orders, and the heads that they leave.
+//! Sets of records, in several orders, and the resulting heads.
 
 use data_encoding::HEXLOWER;
 use ourspace_protocol::eip712::TypedData as _;
@@ -17,7 +17,7 @@ use serde_json::{Value as Json, json};
 
 use super::people::{by_wallet, laptop, phone, wallet};
 
-/// A set of records; which of them are heads and which of these are shown, newest first.
+/// A set of records with its expected heads and frontier, newest first.
 struct Set {
     name: &'static str,
     about: &'static str,
@@ -35,7 +35,7 @@ fn by(device: &TestKey, epoch: u64, change: impl FnOnce(&mut Record)) -> SignedR
     sign_record(record, Some(sign_grant(grant, &wallet())), device)
 }
 
-/// The record of a device some milliseconds later than usual, after `parents`.
+/// A device's record with `parents`, dated `ms` milliseconds after the default.
 fn later(device: &TestKey, ms: u64, parents: &[&SignedRecord]) -> SignedRecord {
     by(device, 0, |record| {
         record.timestamp += ms;
@@ -239,7 +239,7 @@ fn merges() -> Vec<Set> {
     ]
 }
 
-/// Puts the records into heads in several orders, each of which must leave what is said.
+/// Inserts the records in several orders and checks the heads after each.
 fn checked(set: &Set) -> Json {
     let digests: Vec<[u8; 32]> = set.records.iter().map(|one| one.record.digest()).collect();
     let bytes: Vec<Vec<u8>> = set.records.iter().map(SignedRecord::to_bytes).collect();

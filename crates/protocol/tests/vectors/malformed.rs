@@ -1,4 +1,4 @@
-//! Bytes that are no record: every way in which CBOR, a field or a CID can be wrong.
+//! Malformed records: every kind of invalid CBOR, field and CID.
 
 use ourspace_testkit::tree::{Tree, head, long_head};
 
@@ -85,7 +85,7 @@ fn whole() -> Vec<Bytes> {
     ]
 }
 
-/// Heads that are not the shortest, or of no definite length.
+/// Non-minimal and indefinite-length CBOR heads.
 fn heads() -> Vec<Bytes> {
     let good = by_phone(|_| ()).to_bytes();
     vec![
@@ -137,7 +137,7 @@ fn heads() -> Vec<Bytes> {
     ]
 }
 
-/// Integers in more bytes than they need.
+/// Non-minimal integer encodings.
 fn integers() -> Vec<Bytes> {
     let mut edges = vec![(0, 1), (23, 1), (24, 2), (255, 2), (256, 4), (65_535, 4)];
     edges.extend([(65_536, 8), (4_294_967_295, 8)]);
@@ -150,7 +150,7 @@ fn integers() -> Vec<Bytes> {
         .collect()
 }
 
-/// Another kind of value than the field has.
+/// Fields of the wrong type.
 fn types() -> Vec<Bytes> {
     let twenty = vec![7; 20];
     vec![
@@ -209,7 +209,7 @@ fn types() -> Vec<Bytes> {
     ]
 }
 
-/// Sizes of fields and lists, just past what is allowed.
+/// Field and list sizes just outside their limits.
 fn sizes() -> Vec<Bytes> {
     let bytes = |len| Tree::Bytes(vec![7; len]);
     let list = |of: Vec<Tree>| Tree::List(of);
@@ -275,7 +275,7 @@ fn texts() -> Vec<Bytes> {
     ]
 }
 
-/// The CID of a good record, with the zero byte before it.
+/// The root CID of a valid record, prefixed with a zero byte.
 fn link() -> Vec<u8> {
     [&[0], by_phone(|_| ()).record.root.to_bytes().as_slice()].concat()
 }
@@ -328,7 +328,7 @@ fn links() -> Vec<Bytes> {
     ]
 }
 
-/// The same inside of the grant.
+/// The same errors inside the grant.
 fn grants() -> Vec<Bytes> {
     let good = by_phone(|_| ());
     let grant = Tree::of_grant(good.grant.as_ref().unwrap());
@@ -376,8 +376,8 @@ fn grants() -> Vec<Bytes> {
     ]
 }
 
-/// Values that a later version may have made. They are not called malformed, because
-/// nobody is to blame for them.
+/// Values that a later version might produce. They do not count as malformed, because the sender is
+/// not at fault.
 fn versions() -> Vec<Case> {
     let good = by_phone(|_| ()).to_bytes();
     let unknown = |name: &str, about: &str, bytes: Vec<u8>| {

@@ -1,4 +1,4 @@
-//! Sets of items, tombstones, profiles and follows, and what they are together.
+//! Merging sets of items, tombstones, profiles and follows.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ use serde_json::{Value as Json, json};
 
 const ACCOUNT: Account = Account([7; 20]);
 
-/// What is united; which texts the versions of the first item then have, newest first.
+/// Sets to merge, and the expected texts of the first item's versions, newest first.
 struct Case {
     name: &'static str,
     about: &'static str,
@@ -299,7 +299,7 @@ fn of_follows() -> Vec<Case> {
     ]
 }
 
-/// 10,001 rows, of which three were written first; the one of the least hash and name goes.
+/// 10,001 follows. Of the three oldest, the one with the lowest hash and name is dropped.
 fn too_many_follows() -> Case {
     let rows: Vec<_> = (0..=limits::FOLLOWS)
         .map(|n| (feed(n), true, if n < 3 { 5 } else { 6 }))
@@ -353,7 +353,7 @@ fn vector(case: &Case) -> Json {
     })
 }
 
-/// The sets one after the other in a feed, and all that the feed then holds.
+/// Merges the sets into a feed in order and returns its contents.
 fn merged(sets: &[Changes]) -> Changes {
     let mut state = MemoryState::new();
     let mut ids: BTreeMap<ItemId, ()> = BTreeMap::new();
@@ -382,7 +382,7 @@ fn merged(sets: &[Changes]) -> Changes {
     }
 }
 
-/// As JSON; of many follows only the first rows and their number, since the rest is alike.
+/// Converts to JSON. A long, repetitive follow list is cut to its first entries and a count.
 fn shown(changes: &Changes) -> Json {
     json!({
         "items": changes.items,
@@ -396,7 +396,7 @@ fn rows(follows: &Follows) -> Json {
     if follows.len() < 100 {
         return json!(follows);
     }
-    // What is left out is `https://N.example/feed.xml`, followed, written 6.
+    // The omitted entries are `https://N.example/feed.xml`, followed, written at 6.
     let early: Follows = follows
         .iter()
         .filter(|(_, row)| row.written < 6)

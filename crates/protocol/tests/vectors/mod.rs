@@ -1,8 +1,8 @@
-//! The test vectors of `spec/vectors/`: made here, compared with the files that are
-//! checked in, and judged.
+//! Generates the test vectors of `spec/vectors/`, compares them with the checked-in files and
+//! validates them.
 //!
-//! The verdict of every vector is written by hand beside it, so the code that is tested
-//! never says what is expected of it. `UPDATE=1` writes the files anew.
+//! Each vector states its expected result explicitly, so the code under test never supplies it.
+//! `UPDATE=1` regenerates the files.
 
 mod alone;
 mod deltas;
@@ -49,7 +49,7 @@ impl Case {
         }
     }
 
-    /// A record that is read at [`NOW`] by somebody who knows of no epoch.
+    /// A record validated at [`NOW`] with no known epoch.
     pub(crate) fn record(
         name: impl Into<String>,
         about: impl Into<String>,
@@ -89,7 +89,7 @@ impl Case {
         )
     }
 
-    /// A delta that is what the record says it is.
+    /// A delta whose hash matches its record.
     pub(crate) fn delta(name: impl Into<String>, about: impl Into<String>, bytes: Vec<u8>) -> Self {
         let hash = Hex(sha256(&bytes).to_vec());
         Self::new(
@@ -102,7 +102,7 @@ impl Case {
         )
     }
 
-    /// Read at another time.
+    /// Sets the validation time.
     pub(crate) fn at(mut self, time: Millis) -> Self {
         if let Input::Record { now, .. } | Input::Succession { now, .. } = &mut self.input {
             *now = time;
@@ -110,7 +110,7 @@ impl Case {
         self
     }
 
-    /// Read by somebody who has seen this epoch.
+    /// Sets the highest epoch that the reader has seen.
     pub(crate) fn after_epoch(mut self, epoch: u64) -> Self {
         if let Input::Record { highest_epoch, .. } = &mut self.input {
             *highest_epoch = epoch;
@@ -118,7 +118,7 @@ impl Case {
         self
     }
 
-    /// To be refused by this name.
+    /// Sets the name of the expected error.
     pub(crate) fn is(mut self, verdict: &'static str) -> Self {
         self.verdict = verdict;
         self
@@ -131,7 +131,7 @@ fn path(file: &str) -> PathBuf {
         .join(file)
 }
 
-/// Compares what was made with the file, or writes the file.
+/// Compares `made` with the file, which it first overwrites if `UPDATE` is set.
 fn compare(file: &str, made: &Json) {
     let mut text = serde_json::to_string_pretty(made).unwrap();
     text.push('\n');
@@ -145,8 +145,8 @@ fn compare(file: &str, made: &Json) {
     );
 }
 
-/// Judges the cases, compares them with the file, and judges the file once more, as any
-/// other reader would.
+/// Validates the cases, compares them with the file, then validates the file as another
+/// implementation would.
 fn check(file: &str, about: &str, cases: Vec<Case>) -> Vec<Vector> {
     let mut vectors = Vec::new();
     for case in cases {
@@ -176,7 +176,7 @@ fn check(file: &str, about: &str, cases: Vec<Case>) -> Vec<Vector> {
 
     let kept: Json = serde_json::from_slice(&fs::read(path(file)).unwrap()).unwrap();
     let kept: Vec<Vector> = serde_json::from_value(kept["vectors"].clone()).unwrap();
-    // One memory for all: whether a grant is known must not change any verdict.
+    // Share one grant cache: a cache hit must not change any result.
     let mut known = KnownGrants::new();
     for vector in &kept {
         let found = vector.input.judge(&mut known);
@@ -258,11 +258,11 @@ fn keys() {
     compare("keys.json", &people::file());
 }
 
-/// Every refusal, so that none can be added without a vector.
+/// Every `Refusal` variant, so that none can be added without a vector.
 fn refusals() -> Vec<&'static str> {
     use Refusal as R;
     let last = R::FromTheFuture;
-    // No wildcard: a new refusal does not compile until it stands here and in the list.
+    // No wildcard: a new variant fails to compile here. Add it to the list below too.
     match last {
         R::TooLarge | R::Malformed(_) | R::UnknownVersion(_) | R::NumberTooLarge => {}
         R::RootNotADirectory | R::ParentsUnordered | R::LocationMalformed => {}

@@ -1,4 +1,4 @@
-//! Records with two faults: the verdict names the one that is checked first.
+//! Records with two errors: validation reports the one that is checked first.
 
 use ourspace_protocol::{
     dag::cid::{Cid, Codec},
@@ -24,7 +24,7 @@ pub(crate) fn cases() -> Vec<Case> {
         .collect()
 }
 
-/// A case whose name says which verdict comes before which.
+/// A case in which `verdict` takes precedence over `second`.
 fn first(verdict: &'static str, second: &str, bytes: Vec<u8>) -> Case {
     Case::record(format!("{verdict}_before_{second}"), "", bytes).is(verdict)
 }
@@ -41,7 +41,7 @@ fn bad_location(record: &mut Record) {
     record.locations = vec![String::new()];
 }
 
-/// A grant of a stranger's, changed.
+/// Another account's grant, with `change` applied.
 fn strange_grant(change: impl FnOnce(&mut Grant)) -> SignedGrant {
     let mut grant = grant(&stranger(), &phone());
     change(&mut grant);
@@ -69,7 +69,7 @@ fn of_bytes() -> Vec<Case> {
         first(
             "malformed",
             "unknown_version",
-            // The account stands before the grant.
+            // The account is decoded before the grant.
             Tree::of_record(&by_phone(|_| ()))
                 .with(&[1], Tree::Bytes(vec![7; 19]))
                 .with(&[10, 0], Tree::Uint(2))
@@ -78,7 +78,7 @@ fn of_bytes() -> Vec<Case> {
         first(
             "unknown_version",
             "malformed",
-            // The bytes after the end come last.
+            // Trailing bytes are checked last.
             [
                 Tree::of_record(&by_phone(|_| ()))
                     .with(&[10, 0], Tree::Uint(2))

@@ -1,4 +1,4 @@
-//! Lists of entries and the pages that they are cut into.
+//! Splitting lists of entries into pages.
 
 use ourspace_protocol::feed::{
     error::Budget,
@@ -13,8 +13,8 @@ use serde_json::{Value as Json, json};
 
 const ACCOUNT: Account = Account([7; 20]);
 
-/// A date, an id and a weight for each entry; how many each page has, the oldest first,
-/// and how many of the pages are closed.
+/// Entries (date, ID, weight) with the expected page lengths, oldest first, and the number of
+/// closed pages.
 struct Case {
     name: &'static str,
     about: &'static str,
@@ -34,7 +34,7 @@ fn ids(ends: bool) -> impl Iterator<Item = ItemId> {
     all.filter(move |id| id.ends_page() == ends)
 }
 
-/// Entries of the least weight at one date each; those at `ends` end a page.
+/// Minimum-weight entries with distinct dates; those at `ends` end a page.
 fn run(count: usize, ends: &[usize]) -> Vec<(Millis, ItemId, usize)> {
     let (mut ending, mut plain) = (ids(true), ids(false));
     let entry = |at: usize| {
@@ -57,8 +57,7 @@ fn heavy(weights: &[usize]) -> Vec<(Millis, ItemId, usize)> {
 }
 
 impl Case {
-    /// As many entries on each page, the oldest first; so many pages closed, so many items
-    /// in the live feed.
+    /// Sets the expected page lengths (oldest first), closed page count and live feed length.
     fn is(mut self, pages: &[usize], closed: usize, live: usize) -> Self {
         self.pages = pages.to_vec();
         (self.closed, self.live) = (closed, live);
@@ -160,7 +159,7 @@ fn cut(case: &Case) -> Json {
     let mut state = MemoryState::new();
     let mut closed = 0;
     let mut live = Vec::new();
-    // A few at a time and from the middle: what comes out must not show it.
+    // Merge in batches, starting from the middle; this must not affect the result.
     let (older, newer) = items.split_at(items.len() / 2);
     for items in newer.chunks(40).chain(older.rchunks(40)) {
         let changes = Changes {

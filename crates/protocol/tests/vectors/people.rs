@@ -1,4 +1,4 @@
-//! The people of the vectors, and the shortest ways to their records.
+//! Test keys for the vectors, and helpers that build their records.
 
 use data_encoding::HEXLOWER;
 use ourspace_protocol::{
@@ -65,14 +65,14 @@ pub(crate) fn under(grant: SignedGrant, change: impl FnOnce(&mut Record)) -> Sig
     sign_record(record, Some(grant), &phone())
 }
 
-/// The bytes of a record whose tree has something else at `path`.
+/// An encoded record with the field at `path` replaced by `value`.
 pub(crate) fn broken(path: &[usize], value: Tree) -> Vec<u8> {
     Tree::of_record(&by_phone(|_| ()))
         .with(path, value)
         .encode()
 }
 
-/// Signatures from which no key follows for anybody, whatever was signed.
+/// Signatures from which no key can be recovered, for any message.
 pub(crate) fn impossible_signatures() -> Vec<(&'static str, Signature)> {
     let word = |hex: &str| -> Vec<u8> { HEXLOWER.decode(hex.as_bytes()).unwrap() };
     let order = word("fffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141");
@@ -88,7 +88,7 @@ pub(crate) fn impossible_signatures() -> Vec<(&'static str, Signature)> {
         ("s_zero", join(&generator, &zero)),
         ("r_is_the_order", join(&order, &half)),
         ("r_above_the_field", join(&ones, &half)),
-        // There is no point with this x: 5^3 + 7 is no square.
+        // No point has this x: 5^3 + 7 is not a square.
         ("r_not_on_the_curve", join(&five, &half)),
         ("s_just_high", join(&generator, &above)),
         ("all_bits", join(&ones, &ones)),
@@ -96,8 +96,8 @@ pub(crate) fn impossible_signatures() -> Vec<(&'static str, Signature)> {
     ]
 }
 
-/// A signature whose recovery ends in the point at infinity: `R` is the generator (or its
-/// opposite) and `s` the hash itself.
+/// A signature that recovers to the point at infinity: `R` is the generator (or its negation) and
+/// `s` is the hash.
 pub(crate) fn signature_to_infinity(hash: &[u8; 32]) -> Signature {
     let generator = b"79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798";
     let scalar = secp256k1::SecretKey::from_secret_bytes(*hash).unwrap();
@@ -111,7 +111,7 @@ pub(crate) fn signature_to_infinity(hash: &[u8; 32]) -> Signature {
     Signature(bytes.try_into().unwrap())
 }
 
-/// The keys, for whoever wants to make vectors of his own.
+/// Exports the keys so that others can create their own vectors.
 pub(crate) fn file() -> Json {
     let keys: Vec<Json> = NAMES
         .iter()

@@ -1,4 +1,4 @@
-//! Well-formed records that break a rule: one fault each, just past its limit.
+//! Well-formed records that each break one rule, just past its limit.
 
 use ourspace_protocol::{
     dag::cid::{Cid, Codec},
@@ -325,7 +325,7 @@ fn wrong_people() -> Vec<Case> {
 fn personal_hash_of_bytes(hash: &[u8; 32]) -> [u8; 32] {
     let mut whole = b"\x19Ethereum Signed Message:\n32".to_vec();
     whole.extend_from_slice(hash);
-    // The same hash where the bytes happen to be a text.
+    // Matches `personal_hash` when the bytes are text.
     assert_eq!(
         keccak256(b"\x19Ethereum Signed Message:\n2hi"),
         personal_hash("hi")

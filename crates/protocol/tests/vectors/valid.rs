@@ -1,4 +1,4 @@
-//! Records that everybody must accept.
+//! Records that every implementation must accept.
 
 use ourspace_protocol::{
     dag::cid::{Cid, Codec},
@@ -21,7 +21,7 @@ pub(crate) fn cases() -> Vec<Case> {
         .collect()
 }
 
-/// Locations that fill a record up to `bytes`.
+/// A record padded to `bytes` with locations.
 pub(crate) fn largest(bytes: usize) -> Vec<u8> {
     let made = |room: usize| {
         let locations = (0..limits::LOCATIONS)
@@ -240,7 +240,7 @@ fn fields() -> Vec<Case> {
     ]
 }
 
-/// Integers on both sides of every width of a CBOR head.
+/// Integers on both sides of each CBOR width boundary.
 fn numbers() -> Vec<Case> {
     let edges = [
         0,
