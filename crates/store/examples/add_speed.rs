@@ -1,14 +1,14 @@
-//! How fast files become durable: adds a file, or every file below a folder, in one
-//! change, to a home of its own, and says what it took.
+//! Measures durable write speed: adds a file, or every file under a directory, to a fresh data
+//! directory in one transaction.
 //!
 //! ```text
 //! add_speed FILE-OR-FOLDER [FOLDER-FOR-THE-HOME]
 //! ```
 //!
-//! The home is made in the second folder (else the system's for temporary files) and
-//! removed again. Prints one line of JSON: files, bytes, wall seconds, CPU seconds (user
-//! and system, all threads), greatest resident memory; then what raw SHA-256 takes for the
-//! same bytes on one core, and reading them back, checked.
+//! The data directory is created under the second argument (default: the system's temporary
+//! directory) and removed afterwards. Prints one line of JSON: files, bytes, wall seconds, CPU
+//! seconds (user and system, all threads) and peak RSS, then the times for raw SHA-256 of the same
+//! bytes on one core and for a verified read.
 
 #![expect(clippy::print_stdout, reason = "its purpose")]
 
@@ -25,7 +25,7 @@ use ourspace_store::Store;
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
-/// Ticks of the processor clock in a second: the same on every Linux.
+/// CPU clock ticks per second, the same on every Linux system.
 const TICKS: f64 = 100.0;
 
 fn main() -> Result<()> {
@@ -85,7 +85,7 @@ fn add(store: &Store, paths: &[PathBuf]) -> Result<(Vec<Cid>, u64)> {
     Ok((cids, bytes))
 }
 
-/// Raw SHA-256 of as many bytes on one core, in pieces of 1 MiB.
+/// Times raw SHA-256 of `bytes` bytes on one core, in 1 MiB chunks.
 fn sha256_seconds(bytes: u64) -> f64 {
     let piece = vec![7; 1 << 20];
     let begin = Instant::now();

@@ -1,13 +1,12 @@
-//! What the layout of files on the disk costs, without hashing and without a database:
-//! the figures behind packs for small files and a file of its own for each large one.
+//! Measures the cost of on-disk layouts, without hashing or a database. These figures justify
+//! packing small files and storing each large file separately.
 //!
 //! ```text
 //! layouts FOLDER
 //! ```
 //!
-//! Writes 10,000 x 4 KiB and 512 MiB in several ways below the folder, each durable when
-//! the clock stops, and removes them again. Prints the best wall time of three, and the
-//! CPU time of that run.
+//! Writes 10,000 x 4 KiB and 512 MiB under the folder in several layouts, then removes them.
+//! Timings include syncing. Prints the best wall time of three runs, and that run's CPU time.
 
 #![expect(clippy::print_stdout, reason = "its purpose")]
 
@@ -21,9 +20,9 @@ use std::{
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
-/// Ticks of the processor clock in a second: the same on every Linux.
+/// CPU clock ticks per second, the same on every Linux system.
 const TICKS: f64 = 100.0;
-/// How often each is tried.
+/// Runs per layout.
 const RUNS: usize = 3;
 
 fn main() -> Result<()> {

@@ -1,4 +1,4 @@
-//! Why the store could not do something, and what to do about it.
+//! Store errors, with recovery hints.
 
 use std::{
     io,
@@ -11,21 +11,21 @@ use ourspace_protocol::{
 };
 use rusqlite::ErrorCode;
 
-/// The store could not do what was asked. Whatever was under way was taken back whole.
+/// A store operation failed. Any transaction in progress was rolled back.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// Another process writes to this home.
+    /// Another process holds the write lock.
     #[error("the data directory {home} is in use by another OurSpace process ({holder}); stop it, or make the change through it", home = .home.display())]
     InUse {
-        /// The home.
+        /// The data directory.
         home: PathBuf,
-        /// The process that holds it, as far as it is known.
+        /// The process that holds the lock, if known.
         holder: String,
     },
-    /// There is no store in this home.
+    /// The data directory has no store.
     #[error("no OurSpace account in {home}; run `ourspace init` to create one", home = .0.display())]
     Absent(PathBuf),
-    /// The home, or the disk that holds it, does not take writes.
+    /// The data directory or its disk is read-only.
     #[error(
         "the data directory is read-only; make it writable for this user, or choose another with \
          --home (nothing was changed)"
@@ -34,7 +34,7 @@ pub enum StoreError {
     /// The store was opened for reading only.
     #[error("this store was opened read-only")]
     ReadersOnly,
-    /// A stage was given to a store that did not make it.
+    /// The stage belongs to a different store.
     #[error("the staged files belong to another store")]
     OtherStore,
     /// The disk is full.
@@ -43,74 +43,74 @@ pub enum StoreError {
          changed)"
     )]
     Full,
-    /// The database is no database, or its pages contradict each other.
+    /// The file is not a database, or is corrupt.
     #[error("the database {path} is damaged ({what}); run `ourspace repair`, or restore the data directory from a backup (nothing was changed)", path = .path.display())]
     Corrupt {
-        /// The database.
+        /// Path of the database.
         path: PathBuf,
-        /// What was found.
+        /// Description of the corruption.
         what: String,
     },
-    /// The home was written by a newer program.
+    /// The schema is newer than this version supports.
     #[error(
         "the data directory was written by a newer version of OurSpace (schema {found}; this \
          version supports up to {known}); update OurSpace"
     )]
     Newer {
-        /// Layout of the home.
+        /// The database's schema version.
         found: i64,
-        /// The newest layout that this program knows.
+        /// The newest supported schema version.
         known: i64,
     },
-    /// The home was written by an older program, and only read.
+    /// The schema needs migrating, but the store was opened read-only.
     #[error(
         "the data directory was written by an older version of OurSpace (schema {found}; this \
          version uses {known}); upgrade it by running a command with write access, such as \
          `ourspace status`"
     )]
     Older {
-        /// Layout of the home.
+        /// The database's schema version.
         found: i64,
-        /// The layout of this program.
+        /// The current schema version.
         known: i64,
     },
-    /// A stored value is not what was stored.
+    /// A stored value is corrupt.
     #[error(
         "the store contains a damaged {what}; run `ourspace repair`, or restore the data directory from a backup"
     )]
     Damaged {
-        /// What it was.
+        /// Description of the value.
         what: String,
     },
-    /// A block's bytes are not those that its CID names.
+    /// A block's bytes do not match its CID.
     #[error("block {0} is damaged on disk; run `ourspace repair` to fetch it again")]
     DamagedBlock(Cid),
-    /// An instant that does not fit: the caller must check items before storing them.
+    /// A timestamp is out of range. The caller must validate items before storing them.
     #[error("the date {0} is out of range")]
     Date(u64),
     /// A file could not be read or written.
     #[error("could not {doing} {path}: {source}", path = .path.display())]
     File {
-        /// What was tried.
+        /// The failed operation.
         doing: &'static str,
-        /// The file.
+        /// Path of the file.
         path: PathBuf,
-        /// Why it failed.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The bytes that were to be kept could not be read.
+    /// The data to store could not be read.
     #[error("could not read the data to store: {0}")]
     Input(#[source] io::Error),
-    /// The tree's blocks contradict each other.
+    /// The tree's blocks are inconsistent.
     #[error(transparent)]
     Dag(#[from] DagError),
-    /// Anything else that the database says.
+    /// Any other SQLite error.
     #[error("database error: {0}")]
     Database(#[source] rusqlite::Error),
 }
 
 impl StoreError {
-    /// For use as an `io::Error` adapter: what was tried, and with which file.
+    /// Returns a closure that converts an `io::Error`, adding the operation and path.
     pub(crate) fn file(doing: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |source| match source.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => Self::Full,
@@ -128,8 +128,7 @@ impl StoreError {
     }
 }
 
-/// SQLITE_IOERR_SHMSIZE: the index of the log could not be made large enough, so the disk
-/// is full.
+/// SQLITE_IOERR_SHMSIZE: the WAL index could not grow, which means the disk is full.
 const NO_ROOM_FOR_INDEX: i32 = 10 | (19 << 8);
 
 impl From<rusqlite::Error> for StoreError {

@@ -126,11 +126,11 @@ impl Salvage {
         open_damaged(copy, intact)
     }
 
-    /// Empties every feed of the database in `folder`, and returns what could be read of one.
-    /// Follows, keys, decrypted posts, messages and files stay.
+    /// Empties every feed of the database in `folder`, and returns what could be read of `own`'s.
+    /// Follows, keys, decrypted posts, messages and files are retained.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn clear_feeds(folder: &Path, own: Account) -> Result<Changes, StoreError> {
         let mut conn = Connection::open(shared::database(folder))?;
         conn.execute_batch("PRAGMA foreign_keys = OFF")?;

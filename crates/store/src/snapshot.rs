@@ -1,5 +1,4 @@
-//! A copy of a store: one consistent state of the database, and the files that belong to
-//! it.
+//! Store snapshots: a consistent copy of the database and the volumes it references.
 
 use std::path::{Path, PathBuf};
 
@@ -11,26 +10,26 @@ use crate::{
     error::StoreError,
 };
 
-/// A file of kept bytes that belongs to a snapshot.
+/// A volume that belongs to a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotFile {
-    /// Where it is.
+    /// Current path.
     pub path: PathBuf,
-    /// Its name in the folder `files` of a home.
+    /// File name under `files` in a data directory.
     pub name: String,
-    /// How many bytes from its beginning belong to the snapshot.
+    /// Length in bytes of the prefix that belongs to the snapshot.
     pub size: u64,
 }
 
 impl Store {
-    /// Writes a copy of the database into the new file `into` and names the files that
-    /// belong to it: none without `media`, and then the copy knows of no kept files.
+    /// Copies the database to the new file `into` and lists its volumes. Without `media`, the list
+    /// is empty and the copy records no stored files.
     ///
-    /// The files stay as they are for as long as this store is open and nothing is
-    /// published; so this is for whoever holds the home.
+    /// The volumes stay unchanged only while this store is open and nothing is published, so the
+    /// caller should hold the data directory's lock.
     ///
     /// # Errors
-    /// [`StoreError`] of the database and the disk.
+    /// [`StoreError`] on a database or disk error.
     pub fn snapshot(&self, into: &Path, media: bool) -> Result<Vec<SnapshotFile>, StoreError> {
         self.snapshot_without(into, media, &[])
     }
@@ -70,10 +69,10 @@ impl Store {
         copy(&conn)
     }
 
-    /// Reads all of the database once and looks whether its pages fit each other.
+    /// Reads the whole database and checks that its pages are consistent.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] when they do not.
+    /// [`StoreError::Damaged`] if they are not.
     pub fn check(&self) -> Result<(), StoreError> {
         self.with_writer(|conn| {
             let found: String = conn.query_row("PRAGMA quick_check(1)", [], |row| row.get(0))?;

@@ -1,38 +1,37 @@
-//! The named steps of every durable write.
+//! Named steps of a durable write, for crash injection.
 //!
-//! A crash may come between any two of them. The store tells its [`Observer`] when it has
-//! come to one; in the program nobody listens, in the soak test the listener kills the
-//! process there.
+//! A crash can occur between any two steps. The store reports each to its [`Observer`], which does
+//! nothing in production and kills the process in the soak test.
 
 use std::fmt::Debug;
 
-/// A place in a durable write at which a crash is tried.
+/// A crash injection point in a durable write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Step {
-    /// A layout was changed, the change not yet committed.
+    /// A migration was applied, not yet committed.
     Migrated,
     /// A large file was written, not yet synced.
     WholeWritten,
-    /// ... and synced.
+    /// A large file was synced.
     WholeSynced,
-    /// A new pack was made, its place in the folder not yet synced.
+    /// A pack was created, its directory entry not yet synced.
     PackStarted,
     /// Blocks were appended to a pack, not yet synced.
     PackWritten,
-    /// ... and synced.
+    /// A pack was synced.
     PackSynced,
-    /// The names of new packs and large files are synced, not yet known to the database.
+    /// New volumes' directory entries are synced, but the database does not list them yet.
     FolderSynced,
     /// The blocks of a pack that is mostly dead were copied to another, not yet synced.
     Compacted,
-    /// All rows of a change are written.
+    /// All of a transaction's rows are written.
     BeforeCommit,
-    /// The change is committed and durable, its caller not yet told.
+    /// The transaction is durably committed, but the call has not returned.
     AfterCommit,
-    /// A file that no row names, or no longer, is about to be removed.
+    /// An unreferenced file is about to be removed.
     Removing,
-    /// What was appended to a pack, but never kept, is about to be cut off.
+    /// A pack's uncommitted bytes are about to be truncated.
     Shortening,
 }
 
@@ -54,13 +53,13 @@ impl Step {
     ];
 }
 
-/// Whoever wants to know how far a write has come.
+/// Observes the progress of durable writes.
 pub trait Observer: Debug + Send + Sync {
-    /// The store has come to `step`.
+    /// Called when the store reaches `step`.
     fn reached(&self, step: Step);
 }
 
-/// Nobody.
+/// No-op observer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Nobody;
 

@@ -1,4 +1,4 @@
-//! The store of one home: opening it, and its one way to write and one way to read.
+//! Opens a data directory's store and provides its single write path and read path.
 
 use std::{
     cell::RefCell,
@@ -36,13 +36,13 @@ use crate::{
 
 use crate::tables::carriers;
 
-/// So long are packs rewritten before others have their turn.
+/// How long compaction runs before yielding to other writers.
 const FREEING: Duration = Duration::from_secs(1);
-/// How long the reader of an older home waits for whoever writes to it.
+/// How long a reader waits for the write lock in order to migrate an older schema.
 const UPDATE: Duration = Duration::from_secs(20);
 
-/// The store of one home. Cheap to share by reference; every method may be called from
-/// any thread and blocks while it works.
+/// The store of one data directory. Share it by reference; all methods are thread-safe and
+/// blocking.
 #[derive(Debug)]
 pub struct Store {
     shared: Shared,
@@ -50,61 +50,60 @@ pub struct Store {
     writing: Option<Writing>,
 }
 
-/// What the one writer works with.
+/// State of the single writer.
 #[derive(Debug)]
 pub(crate) struct WriteSide {
     pub(crate) conn: Connection,
-    /// Of its own: what a change has learnt and then took back must not be remembered.
+    /// Separate from the readers' codec, which must not cache a dictionary that is rolled back.
     codec: Codec,
-    /// Loaded when first needed, and again after a change was taken back.
+    /// Loaded lazily, and reloaded after a rollback.
     encoder: Option<RefCell<Encoder>>,
-    /// What SQLite says when another process has made a change.
+    /// SQLite's last seen `data_version`, to detect writes by other processes.
     version: i64,
 }
 
-/// What a store that was opened to write has besides.
+/// Additional state of a writable store.
 #[derive(Debug)]
 pub(crate) struct Writing {
     volumes: Volumes,
     pub(crate) side: Mutex<WriteSide>,
-    /// Given back last.
+    /// Dropped last.
     pub(crate) turns: Turns,
 }
 
 impl Store {
-    /// Opens the store of `home` to read and write; makes both if they are not there.
+    /// Opens the store in `home` for reading and writing, creating both if needed.
     ///
     /// # Errors
-    /// [`StoreError::InUse`] when another process writes to it; [`StoreError::Newer`],
-    /// [`StoreError::Corrupt`], [`StoreError::ReadOnly`], [`StoreError::Full`]: the home
-    /// is then as it was.
+    /// [`StoreError::InUse`] if another process holds the write lock; [`StoreError::Newer`],
+    /// [`StoreError::Corrupt`], [`StoreError::ReadOnly`] or [`StoreError::Full`]. The data
+    /// directory is left unchanged.
     pub fn open(home: &Path) -> Result<Self, StoreError> {
         Self::open_with(home, Duration::ZERO, Arc::new(Nobody))
     }
 
-    /// As [`open`](Self::open), waiting at most `wait` for another process that writes to
-    /// it: so two short commands at once both do their work.
+    /// Like [`open`](Self::open), but waits up to `wait` for the write lock, so that two short
+    /// concurrent commands both succeed.
     ///
     /// # Errors
-    /// As [`open`](Self::open); [`StoreError::InUse`] after `wait`.
+    /// See [`open`](Self::open); [`StoreError::InUse`] only after `wait`.
     pub fn open_waiting(home: &Path, wait: Duration) -> Result<Self, StoreError> {
         Self::open_with(home, wait, Arc::new(Nobody))
     }
 
-    /// As [`open`](Self::open), telling `observer` of every step of a durable write.
+    /// Like [`open`](Self::open), but reports each step of a durable write to `observer`.
     ///
     /// # Errors
-    /// As [`open`](Self::open).
+    /// See [`open`](Self::open).
     pub fn open_observed(home: &Path, observer: Arc<dyn Observer>) -> Result<Self, StoreError> {
         Self::open_with(home, Duration::ZERO, observer)
     }
 
-    /// Opens the store of `home` to read and write for as long as a node runs, and lets
-    /// other processes write between its changes. Each change waits for whoever writes.
-    /// Waits at most `wait` for another process that writes to it now.
+    /// Opens the store for a long-running node, waiting up to `wait` for the write lock. Each
+    /// transaction then reacquires the lock, so other processes can write in between.
     ///
     /// # Errors
-    /// As [`open`](Self::open); [`StoreError::InUse`] also when another node resides there.
+    /// See [`open`](Self::open); also [`StoreError::InUse`] if another node is running there.
     pub fn open_resident(home: &Path, wait: Duration) -> Result<Self, StoreError> {
         make_folder(home)?;
         let lock = HomeLock::take(home, wait)?;
@@ -131,7 +130,7 @@ impl Store {
     ) -> Result<Self, StoreError> {
         make_folder(home)?;
         let lock = HomeLock::take(home, wait)?;
-        // Whoever wants to reside here needs the lock first, so none comes meanwhile.
+        // A node needs the write lock to start, so none can appear after this check.
         let folder = match Residence::take(home)? {
             Some(_) => Folder::Own,
             None => guest(home)?,
@@ -139,7 +138,7 @@ impl Store {
         Self::open_as(home, Turns::Always(lock), folder, observer)
     }
 
-    /// With the lock held.
+    /// The caller must hold the write lock.
     fn open_as(
         home: &Path,
         turns: Turns,
@@ -181,13 +180,14 @@ impl Store {
         Ok(store)
     }
 
-    /// Rewrites packs that a change could not, or did not want to: a program beside this one has dropped or
-    /// purged something from them, or somebody was adding to them. The node that runs on a home
-    /// does so now and then; it costs little when there are none. Each is a change of its own; after a second this
-    /// ends, and says whether more is to be done.
+    /// Runs deferred compactions: of packs from which another process deleted or purged files, or
+    /// that were being appended to. A running node calls this periodically; it is cheap when there
+    /// are none. Uses one transaction per pack, stops after a second, and returns whether work
+    /// remains.
     ///
     /// # Errors
-    /// [`StoreError::Full`] where there is no room for a copy of what stays; of the disk and the database.
+    /// [`StoreError::Full`] if there is no space to copy the live blocks; other disk and database
+    /// errors.
     pub fn free_space(&self) -> Result<bool, StoreError> {
         self.free(|number| {
             self.write(|w| {
@@ -219,17 +219,15 @@ impl Store {
         })
     }
 
-    /// Opens the store of `home` for reading only, also beside a writer and on a home that
-    /// cannot be written.
+    /// Opens the store read-only. Works alongside a writer and in a read-only data directory.
     ///
     /// # Errors
-    /// [`StoreError::Absent`] when there is none; [`StoreError::Newer`],
-    /// [`StoreError::Corrupt`].
+    /// [`StoreError::Absent`] if there is no store; [`StoreError::Newer`], [`StoreError::Corrupt`].
     pub fn open_reader(home: &Path) -> Result<Self, StoreError> {
         let database = shared::database(home);
         let mut oldest = schema::known();
         let conn = match schema::open_reader(&database) {
-            // Only a writer can bring it up to date, and then all can read it.
+            // Only a writer can migrate the schema, so open one briefly.
             Err(StoreError::Older { found, .. }) => {
                 match Self::open_waiting(home, UPDATE) {
                     // The disk may be read-only, or in use by a node of the released version.
@@ -252,17 +250,17 @@ impl Store {
         self.writing.is_some()
     }
 
-    /// Where it is.
+    /// Path of the data directory.
     #[must_use]
     pub fn home(&self) -> &Path {
         self.shared.home()
     }
 
-    /// Makes one change: all that `change` does through the [`Writer`], or nothing of it.
-    /// When this returns, the change is on the disk.
+    /// Runs `change` with a [`Writer`] as one atomic transaction, which is durable when this
+    /// returns.
     ///
     /// # Errors
-    /// What `change` fails with; [`StoreError`] when the change cannot be made durable.
+    /// Any error from `change`; [`StoreError`] if the commit fails.
     pub fn write<T, E: From<StoreError>>(
         &self,
         change: impl FnOnce(&Writer<'_>) -> Result<T, E>,
@@ -283,7 +281,7 @@ impl Store {
         result
     }
 
-    /// Makes a change, or nothing of it.
+    /// Runs a transaction, rolling it back on error.
     fn change<T, E: From<StoreError>>(
         &self,
         side: &mut WriteSide,
@@ -333,15 +331,15 @@ impl Store {
             }
         };
         volumes.observer.reached(Step::BeforeCommit);
-        // When a commit fails, a crash may still bring it about: what belongs to it must stay
-        // until the next open, which knows.
+        // A failed commit may still take effect after a crash, so leave its files for the next open
+        // to resolve.
         tx.commit().map_err(StoreError::from)?;
         volumes.observer.reached(Step::AfterCommit);
         files.committed(volumes);
         Ok(value)
     }
 
-    /// The writing connection, while nobody writes.
+    /// Runs `work` on the write connection, between transactions.
     pub(crate) fn with_writer<T>(
         &self,
         work: impl FnOnce(&Connection) -> Result<T, StoreError>,
@@ -355,7 +353,7 @@ impl Store {
         self.writing.as_ref().ok_or(StoreError::ReadersOnly)
     }
 
-    /// A place to put files before a change keeps them.
+    /// Creates a staging area for files that a transaction will add.
     ///
     /// # Errors
     /// [`StoreError::ReadersOnly`].
@@ -366,12 +364,12 @@ impl Store {
     /// A snapshot of the newest state.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn read(&self) -> Result<Reader<'_>, StoreError> {
         Reader::begin(&self.shared)
     }
 
-    /// A snapshot that was put aside, as it was.
+    /// Resumes a detached snapshot.
     #[must_use]
     pub fn take_up(&self, aside: Aside) -> Reader<'_> {
         Reader::take_up(&self.shared, aside)
@@ -379,7 +377,7 @@ impl Store {
 }
 
 impl WriteSide {
-    /// Forgets what it remembers if another process has made a change.
+    /// Clears the caches if another process has written.
     fn look_again(&mut self) -> Result<(), StoreError> {
         let version = data_version(&self.conn)?;
         if version != self.version {
@@ -391,14 +389,13 @@ impl WriteSide {
     }
 }
 
-/// Different after another connection's change.
+/// A counter that changes when another connection commits.
 fn data_version(conn: &Connection) -> Result<i64, StoreError> {
     let mut ask = conn.prepare_cached("PRAGMA data_version")?;
     Ok(ask.query_row([], |row| row.get(0))?)
 }
 
-/// Makes a folder that only its owner can look into.
-/// Who writes beside a node may not bring the home up to date: that would break the one that runs.
+/// Checks that a guest can write without migrating the schema, which would break the running node.
 fn guest(home: &Path) -> Result<Folder, StoreError> {
     match schema::open_reader(&shared::database(home)) {
         Err(StoreError::Older { .. }) => Err(StoreError::InUse {
@@ -421,14 +418,14 @@ fn make_folder(path: &Path) -> Result<(), StoreError> {
         std::io::ErrorKind::PermissionDenied => StoreError::ReadOnly,
         _ => StoreError::file("create", path)(error),
     })?;
-    // Its own name must be as durable as what will be in it.
+    // The directory's own entry must be as durable as its contents.
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => sync_folder(parent),
         _ => sync_folder(Path::new(".")),
     }
 }
 
-/// Indexes all posts anew when an older program indexed other text of them.
+/// Rebuilds the search index if a different tokenizer version built it.
 fn renew_search(conn: &Connection, codec: &Codec) -> Result<(), StoreError> {
     const NAME: &str = "store.search";
     if values::get(conn, NAME)? == Some(tokenizer::VERSION) {

@@ -9,12 +9,11 @@ use crate::{error::StoreError, store::Store};
 const READER_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Store {
-    /// Takes all of the log over into the database, and empties it: what was deleted is in neither
-    /// of the two then. Says whether it is empty; it is not where somebody still reads an older
-    /// state after five seconds.
+    /// Checkpoints and truncates the WAL, so that deleted data remains in neither file. Returns
+    /// false if a reader still holds an older snapshot after five seconds.
     ///
     /// # Errors
-    /// [`StoreError::ReadersOnly`], [`StoreError`] of the database.
+    /// [`StoreError::ReadersOnly`]; [`StoreError`] on a database error.
     pub fn empty_log(&self) -> Result<bool, StoreError> {
         let writing = self.writing()?;
         let side = writing.side.lock().unwrap_or_else(PoisonError::into_inner);

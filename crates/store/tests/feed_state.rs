@@ -1,4 +1,4 @@
-//! The database keeps a feed exactly as the model in memory does.
+//! The database-backed feed behaves exactly like the in-memory model.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ enum Op {
     File(u8, u64, i64),
 }
 
-/// Few ids, half of which end a page, so that they meet often.
+/// A small ID pool, so that operations collide often. Half of the IDs end a page.
 fn ids() -> Vec<ItemId> {
     let made = |n: u32| {
         let mut id = [7; 10];
@@ -139,7 +139,7 @@ fn op() -> impl Strategy<Value = Op> {
     ]
 }
 
-/// Applies an operation and gives what it says.
+/// Applies an operation and returns its result.
 fn apply(state: &mut dyn FeedState, op: &Op) -> (Option<u64>, Option<u64>) {
     match op {
         Op::Versions(id, versions) => state.put_versions(*id, versions).unwrap(),
@@ -155,7 +155,7 @@ fn apply(state: &mut dyn FeedState, op: &Op) -> (Option<u64>, Option<u64>) {
     (None, None)
 }
 
-/// Everything that can be asked.
+/// Asserts that every query gives the same result on both states.
 fn compare(a: &dyn FeedState, b: &dyn FeedState, keys: &[ItemKey]) {
     for id in ids() {
         assert_eq!(a.versions(id).unwrap(), b.versions(id).unwrap());
@@ -290,7 +290,7 @@ fn the_timeline_goes_back_page_by_page() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let account = Account([1; 20]);
-    // Many posts share a date, more than a label has room for.
+    // Many posts share a date, so their labels collide.
     let items: Vec<Item> = (0..900u32)
         .map(|n| {
             let mut id = [0; 10];

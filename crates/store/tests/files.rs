@@ -1,4 +1,4 @@
-//! Kept files: what goes in comes out, once, checked, until nobody uses it any more.
+//! Stored files: round trips, deduplication, verification and release.
 
 use std::{
     collections::BTreeMap,
@@ -99,7 +99,7 @@ fn ranges_are_read_by_seeking() {
 fn a_file_is_kept_once() {
     let (home, store) = store();
     let (small, large) = (bytes(1, 5000), bytes(2, 2 * MIB));
-    // A large file of one piece many times, and a small one that is that piece.
+    // A large file that repeats one chunk, and a small file equal to that chunk.
     let zeros = vec![0; 4 * MIB];
     let files: [&[u8]; 6] = [&small, &small, &large, &large, &zeros, &zeros[..MIB]];
     let cids = add(&store, &files);
@@ -113,7 +113,7 @@ fn a_file_is_kept_once() {
     for (cid, file) in cids.iter().zip(files) {
         assert_eq!(read(&store, *cid).as_deref(), Some(file));
     }
-    // Dropping the large one leaves the small one that is its piece.
+    // Releasing the large file keeps the small one that shares its chunk.
     store.write(|w| w.release(cids[4])).unwrap();
     assert_eq!(read(&store, cids[4]), None);
     assert_eq!(read(&store, cids[5]).as_deref(), Some(files[5]));
@@ -163,7 +163,7 @@ fn who_reads_a_file_reads_it_to_its_end() {
         opened.read_to_end(&mut bytes).unwrap();
         assert_eq!(&bytes, file);
     }
-    // The old snapshot still names them; their bytes are gone for good.
+    // The old snapshot still lists them, but their bytes are deleted.
     for cid in &cids {
         assert!(before.has_file(*cid).unwrap());
         assert!(before.file(*cid).unwrap().is_none());
@@ -194,7 +194,7 @@ fn damage_on_the_disk_is_found_and_mended() {
         assert!(damaged(error.get_ref().unwrap()));
     }
     assert!(reader.get(&cids[0]).is_err());
-    // What is whole is still given.
+    // Intact blocks are still readable.
     let first = &files[1][..MIB];
     assert_eq!(
         reader.get(&dag(first).0.cid).unwrap().as_deref(),
@@ -204,7 +204,7 @@ fn damage_on_the_disk_is_found_and_mended() {
     for (cid, file) in cids.iter().zip(&files) {
         assert_eq!(read(&store, *cid).as_ref(), Some(file));
     }
-    // Gone altogether.
+    // The volumes are missing entirely.
     for name in volumes(home.path()).keys() {
         fs::remove_file(home.path().join("files").join(name)).unwrap();
     }

@@ -1,16 +1,15 @@
-//! A disk that is full and a home that cannot be written: a plain error, and the home as
-//! it was. The disk is a small file system of this process's own (`unshare` and `mount`
-//! of util-linux, no root needed).
+//! A full disk or read-only data directory causes a clear error and changes nothing. The disk is a
+//! small private tmpfs (util-linux's `unshare` and `mount`; no root needed).
 
 use std::{env, fs, io::Read, path::Path, process::Command};
 
 use ourspace_protocol::dag::Cid;
 use ourspace_store::{Store, StoreError};
 
-/// Where the process on the small disk works; it is set in no other.
+/// Mount point of the small disk; set only in the child process.
 const DISK: &str = "OURSPACE_SMALL_DISK";
 
-/// Runs a test again, alone, with a disk of 8 MiB.
+/// Reruns a test in a child process with an 8 MiB disk.
 fn on_a_small_disk(test: &str) {
     let place = tempfile::tempdir().unwrap();
     let script = "mount -t tmpfs -o size=8m none \"$1\" && shift && exec \"$@\"";
@@ -62,7 +61,7 @@ fn a_full_disk() {
     let first = keep(&store, b"a small file").unwrap();
     store.write(|w| w.put_setting("test.before", &1)).unwrap();
     let before = volumes(&home);
-    // A large file, a small one, rows alone.
+    // Try a large file, a small file, and a database-only write.
     let large = vec![1; 12 << 20];
     assert!(matches!(keep(&store, &large), Err(StoreError::Full)));
     assert_eq!(volumes(&home), before);
@@ -82,11 +81,11 @@ fn a_full_disk() {
     };
     there(&store);
     drop(store);
-    // It opens on the full disk, too, and a new home is refused.
+    // The existing store still opens on a full disk, but creating one fails.
     there(&Store::open(&home).unwrap());
     let other = Store::open(&Path::new(&disk).join("other"));
     assert!(matches!(other, Err(StoreError::Full)), "{other:?}");
-    // With room again all goes on.
+    // Writes succeed again once space is freed.
     fs::remove_file(&filler).unwrap();
     let store = Store::open(&home).unwrap();
     there(&store);

@@ -1,4 +1,4 @@
-//! Damage in the database's pages is found, wherever it is.
+//! The integrity check detects corrupt pages anywhere in the database.
 
 use std::{
     fs::{self, OpenOptions},
@@ -18,7 +18,7 @@ use rusqlite::Connection;
 
 const US: Account = Account([1; 20]);
 
-/// A closed home with some thousand posts.
+/// A closed store with 1,500 posts.
 fn home() -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
@@ -39,7 +39,7 @@ fn home() -> tempfile::TempDir {
     home
 }
 
-/// The full pages of a table or index (at least its last one), and bytes of a page.
+/// The page numbers of a table or index, full pages last, and the page size.
 fn pages(home: &Path, name: &str) -> (Vec<u64>, u64) {
     let conn = Connection::open(home.join("store.db")).unwrap();
     let size: u32 = conn
@@ -72,7 +72,7 @@ fn lines(home: &Path) -> Vec<String> {
 fn a_whole_database_has_nothing_to_say() {
     let home = home();
     assert_eq!(lines(home.path()), [""; 0]);
-    // The check writes nothing, so it works where nothing can be written.
+    // The check writes nothing, so it works on read-only storage.
     let before = fs::read(home.path().join("store.db")).unwrap();
     lines(home.path());
     assert_eq!(fs::read(home.path().join("store.db")).unwrap(), before);
@@ -98,7 +98,7 @@ fn a_damaged_search_index_is_found() {
     let home = home();
     let (found, size) = pages(home.path(), "search_data");
     assert!(found.len() > 4, "{found:?}");
-    // The words of a page in the middle, not its head: the b-tree itself is whole then.
+    // Corrupt a middle page's terms but not its header, so the b-tree stays intact.
     damage(home.path(), found[found.len() - 3], size, size / 2);
     let store = Store::open_reader(home.path()).unwrap();
     let reader = store.read().unwrap();

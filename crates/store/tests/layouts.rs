@@ -1,4 +1,4 @@
-//! Homes that older programs have made.
+//! Migration of data directories from older versions.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
@@ -10,12 +10,12 @@ use ourspace_store::{Place, Store, StoreError};
 use ourspace_testkit::signing::TestKey;
 use rusqlite::Connection;
 
-/// A feed of 150 posts of a minute each, one of them edited, one deleted, one with a picture,
-/// and a like, as layout 1 has it.
+/// A schema 1 database with a like and 150 posts a minute apart: one edited, one deleted and one
+/// with an image.
 const LAYOUT_1: &[u8] = include_bytes!("fixtures/layout1.db.zst");
 /// The feed's root.
 const ROOT: &str = "bafybeig63q4yip4hwmaj7yyfx5ipxpjv4wc5xnnr5fe5sruvn5iyt5iqu4";
-/// The file of its pack.
+/// The only file in its pack.
 const PICTURE: &[u8] = b"a picture of those days";
 
 fn old_home() -> tempfile::TempDir {
@@ -51,7 +51,7 @@ fn a_home_of_the_first_layout_is_brought_up_to_date() {
     assert_eq!(reader.counts(us).unwrap().posts, 149);
     assert_eq!(reader.feed(us).unwrap().versions(id(3)).unwrap().len(), 2);
     assert!(reader.follows().unwrap().is_empty());
-    // All that its directories name is in the index.
+    // Every directory entry is indexed.
     for (folder, count) in [
         ("posts", 149),
         ("archive", 6),
@@ -89,7 +89,7 @@ fn who_only_reads_an_older_home_has_it_brought_up_to_date_first() {
     assert_eq!(layout(home.path()), 17);
     let us = TestKey::named("alice").address();
     assert_eq!(store.read().unwrap().counts(us).unwrap().posts, 149);
-    // Where it is in use, that is said.
+    // A locked data directory is reported as in use.
     let home = old_home();
     let lock = fs::File::create(home.path().join("lock")).unwrap();
     rustix::fs::flock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive).unwrap();

@@ -1,4 +1,4 @@
-//! What a person marks for themselves.
+//! Bookmarks and mutes.
 
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use ourspace_store::{Muted, Store, StoreError};
@@ -19,7 +19,7 @@ fn posts_are_marked_and_found_by_when() {
             .write(|w| w.bookmark(who, id(n), Some(1_000 + u64::from(n))))
             .unwrap();
     }
-    // Once is enough, and the first time counts.
+    // Bookmarking again keeps the original timestamp.
     store
         .write(|w| w.bookmark(who, id(0), Some(9_000)))
         .unwrap();

@@ -1,4 +1,4 @@
-//! Notices that wait, and who is near whom.
+//! Stored notices and follow-graph proximity.
 
 use ourspace_protocol::{
     account::Account,
@@ -70,7 +70,7 @@ fn all_of_them_together_are_bounded_strangers_first() {
             writer.put_notice(account(8), &kept, 0)?;
             writer.put_notice(account(9), &kept, 0)?;
         }
-        // Three of 600 bytes stay of what is for the other account, besides the own one.
+        // Three 600-byte notices for the other account fit, besides our outgoing one.
         writer.bound_notices(account(9), 1_900)
     });
     assert_eq!(done.unwrap(), 1);
@@ -102,7 +102,7 @@ fn near_is_within_two_hops_of_what_is_here_also_after_a_migration() {
     assert_eq!(seen(&store), [true, true, true, false, false]);
     assert!(!near(&store, 3, 2));
     drop(store);
-    // As a program of layout 3 would have left it.
+    // Downgrade to schema 3.
     let conn = crate::common::layout_13(home.path());
     conn.execute_batch(
         "DROP TABLE last_whole; DROP TABLE authored; DROP INDEX foreign_file_account; DROP TABLE edge; DROP TABLE notice; DROP TABLE answer; DROP TABLE stranger; PRAGMA user_version = 3;
@@ -153,7 +153,7 @@ fn what_is_kept_is_found_handed_over_and_forgotten() {
     drop(reader);
     let change: Result<(), StoreError> = store.write(|writer| {
         assert_eq!(writer.noticed(own, mine.key.1)?, [target]);
-        // Twice by one mirror is once.
+        // The same mirror counts only once.
         writer.handed(target, mine.entry.mark, "00000000000000aa")?;
         writer.handed(target, mine.entry.mark, "00000000000000aa")?;
         writer.owed_again(&owed[0], NOW + 10)
@@ -164,7 +164,7 @@ fn what_is_kept_is_found_handed_over_and_forgotten() {
     let later = reader.owed(NOW + 10, 10).unwrap();
     assert_eq!((later[0].owed, later[0].tries), (2, 1));
     drop(reader);
-    // Whom this home no longer follows: what it has sent itself is still handed over.
+    // Our outgoing notices survive unfollowing their recipient.
     let forget: Result<(), StoreError> = store.write(|writer| {
         writer.put_follow(&Follow::new(target, NOW))?;
         writer.forget(target)
@@ -181,7 +181,7 @@ fn what_strangers_have_said_to_oneself_stays() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let (target, theirs) = (account(1), notice(8, 2, Standing::Stranger(u64::MAX)));
-    // Nothing else may be here of it: it goes out of the mailbox only.
+    // It may be the only local copy, so it leaves the mailbox but stays stored.
     let expire: Result<(), StoreError> = store.write(|writer| {
         writer.put_notice(target, &theirs, 0)?;
         writer.expire_notices(target, NOW + limits::NOTICE_LIFE)?;
@@ -268,7 +268,7 @@ fn what_is_about_an_item_is_found_also_in_a_home_of_older_days() {
     drop(conn);
     let store = Store::open(home.path()).unwrap();
     assert_eq!(found(&store, first), deeper);
-    // Another version is about something else; then it is gone.
+    // An edit changes the references; deletion removes them.
     let mut edited = reply.clone();
     edited.about.as_mut().unwrap().thread = None;
     put(&store, &[edited, reply]);

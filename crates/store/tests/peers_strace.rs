@@ -1,5 +1,5 @@
-//! What a durable write asks of the system, as strace (of Debian) sees it: bytes are
-//! synced before the commit that names them, and removed after the one that forgets them.
+//! Checks the system calls of durable writes with Debian's strace: bytes are synced before the
+//! commit that references them, and deleted after the one that releases them.
 
 #![expect(clippy::panic, reason = "a test fails by panicking")]
 #![expect(clippy::print_stdout, reason = "it marks places in the trace")]
@@ -8,13 +8,13 @@ use std::{env, path::Path, process::Command};
 
 use ourspace_store::{Store, StoreError};
 
-/// Where the traced process works; it is set in no other.
+/// The traced process's data directory; set only in that process.
 const HOME: &str = "OURSPACE_STRACE_HOME";
 const CALLS: &str = "trace=openat,write,pwrite64,fsync,fdatasync,rename,renameat,renameat2,\
                      unlink,unlinkat,ftruncate";
 
-/// One change that keeps a small and a large file, one that keeps another small one, and
-/// one that drops the large one; "== NAME" is written before each.
+/// Stores a small and a large file, then another small one, then releases the large one. Prints "==
+/// NAME" before each transaction.
 fn work(home: &Path) {
     let store = Store::open(home).unwrap();
     let keep = |name: &str, files: &[&[u8]]| {
@@ -41,10 +41,10 @@ fn work(home: &Path) {
     println!("== end");
 }
 
-/// A call: its name, and the file that it was about.
+/// A system call's name and the file it acted on.
 type Call = (String, String);
 
-/// The calls, by the "== NAME" that was written before them.
+/// Groups the calls by their preceding "== NAME" marker.
 fn calls(trace: &str) -> Vec<(String, Vec<Call>)> {
     let mut parts: Vec<(String, Vec<Call>)> = vec![(String::new(), Vec::new())];
     for line in trace.lines() {
@@ -61,7 +61,7 @@ fn calls(trace: &str) -> Vec<(String, Vec<Call>)> {
         if rest.contains("ENOENT") {
             continue;
         }
-        // Either makes what was written durable.
+        // Both make writes durable.
         let name = match name {
             "fsync" | "fdatasync" => "sync",
             name => name,
@@ -117,8 +117,8 @@ fn bytes_are_synced_before_they_are_named() {
         part.unwrap().1.as_slice()
     };
 
-    // Written, synced, named in the folder, and only then in the log of the database,
-    // which is synced before anybody is told.
+    // Order: write the files, sync them, sync the directory, write the WAL, and sync the WAL before
+    // returning.
     let both = part("both");
     let commit = first(both, "sync", "-wal");
     let rows = first(both, "pwrite64", "-wal");
@@ -130,7 +130,7 @@ fn bytes_are_synced_before_they_are_named() {
     assert!(first(both, "sync", "files") < rows);
     assert!(last(both, "pwrite64", "-wal") < commit);
 
-    // A pack that is there needs no folder synced.
+    // Appending to an existing pack needs no directory sync.
     let more = part("more");
     assert!(last(more, "pwrite64", ".pack") < first(more, "sync", ".pack"));
     assert!(first(more, "sync", ".pack") < first(more, "pwrite64", "-wal"));
@@ -141,7 +141,7 @@ fn bytes_are_synced_before_they_are_named() {
     let drop = part("drop");
     assert!(last(drop, "sync", "-wal") < first(drop, "unlink", ".file"));
 
-    // What is taken back writes nothing; nothing is ever renamed.
+    // A rollback writes nothing, and nothing is ever renamed.
     assert_eq!(part("nothing"), []);
     let renames = parts.iter().flat_map(|(_, calls)| calls);
     assert!(!renames.clone().any(|(name, _)| name.starts_with("rename")));

@@ -1,5 +1,5 @@
-//! A feed in the store gives the root that the same feed in memory gives, whatever the
-//! history: the journey of every change, from the items to the root.
+//! End-to-end test from items to root: after any history, a stored feed has the same root as its
+//! in-memory equivalent.
 
 use std::collections::{BTreeMap, HashMap};
 

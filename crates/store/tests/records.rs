@@ -87,7 +87,7 @@ fn what_was_changed_on_disk_is_not_believed() {
         assert!(matches!(heads, Err(StoreError::Damaged { .. })));
         assert!(matches!(reader.outbox(9), Err(StoreError::Damaged { .. })));
     };
-    // Neither by the store that has checked the record before, nor by one that is opened anew.
+    // Rejected both by the store that cached the record and by a freshly opened one.
     refused(&store);
     drop(store);
     refused(&Store::open(home.path()).unwrap());

@@ -1,4 +1,4 @@
-//! A node that resides in a home, and commands that write beside it.
+//! A running node and commands that write to the same data directory.
 
 use std::{
     io::Read as _,
@@ -34,7 +34,7 @@ fn resident(home: &std::path::Path) -> Store {
 fn what_a_node_is_at_is_left_alone_by_commands() {
     let home = tempfile::tempdir().unwrap();
     let node = resident(home.path());
-    // A small file and a large one are on their way while a command opens the home.
+    // The node is staging a small and a large file while a command opens the store.
     let mut stage = node.stage().unwrap();
     let mut files = vec![
         add(&mut stage, &[1; 1000]),
@@ -49,7 +49,7 @@ fn what_a_node_is_at_is_left_alone_by_commands() {
     }
     node.write(|writer| writer.keep(stage)).unwrap();
     check(&node, &files);
-    // Whoever opens it alone finds all of it, and tidies nothing away.
+    // An exclusive open finds every file and removes none as garbage.
     drop(node);
     check(&Store::open(home.path()).unwrap(), &files);
 }
@@ -68,7 +68,7 @@ fn a_node_sees_what_commands_change_and_there_is_one_node() {
     put(&command, "theirs").unwrap();
     let seen: Option<String> = node.read().unwrap().setting("test.value").unwrap();
     assert_eq!(seen.as_deref(), Some("theirs"));
-    // While the command works, the node waits for its turn.
+    // The node blocks while the command holds the lock.
     thread::scope(|scope| {
         let waits = scope.spawn(|| put(&node, "mine again"));
         thread::sleep(Duration::from_millis(100));
@@ -94,7 +94,7 @@ fn a_busy_node_does_not_keep_commands_waiting() {
             }
         });
         thread::sleep(Duration::from_millis(200));
-        // Each opens within the node's next changes, long before it is done.
+        // Each command gets the lock between transactions, long before the node finishes.
         for _ in 0..5 {
             drop(Store::open_waiting(home.path(), Duration::from_secs(2)).unwrap());
         }

@@ -1,4 +1,4 @@
-//! Search finds what people mean, newest first, page by page.
+//! Full-text search: matching, ordering and pagination.
 
 use ourspace_protocol::{
     account::Account,
@@ -133,7 +133,7 @@ fn the_last_word_may_be_unfinished() {
         find(&store, "inte"),
         ["intern", "international", "internet"]
     );
-    // Where posts have the word itself, it was finished.
+    // A whole-word match disables prefix matching.
     assert_eq!(find(&store, "intern"), ["intern"]);
     assert_eq!(find(&store, "inter "), Vec::<String>::new());
     assert_eq!(find(&store, "inte net"), Vec::<String>::new());
@@ -214,7 +214,7 @@ fn edits_and_deletions_are_seen() {
     assert_eq!(find(&store, "idea"), Vec::<String>::new());
 }
 
-/// Everything that is found, through small pages.
+/// Collects all results, using small pages.
 fn all(store: &Store, query: &str, account: Option<Account>) -> Vec<Hit> {
     let (mut hits, mut from) = (Vec::new(), None);
     loop {
@@ -267,7 +267,7 @@ fn pages_go_through_everything_newest_first_also_after_a_back_dated_import() {
     );
     let hits = all(&store, "green red", None);
     assert_eq!(hits.len(), 400);
-    // Those that crowd into one instant may stand a little later than it.
+    // Posts that share a timestamp may sort slightly later than it.
     assert!(hits.is_sorted_by(|a, b| a.item.date + 300_000 >= b.item.date));
     let mut ids: Vec<ItemId> = hits.iter().map(|hit| hit.item.id).collect();
     ids.sort_unstable();

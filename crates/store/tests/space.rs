@@ -1,4 +1,4 @@
-//! The bytes on the disk are those of the kept files, and nothing else stays.
+//! Space reclamation: only the bytes of stored files remain on disk.
 
 use std::{collections::BTreeMap, fs, io::Read};
 
@@ -96,7 +96,7 @@ fn a_pack_that_is_mostly_dead_is_compacted() {
     );
     for (cid, file) in cids[51..].iter().zip(&files[51..]) {
         assert_eq!(read(&store, *cid).as_ref(), Some(file));
-        // The snapshot from before names the old pack.
+        // The earlier snapshot still references the old pack.
         assert_eq!(before.get(cid).unwrap().as_ref(), Some(file));
     }
     store
@@ -124,7 +124,7 @@ fn what_is_purged_is_in_no_file() {
         all.filter(|path| path.is_file()).any(has)
     };
     assert!(found());
-    // A feed that uses it does not save it.
+    // A reference from a feed does not prevent a purge.
     let path = format!("media/2026/01/{}.webp", cids[5]);
     let count = |w: &ourspace_store::Writer<'_>| -> Result<_, StoreError> {
         Ok(w.feed(Account([1; 20]))?.count_file(&path, 1, 1).unwrap())
@@ -239,7 +239,7 @@ fn what_a_guest_purges_the_node_drops_from_its_packs() {
     assert!(!holds());
     assert_eq!(read(&node, cids[0]), None);
     assert!(read(&node, cids[1]).is_some());
-    // Where the node ends before that, the next one does it.
+    // If the node stops first, the next one completes the purge.
     let other = b"another one".repeat(100);
     let cid = add(&node, &[&other[..]])[0];
     Store::open(home.path())
@@ -257,7 +257,7 @@ fn the_node_frees_what_a_change_could_not() {
     let node = Store::open_resident(home.path(), std::time::Duration::ZERO).unwrap();
     let files: Vec<_> = (0..4).map(|seed| bytes(seed, 50_000)).collect();
     let on_disk = || volumes(home.path()).values().sum::<u64>();
-    // Dropped while somebody adds to the pack.
+    // Released while a stage is appending to the pack.
     let cids = add(&node, &files.iter().map(Vec::as_slice).collect::<Vec<_>>());
     let mut stage = node.stage().unwrap();
     add_to(&mut stage, &bytes(9, 1_000));
@@ -269,7 +269,7 @@ fn the_node_frees_what_a_change_could_not() {
     drop(stage);
     node.free_space().unwrap();
     assert_eq!(on_disk(), 50_000);
-    // Dropped by a program beside the node.
+    // Released by another process.
     let cids = add(
         &node,
         &files[1..].iter().map(Vec::as_slice).collect::<Vec<_>>(),

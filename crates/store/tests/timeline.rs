@@ -1,4 +1,4 @@
-//! The timeline of the home: by date, whatever crowds there are.
+//! The home timeline stays in date order even when labels collide.
 
 use std::collections::BTreeSet;
 
@@ -33,7 +33,7 @@ fn put(store: &Store, account: Account, dates: impl Iterator<Item = Millis>) {
         .unwrap();
 }
 
-/// What pages of this size show, one after the other.
+/// Pages through the whole timeline, `size` posts at a time.
 fn pages(store: &Store, size: usize) -> Vec<(ItemKey, Account)> {
     let reader = store.read().unwrap();
     let mut shown = Vec::new();
@@ -57,7 +57,7 @@ fn pages(store: &Store, size: usize) -> Vec<(ItemKey, Account)> {
 fn crowds_hide_nobody_s_posts() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
-    // One instant, as imports have it; ten a second; and now and then somebody else's.
+    // Three authors: identical dates (as in imports), ten posts per second, and occasional posts.
     put(&store, THEM, (0..700).map(|_| NOW));
     put(&store, US, (0..300).map(|n| NOW + 60_000 + n * 100));
     let some = Account([3; 20]);

@@ -1,4 +1,4 @@
-//! The kept directories are those of the current trees, no more and no less.
+//! Exactly the directory blocks of the current trees are stored.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -30,8 +30,8 @@ fn id(n: u64) -> String {
     ourspace_protocol::feed::model::ItemId(bytes).to_string()
 }
 
-/// Computes the tree anew; gives its root and its directory blocks, without those of
-/// single posts.
+/// Builds the tree from scratch and returns its root and directory blocks, excluding those of
+/// individual posts.
 fn anew(files: &BTreeMap<String, Link>) -> (Link, HashMap<Cid, Vec<u8>>) {
     let changes: Vec<_> = files
         .iter()

@@ -1,4 +1,4 @@
-//! Followed web feeds: shown like everybody else, and looked for nowhere.
+//! Web feeds are shown like other follows, but never looked up on a network.
 
 use ourspace_protocol::{
     account::Account,
@@ -88,7 +88,7 @@ fn those_that_are_due_come_in_the_order_of_their_waiting() {
     assert!(due(9).is_empty());
     assert_eq!(due(20), [2, 3]);
     assert_eq!(due(99), [2, 3, 1]);
-    // What is new about one replaces what was known; its address stays.
+    // An update replaces every field but the URL.
     let new = WebFeed {
         url: "https://other.example/".to_owned(),
         at: "https://new.example/".to_owned(),

@@ -8,21 +8,21 @@ use crate::blobs::{
     volume::{VolumeId, Volumes},
 };
 
-/// What a change does to files, until it is committed or taken back.
+/// A transaction's pending file changes.
 #[derive(Debug, Default)]
 pub(crate) struct FileChanges {
-    /// What was written for it.
+    /// Files written for the transaction.
     pub(crate) staged: Vec<Staged>,
-    /// Volumes that no row names any more.
+    /// Volumes that no row references any more.
     pub(crate) gone: Vec<VolumeId>,
-    /// Packs of which something died.
+    /// Packs that gained dead bytes.
     pub(crate) touched: BTreeSet<i64>,
-    /// Packs whose dead bytes must go at once.
+    /// Packs whose dead bytes must be erased immediately.
     pub(crate) purged: BTreeSet<i64>,
 }
 
 impl FileChanges {
-    /// The change is committed. What cannot be removed now is removed by the next open.
+    /// Cleans up after a commit. Volumes that cannot be removed now are removed on the next open.
     pub(crate) fn committed(self, volumes: &Volumes) {
         for staged in self.staged {
             staged.packs.keep(volumes);
@@ -34,7 +34,7 @@ impl FileChanges {
         }
     }
 
-    /// The change was taken back.
+    /// Cleans up after a rollback.
     pub(crate) fn undone(self, volumes: &Volumes) {
         for mut staged in self.staged {
             staged.undo(volumes);

@@ -32,7 +32,7 @@ pub struct Incoming<'s> {
     volume: Option<VolumeId>,
     path: PathBuf,
     output: Output,
-    /// Where each piece lies while it is written.
+    /// Buffer for the chunk being written.
     room: Piece,
     pieces: Vec<[u8; 32]>,
 }
@@ -71,11 +71,10 @@ impl<'s> Incoming<'s> {
         }
     }
 
-    /// Takes the next piece from the disk if an earlier download has left it there intact, and says
-    /// whether it has.
+    /// Reuses the next chunk if an earlier download left it intact on disk. Returns whether it did.
     ///
     /// # Errors
-    /// [`StoreError`] of the disk.
+    /// [`StoreError`] on a disk error.
     pub fn reuse(&mut self, cid: Cid, size: u64) -> Result<bool, StoreError> {
         if !self.is_next(cid, size) {
             return Ok(false);
@@ -106,11 +105,11 @@ impl<'s> Incoming<'s> {
         self.output.size()
     }
 
-    /// Writes the next piece: 1 MiB, the last one less. False for a block that cannot be the
-    /// next piece of a file by the profile.
+    /// Writes the next chunk, which is 1 MiB unless it is the last. Returns false if the UnixFS
+    /// profile does not allow the block as the next chunk.
     ///
     /// # Errors
-    /// [`StoreError::Full`] and the other errors of the disk.
+    /// [`StoreError::Full`] or another disk error.
     pub fn push(&mut self, piece: &Block) -> Result<bool, StoreError> {
         let bytes = piece.bytes();
         if !self.is_next(piece.cid(), bytes.len() as u64) {
@@ -123,7 +122,7 @@ impl<'s> Incoming<'s> {
         Ok(true)
     }
 
-    /// Syncs it.
+    /// Syncs the file and assembles its DAG.
     pub(crate) fn finish(mut self) -> Result<Whole, StoreError> {
         self.volumes.observer.reached(Step::WholeWritten);
         let synced = self.output.sync();

@@ -20,38 +20,38 @@ use crate::{
 
 const CHUNK: u64 = CHUNK_BYTES as u64;
 
-/// A kept file, opened for reading; it can be read to its end whatever becomes of it in
-/// the store meanwhile. Holds a piece of 1 MiB, and 32 bytes for each.
+/// A stored file, open for reading. It stays readable even if the store moves or deletes it.
+/// Buffers one 1 MiB chunk, plus a 32-byte digest per chunk.
 ///
-/// Reading gives only bytes that were checked; where the disk has damaged a piece, it
-/// fails with [`io::ErrorKind::InvalidData`] and a [`StoreError::DamagedBlock`] inside.
+/// Reads return only verified bytes. A corrupt chunk causes [`io::ErrorKind::InvalidData`],
+/// wrapping a [`StoreError::DamagedBlock`].
 #[derive(Debug)]
 pub struct KeptFile {
     cid: Cid,
     size: u64,
     file: File,
-    /// Where in the volume the file begins.
+    /// Offset of the file in its volume.
     start: u64,
     digests: Vec<[u8; 32]>,
     position: u64,
-    /// The last piece that was read and checked.
+    /// The most recently verified chunk.
     held: Option<(u64, Vec<u8>)>,
 }
 
 impl KeptFile {
-    /// Its name.
+    /// The file's CID.
     #[must_use]
     pub const fn cid(&self) -> Cid {
         self.cid
     }
 
-    /// Bytes of it.
+    /// Size in bytes.
     #[must_use]
     pub const fn size(&self) -> u64 {
         self.size
     }
 
-    /// The piece with this number, checked.
+    /// Reads and verifies chunk `at`.
     fn piece(&mut self, at: u64) -> io::Result<&[u8]> {
         if self.held.as_ref().is_none_or(|(held, _)| *held != at) {
             let mut buffer = self.held.take().map_or_else(Vec::new, |(_, buffer)| buffer);
@@ -108,16 +108,15 @@ impl Seek for KeptFile {
     }
 }
 
-/// What became of a look-up.
+/// Result of a lookup.
 pub(crate) enum Lookup<T> {
     Here(T),
     Absent,
-    /// The snapshot names it, but its volume is gone: a newer state has it elsewhere, or
-    /// not at all.
+    /// The snapshot lists it, but a later transaction moved or deleted it and removed its volume.
     Gone,
 }
 
-/// Opens a kept file.
+/// Opens a stored file.
 pub(crate) fn open(
     conn: &Connection,
     folder: &Path,
@@ -169,7 +168,7 @@ fn open_volume(folder: &Path, volume: VolumeId) -> Result<Option<File>, StoreErr
     }
 }
 
-/// The digests of a large file's pieces, in order, from its inner nodes.
+/// Reads a large file's chunk digests, in order, from its inner nodes.
 fn pieces(
     conn: &Connection,
     volume: i64,
@@ -201,7 +200,7 @@ fn pieces(
     Ok(pieces)
 }
 
-/// A block of a kept file, checked.
+/// Reads and verifies a block of a stored file.
 pub(crate) fn block(
     conn: &Connection,
     folder: &Path,
@@ -223,7 +222,7 @@ pub(crate) fn block_if(
     )?;
     let mut rows = find.query([cid.digest()])?;
     let (mut gone, mut damaged) = (false, false);
-    // Where one copy is damaged, another may be whole.
+    // If one copy is corrupt, another may be intact.
     while let Some(row) = rows.next()? {
         let (number, start, length) = columns(row)?;
         let bytes = match row.get(3)? {

@@ -8,32 +8,31 @@ use crate::{
     steps::Step,
 };
 
-/// Bytes that are gathered before they are written.
+/// Write buffer size in bytes.
 const GATHERED: usize = 1 << 20;
 
-/// Where in a pack a block is.
+/// Location of a block in a pack.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Place {
-    /// The pack.
+    /// Pack number.
     pub(crate) number: i64,
-    /// Where it begins.
+    /// Byte offset.
     pub(crate) start: u64,
-    /// How long it is.
     pub(crate) length: u64,
 }
 
-/// A pack that got more bytes, which are synced.
+/// A pack that was appended to and synced.
 #[derive(Debug)]
 pub(crate) struct Appended {
     pub(crate) number: i64,
-    /// Bytes before, which the database knows; 0 for a new pack.
+    /// Committed size before the append; 0 for a new pack.
     pub(crate) kept: u64,
-    /// Bytes now.
+    /// Current size in bytes.
     pub(crate) size: u64,
     file: File,
 }
 
-/// Appends to as many packs as it takes.
+/// Appends blocks, moving to another pack when one fills up.
 #[derive(Debug, Default)]
 pub(crate) struct PackWriter {
     full: Vec<Appended>,
@@ -52,7 +51,7 @@ impl Open {
         self.written + self.gathered.len() as u64
     }
 
-    /// Writing again after a failure writes the same bytes to the same place.
+    /// Flushes the buffer. A retry writes the same bytes at the same offset.
     fn write(&mut self, volumes: &Volumes) -> Result<(), StoreError> {
         let path = volumes.path(pack(self.pack.number));
         let written = self.pack.file.write_all_at(&self.gathered, self.written);
@@ -81,7 +80,7 @@ fn pack(number: i64) -> VolumeId {
 }
 
 impl PackWriter {
-    /// Appends a block; it is readable at its place after [`finish`](Self::finish).
+    /// Appends a block, which becomes readable after [`finish`](Self::finish).
     pub(crate) fn append(&mut self, volumes: &Volumes, bytes: &[u8]) -> Result<Place, StoreError> {
         if self.open.as_ref().is_some_and(|o| o.size() >= PACK_BYTES) {
             self.close(volumes)?;
@@ -124,20 +123,20 @@ impl PackWriter {
         Ok(())
     }
 
-    /// Writes and syncs everything; gives the packs that have changed.
+    /// Flushes and syncs all writes, and returns the modified packs.
     pub(crate) fn finish(&mut self, volumes: &Volumes) -> Result<&[Appended], StoreError> {
         self.close(volumes)?;
         Ok(&self.full)
     }
 
-    /// The database knows what was appended.
+    /// Releases the packs once the appends are committed.
     pub(crate) fn keep(self, volumes: &Volumes) {
         for pack in self.full {
             volumes.give_back(pack.number, pack.size);
         }
     }
 
-    /// Removes what was appended. What cannot be removed now is removed by the next open.
+    /// Discards the appended bytes. If that fails, the next open removes them.
     pub(crate) fn undo(&mut self, volumes: &Volumes) {
         let open = self.open.take().map(|open| open.pack);
         let full = self.full.drain(..).map(|pack| OpenPack {

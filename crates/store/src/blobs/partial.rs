@@ -21,7 +21,7 @@ use crate::error::StoreError;
 pub struct PartialFile {
     /// The feed that it is downloaded for.
     pub account: Account,
-    /// The file.
+    /// The file's CID.
     pub cid: Cid,
     /// The bytes on the disk.
     pub size: u64,

@@ -15,10 +15,10 @@ use ourspace_protocol::limits::CHUNK_BYTES;
 
 use crate::{blobs::volume::read_at, error::StoreError};
 
-/// What addresses are multiples of: the largest that disks of our days ask for.
+/// Buffer alignment: the largest that current disks require.
 const ALIGNMENT: usize = 4096;
 
-/// Room for 1 MiB, filled from its beginning.
+/// An aligned 1 MiB buffer.
 #[derive(Debug)]
 pub(crate) struct Piece {
     room: Vec<u8>,
@@ -29,7 +29,7 @@ pub(crate) struct Piece {
 impl Piece {
     pub(crate) fn new() -> Self {
         let room = vec![0; CHUNK_BYTES + ALIGNMENT];
-        // At worst the address is not aligned, and the system says so when it is written.
+        // At worst the buffer is misaligned, and the OS rejects the direct write.
         let start = room.as_ptr().align_offset(ALIGNMENT).min(ALIGNMENT);
         Self {
             room,
@@ -38,7 +38,7 @@ impl Piece {
         }
     }
 
-    /// Reads until it is full or the input ends, instead of what was in it.
+    /// Replaces the contents, reading until the buffer is full or the input ends.
     pub(crate) fn fill(&mut self, input: &mut dyn Read) -> Result<(), StoreError> {
         self.filled = 0;
         let room = self.room.get_mut(self.start..).unwrap_or_default();
@@ -70,11 +70,11 @@ impl Piece {
     }
 }
 
-/// A new file that is written from its beginning to its end.
+/// A new file that is written sequentially.
 #[derive(Debug)]
 pub(crate) struct Output {
     file: File,
-    /// The same file, written past the page cache; none where the system cannot.
+    /// Direct I/O handle to the same file, if supported.
     direct: Option<File>,
     size: u64,
 }
@@ -88,7 +88,7 @@ impl Output {
         }
     }
 
-    /// Writes a piece behind what is there.
+    /// Appends a chunk.
     pub(crate) fn push(&mut self, piece: &Piece) -> io::Result<()> {
         let bytes = piece.bytes();
         let done = self.past_the_cache(piece)?;
@@ -99,7 +99,7 @@ impl Output {
         Ok(())
     }
 
-    /// False when the system refuses such writes, and the piece has to be written as usual.
+    /// Tries a direct write. Returns false if the chunk needs a buffered write instead.
     fn past_the_cache(&mut self, piece: &Piece) -> io::Result<bool> {
         let Some(direct) = self.direct.as_ref().filter(|_| piece.is_full()) else {
             return Ok(false);
@@ -130,7 +130,7 @@ impl Output {
         self.size
     }
 
-    /// Waits until the disk has everything.
+    /// Syncs the file to disk.
     pub(crate) fn sync(&self) -> io::Result<()> {
         // A crash may have left more than was reused.
         self.file.set_len(self.size)?;
@@ -207,7 +207,7 @@ mod tests {
         let path = folder.path().join("file");
         let file = File::create(&path).unwrap();
         let mut output = Output::new(file, &path);
-        // As a disk with larger sectors would say.
+        // Misalign the buffer to get the error that a disk with larger sectors would return.
         let mut odd = piece(&vec![9; CHUNK_BYTES]);
         odd.room.rotate_right(1);
         odd.start += 1;

@@ -20,12 +20,12 @@ use crate::{
     error::StoreError,
 };
 
-/// A place for files that a change is to keep; made by
+/// Staging area for files that a transaction will add, created by
 /// [`Store::stage`](crate::Store::stage).
 ///
-/// Nothing in it is part of the store until [`Writer::keep`](crate::Writer::keep) makes it
-/// so. Dropped, it removes what it has written; after a crash the next open does. Several
-/// stages at once do not disturb each other, nor any change.
+/// The files join the store only through [`Writer::keep`](crate::Writer::keep). Dropping the stage
+/// removes them, as does the next open after a crash. Concurrent stages do not interfere with each
+/// other or with transactions.
 #[derive(Debug)]
 pub struct Stage<'s> {
     volumes: &'s Volumes,
@@ -33,11 +33,11 @@ pub struct Stage<'s> {
     pub(crate) files: Staged,
 }
 
-/// What is in a stage.
+/// The contents of a stage.
 #[derive(Debug, Default)]
 pub(crate) struct Staged {
     pub(crate) packs: PackWriter,
-    /// Files of one block, by digest, each once.
+    /// Single-block files, deduplicated by digest.
     pub(crate) small: Vec<([u8; 32], Place)>,
     pub(crate) large: Vec<Whole>,
     seen: HashSet<[u8; 32]>,
@@ -64,18 +64,18 @@ impl<'s> Stage<'s> {
         }
     }
 
-    /// Whether it was made by the store of `volumes`.
+    /// Whether this stage belongs to the store that owns `volumes`.
     pub(crate) fn belongs_to(&self, volumes: &Volumes) -> bool {
         std::ptr::eq(self.volumes, volumes)
     }
 
-    /// Reads a file to its end and writes it down; gives its CID and sizes. Files of at
-    /// most 1 MiB are gathered in packs, larger ones are hashed in several threads, written
-    /// to a file of their own and synced. Takes some 10 MiB of memory at most.
+    /// Stages all of `input` as a file and returns its CID and sizes. Files up to 1 MiB go into
+    /// packs; larger ones are hashed in parallel, written to their own volume and synced. Uses at
+    /// most about 10 MiB of memory.
     ///
     /// # Errors
-    /// [`StoreError::Input`] when `input` fails; [`StoreError::Full`] and the other errors
-    /// of the disk. What was added before is still there.
+    /// [`StoreError::Input`] if `input` fails; [`StoreError::Full`] or another disk error. Files
+    /// added earlier remain staged.
     pub fn add(&mut self, input: &mut dyn Read) -> Result<FileDag, StoreError> {
         let mut first = self.piece.take().unwrap_or_else(Piece::new);
         first.fill(input)?;
@@ -97,29 +97,27 @@ impl<'s> Stage<'s> {
         Ok(dag)
     }
 
-    /// Begins a file of more than 1 MiB that comes piece by piece; other files may be added
-    /// meanwhile.
+    /// Starts receiving a file larger than 1 MiB in chunks. Other files may be added meanwhile.
     ///
     /// # Errors
-    /// [`StoreError`] of the disk.
+    /// [`StoreError`] on a disk error.
     pub fn receive(&self) -> Result<Incoming<'s>, StoreError> {
         Incoming::new(self.volumes)
     }
 
-    /// Like [`receive`](Self::receive), but what arrives stays as a [`PartialFile`](crate::PartialFile)
-    /// for the next call.
+    /// Like [`receive`](Self::receive), but keeps received chunks as a
+    /// [`PartialFile`](crate::PartialFile) for the next call.
     ///
     /// # Errors
-    /// [`StoreError`] of the disk.
+    /// [`StoreError`] on a disk error.
     pub fn resume(&self, account: Account, cid: Cid) -> Result<Incoming<'s>, StoreError> {
         Incoming::resumable(self.volumes, account, cid)
     }
 
-    /// Ends it: syncs the file, and adds it if it is the one that was expected; gives
-    /// whether it was.
+    /// Syncs a received file and stages it if its CID is `expected`. Returns whether it matched.
     ///
     /// # Errors
-    /// [`StoreError::Full`] and the other errors of the disk.
+    /// [`StoreError::Full`] or another disk error.
     pub fn received(&mut self, file: Incoming<'s>, expected: Cid) -> Result<bool, StoreError> {
         let file = file.finish()?;
         let fits = file.dag.cid == expected && expected.codec() == Codec::DagPb;

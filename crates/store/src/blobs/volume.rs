@@ -27,12 +27,11 @@ use crate::{
     steps::{Observer, Step},
 };
 
-/// Bytes at which a pack is full: what compaction copies at most is half of it.
+/// Size at which a pack is full. Compaction copies at most half of this.
 pub(crate) const PACK_BYTES: u64 = 64 << 20;
-/// So long is a pack left alone that could not be rewritten.
+/// Backoff after a pack's compaction fails.
 const REST: Duration = Duration::from_secs(10 * 60);
 
-/// What a volume holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Kind {
     /// Many small files.
@@ -41,7 +40,6 @@ pub(crate) enum Kind {
     Whole,
 }
 
-/// A volume by number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct VolumeId {
     pub(crate) number: i64,
@@ -49,7 +47,6 @@ pub(crate) struct VolumeId {
 }
 
 impl VolumeId {
-    /// Its file in `folder`.
     pub(crate) fn path(self, folder: &Path) -> PathBuf {
         let ending = match self.kind {
             Kind::Pack => "pack",
@@ -70,7 +67,7 @@ impl VolumeId {
     }
 }
 
-/// The folder of volumes of a home.
+/// Path of the volume directory within a data directory.
 pub(crate) fn folder(home: &Path) -> PathBuf {
     home.join("files")
 }
@@ -80,21 +77,21 @@ pub(crate) fn folder(home: &Path) -> PathBuf {
 pub(crate) struct OpenPack {
     pub(crate) number: i64,
     pub(crate) file: File,
-    /// Bytes of it that the database knows; 0 for a new one.
+    /// Committed size in bytes; 0 for a new pack.
     pub(crate) kept: u64,
 }
 
-/// How a process uses the folder.
+/// This process's role in the volume directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Folder {
-    /// Nobody else makes files there, or only guests do.
+    /// No other process creates files there, except guests.
     Own,
-    /// As a guest of a node: what no row names may be the node's, which is at work, and so
-    /// may be any pack; a guest only adds files and removes whole ones.
+    /// Guest of a running node, which may be writing any pack or unreferenced file. A guest only
+    /// adds volumes and removes single-file ones.
     Guests,
 }
 
-/// The writing side of the folder.
+/// Write access to the volume directory.
 #[derive(Debug)]
 pub(crate) struct Volumes {
     folder: PathBuf,
@@ -103,21 +100,20 @@ pub(crate) struct Volumes {
     slots: Mutex<Slots>,
 }
 
-/// Which packs are free to be appended to.
+/// Tracks which packs are available for appending.
 #[derive(Debug, Default)]
 struct Slots {
     next: i64,
-    /// Packs with room, and the bytes of each that the database knows.
+    /// Packs with free space, and their committed sizes.
     open: BTreeMap<i64, u64>,
-    /// Packs that somebody appends to, or that must not be touched before the next open.
+    /// Packs that are being appended to, or must not be touched before the next open.
     busy: HashSet<i64>,
-    /// Packs that could not be rewritten, and since when they rest.
+    /// Packs whose compaction failed, with the time of failure.
     resting: HashMap<i64, Instant>,
 }
 
 impl Volumes {
-    /// Makes the folder if there is none, and removes from it what no row names: left by
-    /// a crash.
+    /// Creates the directory if needed and removes unreferenced files left by a crash.
     pub(crate) fn open(
         home: &Path,
         conn: &Connection,
@@ -151,8 +147,8 @@ impl Volumes {
         self.slots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Removes and shortens what a crash has left, finds a pack with room; gives the
-    /// highest number seen.
+    /// Removes or truncates crash leftovers and finds packs with free space. Returns the highest
+    /// volume number seen.
     fn tidy(&self, conn: &Connection) -> Result<i64, StoreError> {
         let mut find = conn.prepare("SELECT size FROM volume WHERE number = ? AND cid IS ?")?;
         let mut whole = conn.prepare("SELECT cid IS NOT NULL FROM volume WHERE number = ?")?;
@@ -206,7 +202,7 @@ impl Volumes {
             self.shorten(volume, &file, size)?;
         }
         let mut slots = self.slots();
-        // A pack that is shorter than it should be is damaged: nothing is added to it.
+        // A pack shorter than its committed size is corrupt, so never append to it.
         if found >= size && size < PACK_BYTES {
             slots.open.insert(number, size);
         }
@@ -223,7 +219,7 @@ impl Volumes {
         file.map_err(StoreError::file("open", &path))
     }
 
-    /// Makes the file of a new volume.
+    /// Creates a new volume file.
     pub(crate) fn create(&self, kind: Kind) -> Result<(VolumeId, File), StoreError> {
         loop {
             let number = self.next_number();
@@ -239,7 +235,7 @@ impl Volumes {
         }
     }
 
-    /// Even numbers, and odd ones for guests: so neither takes the other's.
+    /// Guests use odd numbers and the owner even ones, so they never collide.
     fn next_number(&self) -> i64 {
         let odd = i64::from(self.used == Folder::Guests);
         let mut slots = self.slots();
@@ -248,11 +244,11 @@ impl Volumes {
         number
     }
 
-    /// A pack to append to, and nobody else does.
+    /// Acquires a pack for exclusive appending.
     pub(crate) fn take_pack(&self) -> Result<OpenPack, StoreError> {
         let open = {
             let mut slots = self.slots();
-            // The oldest, so that packs become full and there are few.
+            // Fill the oldest pack first, to keep the number of packs low.
             let open = slots.open.pop_first();
             slots.busy.extend(open.map(|(number, _)| number));
             open
@@ -272,7 +268,7 @@ impl Volumes {
         })
     }
 
-    /// A pack that was appended to is free again, with `kept` bytes that count.
+    /// Releases a pack after appending; `kept` is its committed size.
     pub(crate) fn give_back(&self, number: i64, kept: u64) {
         let mut slots = self.slots();
         slots.busy.remove(&number);
@@ -281,8 +277,7 @@ impl Volumes {
         }
     }
 
-    /// Takes a pack away from those that are appended to, to do away with it; false when
-    /// somebody is at it.
+    /// Stops appends to a pack so that it can be removed. Returns false if it is in use.
     pub(crate) fn withdraw(&self, number: i64) -> bool {
         if self.used == Folder::Guests {
             return false;
@@ -303,12 +298,12 @@ impl Volumes {
         self.used == Folder::Own && !slots.busy.contains(&number) && !resting
     }
 
-    /// Leaves a pack as it is for a while, unless something of it must go at once.
+    /// Postpones a pack's compaction, unless a purge forces it.
     pub(crate) fn rest(&self, number: i64) {
         self.slots().resting.insert(number, Instant::now());
     }
 
-    /// Removes a volume's file; one that is not there is no failure.
+    /// Removes a volume's file, if it exists.
     pub(crate) fn remove(&self, volume: VolumeId) -> Result<(), StoreError> {
         self.observer.reached(Step::Removing);
         let path = self.path(volume);
@@ -320,7 +315,7 @@ impl Volumes {
         }
     }
 
-    /// Cuts off what was appended to a pack but never kept.
+    /// Truncates a pack to its committed size.
     pub(crate) fn shorten(
         &self,
         volume: VolumeId,
@@ -332,7 +327,7 @@ impl Volumes {
             .map_err(StoreError::file("truncate", &self.path(volume)))
     }
 
-    /// Makes the names of new volumes durable.
+    /// Makes the directory entries of new volumes durable.
     pub(crate) fn sync_folder(&self) -> Result<(), StoreError> {
         sync_folder(&self.folder)?;
         self.observer.reached(Step::FolderSynced);
@@ -343,7 +338,7 @@ impl Volumes {
 /// Makes the entries of a folder durable.
 pub(crate) fn sync_folder(folder: &Path) -> Result<(), StoreError> {
     match File::open(folder).and_then(|opened| opened.sync_all()) {
-        // Some file systems sync no folders, since they need not.
+        // Some file systems neither need nor support directory syncs.
         Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),
         result => result.map_err(StoreError::file("sync", folder)),
     }
@@ -359,7 +354,7 @@ fn make(folder: &Path, home: &Path) -> Result<(), StoreError> {
 
 /// Reads exactly `length` bytes at `start`; `None` when the file is shorter.
 pub(crate) fn read_at(file: &File, start: u64, length: usize) -> io::Result<Option<Vec<u8>>> {
-    // Not into zeros: for a mebibyte of them the allocator gets new pages of the kernel.
+    // Avoid a zeroed buffer: at 1 MiB, the allocator would request fresh pages from the kernel.
     let mut bytes = Vec::with_capacity(length);
     while bytes.len() < length {
         let at = start + bytes.len() as u64;

@@ -25,18 +25,18 @@ use crate::{
     steps::Step,
 };
 
-/// Threads that hash, at most: one keeps up with most disks where the processor knows
-/// SHA-256, and four do where it does not.
+/// Maximum hashing threads. One keeps up with most disks if the CPU has SHA-256 instructions;
+/// otherwise it takes four.
 const HASHERS: usize = 4;
 
-/// A large file that is written and synced.
+/// A large file that has been written and synced.
 #[derive(Debug)]
 pub(crate) struct Whole {
     pub(crate) number: i64,
     pub(crate) dag: FileDag,
-    /// The digests of its pieces, in order; all but the last have 1 MiB.
+    /// Chunk digests, in order. Every chunk but the last is 1 MiB.
     pub(crate) pieces: Vec<[u8; 32]>,
-    /// Its inner nodes, the root last.
+    /// Inner DAG nodes, root last.
     pub(crate) nodes: Vec<Block>,
 }
 
@@ -45,7 +45,7 @@ pub(crate) fn volume(number: i64) -> VolumeId {
     VolumeId { number, kind }
 }
 
-/// Writes the pieces `begin` and the rest of `input` to a file of their own.
+/// Writes the chunks in `begin` and the rest of `input` to a new volume.
 pub(crate) fn write(
     volumes: &Volumes,
     begin: [Piece; 2],
@@ -113,9 +113,9 @@ fn stopped() -> io::Error {
     io::Error::other("a worker thread stopped unexpectedly")
 }
 
-/// A piece and its place in the file.
+/// A chunk and its index in the file.
 type Job = (usize, Piece);
-/// A piece's digest, and its room to be used again.
+/// A chunk's index and digest, and its buffer for reuse.
 type Done = (usize, [u8; 32], Piece);
 
 fn hash(jobs: &Mutex<Receiver<Job>>, report: &Sender<Done>) {
@@ -140,7 +140,7 @@ enum PumpError {
 struct Pump {
     work: Sender<Job>,
     done: Receiver<Done>,
-    /// Pieces that may still be made.
+    /// Number of buffers that may still be allocated.
     spare: usize,
     digests: Vec<[u8; 32]>,
 }
@@ -173,8 +173,8 @@ impl Pump {
     fn piece(&mut self, output: &mut Output, piece: Piece) -> Result<(), PumpError> {
         let at = self.digests.len();
         self.digests.push([0; 32]);
-        // Hashed while it is being written would be better still, but a piece has one
-        // owner; the next one is read and written meanwhile.
+        // Hashing during the write would be faster, but a buffer has one owner. Instead, hashing
+        // overlaps with the next chunk's I/O.
         output.push(&piece).map_err(PumpError::Write)?;
         let stopped = |_| PumpError::Write(stopped());
         self.work.send((at, piece)).map_err(stopped)
@@ -187,7 +187,7 @@ impl Pump {
         Ok(piece)
     }
 
-    /// Waits for the last hashes; gives all of them.
+    /// Waits for pending hashes and returns all digests.
     fn finish(self) -> Vec<[u8; 32]> {
         let Self {
             work,
@@ -203,7 +203,7 @@ impl Pump {
     }
 }
 
-/// The DAG over pieces of 1 MiB.
+/// Builds the DAG over 1 MiB chunks.
 pub(crate) fn assemble(pieces: &[[u8; 32]], size: u64) -> (FileDag, Vec<Block>) {
     let mut nodes = Vec::new();
     let mut keep = |block: Block| -> Result<(), std::convert::Infallible> {

@@ -28,12 +28,12 @@ use crate::{
     error::StoreError,
 };
 
-/// A number for the database.
+/// Converts to an SQLite integer, saturating.
 pub(crate) fn int(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }
 
-/// The only pack that has a block, and its length.
+/// The unique pack that holds a block, and the block's length.
 fn place_in_pack(conn: &Connection, digest: &[u8; 32]) -> Result<Option<(i64, i64)>, StoreError> {
     let mut find = conn.prepare_cached(
         "SELECT volume, length FROM block JOIN volume ON number = volume
@@ -49,13 +49,13 @@ fn volume_of(conn: &Connection, cid: Cid) -> Result<Option<i64>, StoreError> {
     Ok(number.optional()?)
 }
 
-/// Whether an account's feed uses a file.
+/// Whether any feed references a file.
 pub(crate) fn is_used(conn: &Connection, cid: Cid) -> Result<bool, StoreError> {
     let mut find = conn.prepare_cached("SELECT 1 FROM file_use WHERE digest = ? AND uses > 0")?;
     Ok(find.exists([cid.digest()])?)
 }
 
-/// By how much the numbers of packs change.
+/// Pending changes to each pack's file count and dead bytes.
 #[derive(Debug, Default)]
 pub(crate) struct Tally(BTreeMap<i64, (i64, i64)>);
 
@@ -81,7 +81,7 @@ impl Tally {
     }
 }
 
-/// Writes how large packs have become.
+/// Records the packs' new sizes.
 pub(crate) fn put_packs(conn: &Connection, packs: &[Appended]) -> Result<(), StoreError> {
     let mut add =
         conn.prepare_cached("INSERT INTO volume (number, files, size, dead) VALUES (?, 0, ?, 0)")?;
@@ -97,21 +97,20 @@ pub(crate) fn put_packs(conn: &Connection, packs: &[Appended]) -> Result<(), Sto
 }
 
 impl Writer<'_> {
-    /// Makes the staged files part of the store when this change is committed. A file that
-    /// is kept already is kept once; the newer copy stays, since it is known to be whole.
+    /// Adds the staged files to the store when this transaction commits. If a file is already
+    /// stored, the new copy replaces it, since that one is known to be intact.
     ///
-    /// Syncs what is not synced yet; nobody else can write meanwhile.
+    /// Syncs any pending writes, blocking other writers meanwhile.
     ///
     /// # Errors
-    /// [`StoreError::Full`] and the other errors of the disk and the database;
-    /// [`StoreError::OtherStore`].
+    /// [`StoreError::Full`] or another disk or database error; [`StoreError::OtherStore`].
     pub fn keep(&self, mut stage: Stage<'_>) -> Result<(), StoreError> {
         if !stage.belongs_to(self.volumes) {
             return Err(StoreError::OtherStore);
         }
         let mut files = self.files.borrow_mut();
         let files = &mut *files;
-        // From here on the change answers for them, whatever happens.
+        // From here on, the transaction is responsible for cleaning them up.
         files.staged.push(std::mem::take(&mut stage.files));
         let Some(staged) = files.staged.last_mut() else {
             return Ok(());
@@ -132,12 +131,12 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Drops a file that no account's feed uses any more: it is gone when this change is
-    /// committed. Does nothing if it is not kept, or if a feed or a message still uses it. What it
-    /// occupied in a pack is freed when more than half of the pack is dead.
+    /// Deletes an unreferenced file when this transaction commits. Does nothing if it is not
+    /// stored, or if a feed or message still uses it. Space in a pack is reclaimed once more than
+    /// half of the pack is dead.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn release(&self, cid: Cid) -> Result<(), StoreError> {
         let mut attached = self
             .conn
@@ -148,12 +147,12 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Drops a file whoever uses it. When the change is committed its bytes are no longer
-    /// in any file of the home.
+    /// Deletes a file even if it is referenced. On commit, its bytes are erased from the data
+    /// directory.
     ///
     /// # Errors
-    /// [`StoreError`] of the database and the disk; [`StoreError::DamagedBlock`] when
-    /// another file beside it cannot be saved: purge or release that one as well.
+    /// [`StoreError`] on a database or disk error; [`StoreError::DamagedBlock`] if another file in
+    /// the same pack is corrupt, in which case purge or release that one too.
     pub fn purge(&self, cid: Cid) -> Result<(), StoreError> {
         if let Some(pack) = self.drop_file(cid)? {
             self.files.borrow_mut().purged.insert(pack);
@@ -180,15 +179,15 @@ impl Writer<'_> {
         self.drop_file(cid).map(drop)
     }
 
-    /// Whether a file is kept.
+    /// Whether a file is stored.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn has_file(&self, cid: Cid) -> Result<bool, StoreError> {
         has_file(self.conn, cid)
     }
 
-    /// Gives the pack that it was in.
+    /// Deletes a file and returns the pack that held it, if any.
     pub(crate) fn drop_file(&self, cid: Cid) -> Result<Option<i64>, StoreError> {
         let mut files = self.files.borrow_mut();
         if cid.codec() != Codec::Raw {
@@ -256,7 +255,7 @@ fn put_large(conn: &Connection, file: &Whole) -> Result<(), StoreError> {
         "INSERT INTO volume (number, cid, files, size, dead) VALUES (?, ?, 1, ?, 0)",
         params![file.number, file.dag.cid.to_bytes(), int(file.dag.size)],
     )?;
-    // A file may have the same piece in several places: any of them will do.
+    // A chunk may occur several times in a file; any copy will do.
     let mut put = conn.prepare_cached(
         "INSERT OR IGNORE INTO block (digest, volume, start, length, body)
          VALUES (?, ?, ?, ?, ?)",
@@ -277,7 +276,6 @@ fn put_large(conn: &Connection, file: &Whole) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// A pack by number.
 pub(crate) fn pack(number: i64) -> VolumeId {
     let kind = Kind::Pack;
     VolumeId { number, kind }

@@ -19,7 +19,7 @@ use crate::{
     steps::Step,
 };
 
-/// Packs of which more than half is dead.
+/// Packs that are more than half dead.
 pub(crate) fn half_dead(conn: &Connection) -> Result<Vec<i64>, StoreError> {
     let mut find =
         conn.prepare("SELECT number FROM volume WHERE cid IS NULL AND dead * 2 > size")?;
@@ -27,20 +27,20 @@ pub(crate) fn half_dead(conn: &Connection) -> Result<Vec<i64>, StoreError> {
     Ok(numbers.collect::<Result<_, _>>()?)
 }
 
-/// Packs whose dead bytes must go: a purge could not rewrite them.
+/// Packs that still hold purged bytes because the purge could not rewrite them.
 pub(crate) fn purged(conn: &Connection) -> Result<Vec<i64>, StoreError> {
     let mut find = conn.prepare_cached("SELECT number FROM volume WHERE purged = 1")?;
     let numbers = find.query_map([], |row| row.get(0))?;
     Ok(numbers.collect::<Result<_, _>>()?)
 }
 
-/// At the end of a change: compacts the packs that it has touched, where it pays or must be.
+/// Compacts, where worthwhile or required, the packs that an ending transaction touched.
 pub(crate) fn settle(
     conn: &Connection,
     volumes: &Volumes,
     files: &mut FileChanges,
 ) -> Result<(), StoreError> {
-    // All are withdrawn first: what stays of one must not be added to the next that goes.
+    // Withdraw all packs first, so that live blocks are not copied to one about to be removed.
     let mut going = Vec::new();
     for number in std::mem::take(&mut files.touched) {
         let purged = files.purged.contains(&number);
@@ -59,7 +59,7 @@ pub(crate) fn settle(
         conn.execute_batch("SAVEPOINT compact")?;
         match compact(conn, volumes, files, number) {
             Ok(()) => conn.execute_batch("RELEASE compact")?,
-            // Room is made of what was dropped when there is some for a copy, or the damaged file is added again.
+            // Reclaim the space later, once a copy fits or the corrupt file is added again.
             Err(error @ (StoreError::DamagedBlock(_) | StoreError::Full)) if !purged => {
                 tracing::warn!(%error, "could not compact a pack file");
                 conn.execute_batch("ROLLBACK TO compact; RELEASE compact")?;
@@ -90,7 +90,7 @@ fn compact(
     number: i64,
 ) -> Result<(), StoreError> {
     let rows = rows(conn, number)?;
-    // The change answers for the copies before there are any.
+    // Register the copies with the transaction before writing them, so a rollback removes them.
     files.staged.push(Staged::default());
     let Some(Staged { packs, .. }) = files.staged.last_mut() else {
         return Ok(());
@@ -117,7 +117,7 @@ fn compact(
     Ok(())
 }
 
-/// The blocks of a pack in the order of their places.
+/// A pack's blocks, ordered by offset.
 fn rows(conn: &Connection, number: i64) -> Result<Vec<Row>, StoreError> {
     let mut find =
         conn.prepare("SELECT digest, start, length FROM block WHERE volume = ? ORDER BY start")?;

@@ -17,25 +17,25 @@ use crate::{
     tables::dir_blocks,
 };
 
-/// How much is kept.
+/// Disk usage of stored files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Kept {
-    /// Kept files.
+    /// Number of stored files.
     pub files: u64,
-    /// Bytes of them.
+    /// Their total size in bytes.
     pub bytes: u64,
-    /// Bytes on the disk that nothing needs, until compaction.
+    /// Dead bytes awaiting compaction.
     pub dead: u64,
 }
 
-/// How large the store itself is.
+/// Database statistics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Info {
-    /// Bytes of the database and its log on the disk, without kept files.
+    /// Size of the database and its WAL on disk, excluding stored files.
     pub database_bytes: u64,
-    /// Records: the newest of each signer of each account.
+    /// Number of records (the newest per signer per account).
     pub records: u64,
-    /// Announcements that wait.
+    /// Number of announcements in the outbox.
     pub outgoing: u64,
 }
 
@@ -53,7 +53,7 @@ impl Reader<'_> {
     /// The length of a block of a stored file.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn block_length(&self, cid: &Cid) -> Result<Option<usize>, StoreError> {
         let mut find = self
             .conn()?
@@ -63,10 +63,10 @@ impl Reader<'_> {
         Ok(length.map(|length| length as usize))
     }
 
-    /// Whether an account's feed has a file.
+    /// Whether an account's feed references a file.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn uses_file(&self, account: Account, cid: Cid) -> Result<bool, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT 1 FROM file_use JOIN account ON number = file_use.account
@@ -75,28 +75,28 @@ impl Reader<'_> {
         Ok(find.exists(rusqlite::params![cid.digest(), account.0])?)
     }
 
-    /// A kept file, to read from: also when the snapshot has ended, and whatever becomes
-    /// of the file meanwhile.
+    /// Opens a stored file. It stays readable after the snapshot ends, even if it is moved or
+    /// deleted.
     ///
     /// # Errors
-    /// [`StoreError::DamagedBlock`] when its bytes, or what names them, are gone or
-    /// damaged; [`StoreError`] of the database and the disk.
+    /// [`StoreError::DamagedBlock`] if its bytes or inner nodes are missing or corrupt;
+    /// [`StoreError`] on a database or disk error.
     pub fn file(&self, cid: Cid) -> Result<Option<KeptFile>, StoreError> {
         self.look_up(cid, |conn, folder| kept::open(conn, folder, cid))
     }
 
-    /// Whether a file is kept.
+    /// Whether a file is stored.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn has_file(&self, cid: Cid) -> Result<bool, StoreError> {
         blob_refs::has_file(self.conn()?, cid)
     }
 
-    /// Calls `each` with every kept file and its size, in no particular order.
+    /// Calls `each` with every stored file and its size, in no particular order.
     ///
     /// # Errors
-    /// What `each` fails with; [`StoreError`] of the database.
+    /// Any error from `each`; [`StoreError`] on a database error.
     pub fn files<E: From<StoreError>>(
         &self,
         mut each: impl FnMut(Cid, u64) -> Result<(), E>,
@@ -116,10 +116,10 @@ impl Reader<'_> {
         })
     }
 
-    /// How much is kept.
+    /// Disk usage of stored files.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn kept(&self) -> Result<Kept, StoreError> {
         let sql = "SELECT sum(files), sum(size - dead), sum(dead) FROM volume";
         let number = |row: &rusqlite::Row<'_>, at| -> Result<u64, rusqlite::Error> {
@@ -135,16 +135,15 @@ impl Reader<'_> {
         Ok(kept?)
     }
 
-    /// How many packs still have bytes that were purged: the node that runs on the home rewrites
-    /// them within seconds.
+    /// Number of packs that still hold purged bytes. A running node rewrites them within seconds.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn purges(&self) -> Result<usize, StoreError> {
         Ok(compact::purged(self.conn()?)?.len())
     }
 
-    /// The packs that wait to be rewritten: first those out of which something was purged.
+    /// Packs awaiting compaction, starting with those that hold purged bytes.
     pub(crate) fn packs_to_free(&self) -> Result<Vec<i64>, StoreError> {
         let conn = self.conn()?;
         let mut all = compact::purged(conn)?;
@@ -152,10 +151,10 @@ impl Reader<'_> {
         Ok(all)
     }
 
-    /// How large the store is.
+    /// Database statistics.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn info(&self) -> Result<Info, StoreError> {
         let conn = self.conn()?;
         let count = |table: &str| -> Result<u64, StoreError> {
@@ -172,8 +171,8 @@ impl Reader<'_> {
         })
     }
 
-    /// Looks in this snapshot; where the bytes are gone from the place that it names, they
-    /// were moved or dropped meanwhile, and the newest state knows.
+    /// Looks in this snapshot, and retries in a fresh one if the bytes have since been moved or
+    /// deleted.
     fn look_up<T>(
         &self,
         cid: Cid,
@@ -208,7 +207,7 @@ fn every<E: From<StoreError>>(
     Ok(())
 }
 
-/// The directory blocks of all current trees, and all blocks of kept files.
+/// Serves the directory blocks of all current trees and the blocks of stored files.
 impl BlockSource for Reader<'_> {
     fn get(&self, cid: &Cid) -> Result<Option<Vec<u8>>, SourceError> {
         if cid.codec() == Codec::DagPb
@@ -221,8 +220,7 @@ impl BlockSource for Reader<'_> {
     }
 }
 
-/// As a snapshot's, with what the change has made so far; bytes of files that it keeps
-/// itself too.
+/// Serves the same blocks as a snapshot, plus the blocks and files that this transaction added.
 impl BlockSource for Writer<'_> {
     fn get(&self, cid: &Cid) -> Result<Option<Vec<u8>>, SourceError> {
         if cid.codec() == Codec::DagPb

@@ -10,25 +10,24 @@ use crate::{
     error::StoreError,
 };
 
-/// What is said of damage, at most: one page can bring forth a line for each row in it.
+/// Maximum lines reported. One corrupt page can produce a line for each of its rows.
 const LINES: usize = 5;
-/// Characters of one line that are given.
+/// Maximum characters per reported line.
 const LINE: usize = 200;
 
 impl Reader<'_> {
-    /// Reads all of the database and gives what contradicts itself in it, in SQLite's
-    /// words, the first few lines; nothing when it is whole. Takes a time that grows with
-    /// the database, and writes nothing.
+    /// Checks the whole database and returns SQLite's first few error messages, or none if it is
+    /// intact. Read-only; the time grows with the database.
     ///
-    /// That a row is where its index says, and that the search index can be read to its
-    /// end, nothing else checks: a query by a damaged index only finds less.
+    /// Nothing else verifies that indexes match their rows and that the search index is fully
+    /// readable: a query on a corrupt index just returns fewer results.
     ///
     /// # Errors
-    /// [`StoreError`] when the check cannot be made for another reason than damage.
+    /// [`StoreError`] if the check fails for a reason other than corruption.
     pub fn integrity(&self) -> Result<Vec<String>, StoreError> {
         let mut lines = Vec::new();
         match self.collect_damage(&mut lines) {
-            // Damage may be such that the check does not come to its end.
+            // Corruption can abort the check itself.
             Err(StoreError::Damaged { what }) => lines.push(shortened(&what)),
             other => other?,
         }
@@ -48,10 +47,10 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Whether there is anything of an account's feed: a tree, items, or files in use.
+    /// Whether any part of an account's feed is stored: a tree, items or file references.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn holds_feed(&self, account: Account) -> Result<bool, StoreError> {
         if self.root(account)?.is_some() || self.counts(account)? != Counts::default() {
             return Ok(true);
@@ -65,7 +64,7 @@ impl Reader<'_> {
     }
 }
 
-/// A line without line breaks, cut to what can be read.
+/// Collapses whitespace and truncates to a readable length.
 fn shortened(line: &str) -> String {
     let words: Vec<&str> = line.split_whitespace().collect();
     words.join(" ").chars().take(LINE).collect()

@@ -23,17 +23,17 @@ use rustix::{
 
 use crate::error::StoreError;
 
-/// Between two askings for a lock that another process has.
+/// Polling interval while another process holds the lock.
 const ASK_AGAIN: Duration = Duration::from_millis(5);
 
-/// The right to write to a home; given back when dropped.
+/// Write lock on a data directory, released on drop.
 #[derive(Debug)]
 pub(crate) struct HomeLock {
     _file: File,
 }
 
 impl HomeLock {
-    /// Takes the lock, waits at most `wait` for whoever has it, or says who that is.
+    /// Acquires the lock, waiting at most `wait`. On timeout, the error names the holder.
     pub(crate) fn take(home: &Path, wait: Duration) -> Result<Self, StoreError> {
         let path = home.join("lock");
         let failed = |source: std::io::Error| match source.kind() {
@@ -58,8 +58,8 @@ impl HomeLock {
             }
             Err(errno) => return Err(StoreError::file("lock", &path)(errno.into())),
         }
-        // Who holds it is only for people to read: a failure to say so harms nothing, and
-        // a full disk must not keep anybody from freeing space.
+        // The holder's PID is only informational, and a full disk must not stop the user from
+        // freeing space.
         if let Err(error) = sign(&mut file) {
             tracing::debug!(%error, "could not record the lock owner");
         }
@@ -67,14 +67,14 @@ impl HomeLock {
     }
 }
 
-/// The right to reside in a home; given back when dropped.
+/// Lock that marks a node as running in a data directory, released on drop.
 #[derive(Debug)]
 pub(crate) struct Residence {
     _file: File,
 }
 
 impl Residence {
-    /// Takes it; none when somebody else resides there.
+    /// Acquires the lock, or returns `None` if another process holds it.
     pub(crate) fn take(home: &Path) -> Result<Option<Self>, StoreError> {
         let path = home.join("resident");
         let mut options = OpenOptions::new();
@@ -89,30 +89,30 @@ impl Residence {
     }
 }
 
-/// How a store comes to its turns.
+/// A store's write locking strategy.
 #[derive(Debug)]
 pub(crate) enum Turns {
-    /// It has the lock as long as it is open.
+    /// Holds the lock while the store is open.
     Always(#[expect(dead_code, reason = "held for what its end does")] HomeLock),
-    /// It takes the lock for each change.
+    /// Acquires the lock per transaction.
     Each {
-        /// Held as long as it is open.
+        /// Held while the store is open.
         _residence: Residence,
-        /// Where the lock is.
+        /// Directory of the lock file.
         home: PathBuf,
-        /// Not before; commands that wait may be first.
+        /// Earliest time to lock again, so that waiting commands can go first.
         after: Mutex<Instant>,
     },
 }
 
-/// A resident lets others go first after it has held the lock for so long,
+/// A node yields to other writers after holding the lock this long.
 const LONG: Duration = Duration::from_millis(20);
-/// and for so long: more than passes between two askings.
+/// How long the node yields; longer than the polling interval.
 const PAUSE: Duration = Duration::from_millis(8);
 /// How long a running node waits for a command to release the write lock.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
-/// A turn of a resident; it ends when this is dropped.
+/// A node's write lock for one transaction, released on drop.
 #[derive(Debug)]
 pub(crate) struct Turn<'t> {
     after: &'t Mutex<Instant>,
@@ -121,7 +121,7 @@ pub(crate) struct Turn<'t> {
 }
 
 impl Turns {
-    /// Waits for the next turn; none is needed by who has the lock anyway.
+    /// Waits for the write lock. Returns `None` if the store holds it permanently.
     pub(crate) fn next(&self) -> Result<Option<Turn<'_>>, StoreError> {
         let Self::Each { home, after, .. } = self else {
             return Ok(None);
@@ -147,7 +147,7 @@ impl Drop for Turn<'_> {
     }
 }
 
-/// The system tells nobody for how long at most it shall wait, so it is asked again.
+/// Polls for the lock, because `flock` has no timeout.
 fn lock(file: &File, wait: Duration) -> Result<(), Errno> {
     let begin = Instant::now();
     loop {
@@ -165,7 +165,7 @@ fn holder(file: &mut File) -> String {
     }
 }
 
-/// The process that has written its number into the lock last.
+/// The PID last written to the lock file.
 fn noted(file: &mut File) -> Option<u32> {
     let mut text = String::new();
     file.rewind().ok()?;
@@ -173,8 +173,7 @@ fn noted(file: &mut File) -> Option<u32> {
     text.trim().parse().ok()
 }
 
-/// Writes the number of this process into the lock, where another one stands: a node takes its
-/// turn thousands of times.
+/// Writes our PID to the lock file, but only if it differs: a node locks thousands of times.
 fn sign(file: &mut File) -> std::io::Result<()> {
     let own = std::process::id();
     if noted(file) == Some(own) {

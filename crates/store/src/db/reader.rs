@@ -24,22 +24,22 @@ use crate::{
 #[derive(Debug)]
 pub struct Reader<'s> {
     pub(crate) shared: &'s Shared,
-    /// Taken out when the snapshot ends, and given back.
+    /// Returned to the pool when the snapshot ends.
     conn: Option<Connection>,
 }
 
-/// A snapshot that was put aside: it keeps the state of its time, and the log of changes since.
+/// A detached snapshot. It pins its state, and so the WAL of all later changes.
 #[derive(Debug)]
 pub struct Aside(Connection);
 
-/// How much an account's feed holds.
+/// Item counts of a feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Posts, replies, reposts, quotes.
     pub posts: u64,
     /// Likes and votes.
     pub reactions: u64,
-    /// Traces of deleted items.
+    /// Deletion markers.
     pub tombstones: u64,
 }
 
@@ -47,7 +47,7 @@ impl<'s> Reader<'s> {
     pub(crate) fn begin(shared: &'s Shared) -> Result<Self, StoreError> {
         let conn = shared.connection()?;
         conn.execute_batch("BEGIN")?;
-        // The state is fixed by the first read, not by BEGIN.
+        // The snapshot starts at the first read, not at BEGIN.
         let _: i64 = conn.query_row("SELECT count(*) FROM setting", [], |row| row.get(0))?;
         Ok(Self {
             shared,
@@ -55,13 +55,13 @@ impl<'s> Reader<'s> {
         })
     }
 
-    /// Puts the snapshot aside, for [`Store::take_up`](crate::Store::take_up).
+    /// Detaches the snapshot, to be resumed with [`Store::take_up`](crate::Store::take_up).
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_aside(mut self) -> Result<Aside, StoreError> {
         let conn = self.conn.take().ok_or(StoreError::ReadersOnly)?;
-        // It is looked at seldom.
+        // Shrink the cache, since a detached snapshot is rarely read.
         conn.execute_batch("PRAGMA cache_size = -256; PRAGMA shrink_memory")?;
         Ok(Aside(conn))
     }
@@ -91,10 +91,10 @@ impl<'s> Reader<'s> {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The feed of an account; an empty one if the store has nothing of it.
+    /// An account's feed, which is empty if the account is unknown.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn feed(&self, account: Account) -> Result<Feed<'_>, StoreError> {
         let view = self.view()?;
         let number = number(view.conn, account)?;
@@ -106,10 +106,10 @@ impl<'s> Reader<'s> {
         })
     }
 
-    /// An account's posts before `before`, newest first, at most `limit`.
+    /// Up to `limit` of an account's posts before `before`, newest first.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn timeline(
         &self,
         account: Account,
@@ -126,7 +126,7 @@ impl<'s> Reader<'s> {
     /// The newest version of an item.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn item(&self, account: Account, id: ItemId) -> Result<Option<Item>, StoreError> {
         let view = self.view()?;
         let Some(number) = number(view.conn, account)? else {
@@ -135,11 +135,11 @@ impl<'s> Reader<'s> {
         Ok(view.newest(number, id)?.map(|newest| newest.item))
     }
 
-    /// The ids of an account's items from `first` to `last` (both inclusive), in order, at
-    /// most `limit`: for ids that a person shortened.
+    /// Up to `limit` of an account's item IDs in `first..=last`, in order. Used to resolve
+    /// abbreviated IDs.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn ids(
         &self,
         account: Account,
@@ -156,7 +156,7 @@ impl<'s> Reader<'s> {
     /// The IDs of an account's posts that have older versions.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn edited(&self, account: Account) -> Result<Vec<ItemId>, StoreError> {
         let conn = self.conn()?;
         let mut find = conn.prepare_cached("SELECT DISTINCT id FROM version WHERE account = ?")?;
@@ -164,27 +164,27 @@ impl<'s> Reader<'s> {
         Ok(ids.collect::<Result<_, _>>()?)
     }
 
-    /// Finds posts by their words.
+    /// Runs a full-text search over posts.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; no query is refused.
+    /// [`StoreError`] on a database error. Every query is valid.
     pub fn search(&self, search: &Search<'_>) -> Result<Found, StoreError> {
         search::find(self.view()?, &self.words(), (search, false))
     }
 
-    /// Like [`search`](Self::search), but decrypted posts are found too.
+    /// Like [`search`](Self::search), but includes decrypted posts.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn search_with_private(&self, search: &Search<'_>) -> Result<Found, StoreError> {
         search::find(self.view()?, &self.words(), (search, true))
     }
 
-    /// How much an account's feed holds. Takes a time that grows with it (a million
-    /// posts: some ten milliseconds).
+    /// Counts a feed's items. The time grows with the feed: on the order of 10 ms for a million
+    /// posts.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn counts(&self, account: Account) -> Result<Counts, StoreError> {
         let conn = self.conn()?;
         let Some(number) = number(conn, account)? else {

@@ -17,7 +17,7 @@ use crate::{
     steps::{Observer, Step},
 };
 
-/// The migrations, oldest first: the first one makes layout 1.
+/// Migrations, oldest first. The first creates schema version 1.
 const MIGRATIONS: &[&str] = &[
     include_str!("../../migrations/0001_initial.sql"),
     include_str!("../../migrations/0002_network.sql"),
@@ -48,21 +48,21 @@ const ADDED: [&str; 4] = [
 /// The layouts of releases 0.1.0 and 0.2.0. They can be read without the rest of [`ADDED`].
 pub(crate) const RELEASED: [i64; 2] = [13, 16];
 
-/// "OuSp" in the file's header, by which tools tell it from other databases.
+/// SQLite application ID ("OuSp"), by which tools identify the file.
 const APPLICATION: i64 = 0x4f75_5370;
 
 /// Every SQLite database begins with this.
 const MAGIC: &[u8; 16] = b"SQLite format 3\0";
 
-/// Statements kept prepared on each connection; there are fewer.
+/// Prepared statement cache size per connection, enough for all statements.
 const STATEMENTS: usize = 256;
 
-/// The newest layout that this program knows.
+/// The newest supported schema version.
 pub(crate) fn known() -> i64 {
     i64::try_from(MIGRATIONS.len()).unwrap_or(i64::MAX)
 }
 
-/// Opens the database for the one writer, makes it if there is none, migrates it.
+/// Opens the single write connection, creating and migrating the database as needed.
 pub(crate) fn open_writer(path: &Path, observer: &dyn Observer) -> Result<Connection, StoreError> {
     check_header(path)?;
     make_private(path)?;
@@ -71,8 +71,8 @@ pub(crate) fn open_writer(path: &Path, observer: &dyn Observer) -> Result<Connec
         | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let mut conn = Connection::open_with_flags(path, flags)?;
     let version = check_layout(&conn, path)?;
-    // FULL: a commit is on the disk before it returns. What is deleted is written over.
-    // On macOS a plain fsync leaves data in the drive's cache; other systems ignore `fullfsync`.
+    // FULL makes a commit durable before it returns; `secure_delete` overwrites deleted data. On
+    // macOS a plain fsync leaves data in the drive's cache; other systems ignore `fullfsync`.
     conn.execute_batch(
         "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON;
          PRAGMA temp_store = MEMORY; PRAGMA cache_size = -16384;
@@ -88,8 +88,8 @@ pub(crate) fn open_writer(path: &Path, observer: &dyn Observer) -> Result<Connec
     Ok(conn)
 }
 
-/// Makes the file, readable by its owner only; SQLite gives the log beside it the same
-/// permissions, and takes an empty file for a new database.
+/// Creates the file with owner-only permissions. SQLite copies them to the WAL, and treats an empty
+/// file as a new database.
 fn make_private(path: &Path) -> Result<(), StoreError> {
     if path.exists() {
         return Ok(());
@@ -107,7 +107,7 @@ fn make_private(path: &Path) -> Result<(), StoreError> {
     })
 }
 
-/// Opens the database for reading; works on a home that cannot be written, too.
+/// Opens the database for reading, even in a read-only data directory.
 pub(crate) fn open_reader(path: &Path) -> Result<Connection, StoreError> {
     open_reader_since(path, known())
 }
@@ -124,8 +124,8 @@ pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, 
         | OpenFlags::SQLITE_OPEN_URI;
     let conn = Connection::open_with_flags(path, flags)?;
     let (conn, layout) = match check_layout(&conn, path) {
-        // A reader must make an index of the log beside the database. Where it cannot,
-        // and no log was left, nobody writes: then the file can be read as it stands.
+        // A reader must create a WAL index beside the database. If it cannot and there is no WAL,
+        // there is no writer either, so the file can be opened as immutable.
         Err(StoreError::Database(_) | StoreError::ReadOnly | StoreError::Full)
             if !has_log(path) =>
         {
@@ -136,7 +136,7 @@ pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, 
         result => result.map(|layout| (conn, layout))?,
     };
     if layout == 0 {
-        // Whoever made it was stopped before anything was in it.
+        // The process that created it stopped before the first migration.
         return Err(StoreError::Absent(path.parent().unwrap_or(path).to_owned()));
     }
     if layout < oldest {
@@ -156,8 +156,8 @@ pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, 
     Ok(conn)
 }
 
-/// Prepared statements are kept, also when another limit is bound: SQLite makes a new plan for that otherwise, which
-/// takes longer than most of them do.
+/// Caches prepared statements and their plans. Without QPSG, SQLite replans whenever a different
+/// limit is bound, which takes longer than most queries.
 fn keep_statements(conn: &Connection) -> Result<(), StoreError> {
     conn.set_prepared_statement_cache_capacity(STATEMENTS);
     conn.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
@@ -183,7 +183,7 @@ fn immutable(path: &Path) -> String {
     uri + "?immutable=1"
 }
 
-/// Refuses a file that is no database before anything is written beside it.
+/// Rejects a file that is not a database, before SQLite creates files beside it.
 fn check_header(path: &Path) -> Result<(), StoreError> {
     let mut head = Vec::new();
     match fs::File::open(path) {
@@ -203,7 +203,7 @@ fn check_header(path: &Path) -> Result<(), StoreError> {
     })
 }
 
-/// The layout of the database, if this program may touch it.
+/// Returns the schema version, if the database is ours and supported.
 fn check_layout(conn: &Connection, path: &Path) -> Result<i64, StoreError> {
     let number = |name: &str| conn.query_row(&format!("PRAGMA {name}"), [], |row| row.get(0));
     let read = || -> Result<(i64, i64), rusqlite::Error> {
@@ -224,7 +224,7 @@ fn check_layout(conn: &Connection, path: &Path) -> Result<i64, StoreError> {
         });
     }
     let tables: i64 = conn.query_row("SELECT count(*) FROM sqlite_schema", [], |row| row.get(0))?;
-    // The first migration brings tables and layout at once.
+    // The first migration creates the tables and sets the version atomically.
     let of_others = application != APPLICATION && (found > 0 || tables > 0);
     if found < 0 || of_others {
         return Err(corrupt("it belongs to another program".to_owned()));
@@ -282,7 +282,7 @@ mod tests {
             );
         }
         assert_eq!(fs::read(&path).unwrap(), before);
-        // One without tables is not there yet.
+        // A database without tables counts as absent.
         fs::write(&path, "").unwrap();
         assert!(matches!(open_reader(&path), Err(StoreError::Absent(_))));
         open_writer(&path, &Nobody).unwrap();

@@ -9,11 +9,10 @@ use crate::{
 };
 
 impl Reader<'_> {
-    /// A setting, if it was ever written. Names with a dot belong to the crate that is
-    /// named before it.
+    /// Reads a setting. A name's prefix before the dot identifies the crate that owns it.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] when the value is of another type.
+    /// [`StoreError::Damaged`] if the value has a different type.
     pub fn setting<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, StoreError> {
         get(self.conn()?, name)
     }
@@ -28,10 +27,10 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// A setting, if it was ever written.
+    /// Reads a setting.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] when the value is of another type.
+    /// [`StoreError::Damaged`] if the value has a different type.
     pub fn setting<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, StoreError> {
         get(self.conn, name)
     }
@@ -44,10 +43,10 @@ impl Writer<'_> {
         under(self.conn, prefix)
     }
 
-    /// Writes a setting; never a secret.
+    /// Writes a setting. Never use this for secrets.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_setting<T: Serialize>(&self, name: &str, value: &T) -> Result<(), StoreError> {
         put(self.conn, name, value)
     }
@@ -55,7 +54,7 @@ impl Writer<'_> {
     /// Removes a setting.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn remove_setting(&self, name: &str) -> Result<(), StoreError> {
         self.conn
             .execute("DELETE FROM setting WHERE name = ?", [name])?;

@@ -13,10 +13,9 @@ use crate::{
     tables::{codec::Codec, tokenizer::Words, verified_cache::Known},
 };
 
-/// Reading connections that are kept open: each holds up to 4 MiB of pages.
+/// Read connection pool size. Each connection caches up to 4 MiB of pages.
 const READERS: usize = 3;
 
-/// What a store's snapshots and changes have in common.
 #[derive(Debug)]
 pub(crate) struct Shared {
     home: PathBuf,
@@ -44,12 +43,12 @@ impl Shared {
         &self.home
     }
 
-    /// What was checked lately.
+    /// Cache of recently verified records and grants.
     pub(crate) fn known(&self) -> MutexGuard<'_, Known> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A connection to read through: one that was given back, or a new one.
+    /// Takes a read connection from the pool, or opens a new one.
     pub(crate) fn connection(&self) -> Result<Connection, StoreError> {
         let kept = self.readers().pop();
         match kept {
@@ -70,7 +69,7 @@ impl Shared {
     }
 }
 
-/// The database of a home.
+/// Path of the database within a data directory.
 pub(crate) fn database(home: &Path) -> PathBuf {
     home.join("store.db")
 }

@@ -17,9 +17,9 @@ use crate::{
     },
 };
 
-/// A change under way, made by [`Store::write`](crate::Store::write).
+/// A write transaction, created by [`Store::write`](crate::Store::write).
 ///
-/// What it reads is what it has written so far.
+/// Reads see the transaction's own writes.
 #[derive(Debug)]
 pub struct Writer<'w> {
     pub(crate) shared: &'w Shared,
@@ -39,10 +39,10 @@ impl Writer<'_> {
         }
     }
 
-    /// The feed of an account, an empty one if it had none.
+    /// An account's feed, created empty if needed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn feed(&self, account: Account) -> Result<Feed<'_>, StoreError> {
         let number = Some(self.number(account)?);
         Ok(Feed {
@@ -53,7 +53,7 @@ impl Writer<'_> {
         })
     }
 
-    /// The number of an account, a new one if it had none.
+    /// An account's row ID, allocated if needed.
     pub(crate) fn number(&self, account: Account) -> Result<i64, StoreError> {
         if let Some(number) = number(self.conn, account)? {
             return Ok(number);
@@ -64,7 +64,7 @@ impl Writer<'_> {
     }
 }
 
-/// The number of an account that the store has something of.
+/// An account's row ID, if it has one.
 pub(crate) fn number(conn: &Connection, account: Account) -> Result<Option<i64>, StoreError> {
     let mut find = conn.prepare_cached("SELECT number FROM account WHERE address = ?")?;
     Ok(find.query_row([account.0], |row| row.get(0)).optional()?)

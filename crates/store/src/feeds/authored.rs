@@ -15,10 +15,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{db::writer::Writer, error::StoreError};
 
-/// How much is remembered: of an import that is larger, what came last.
+/// Maximum log length. Only the tail of a larger import is retained.
 const KEPT: u32 = 4096;
 
-/// A part of a change.
+/// One log entry: part of a change.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct Part {
@@ -33,11 +33,11 @@ struct Part {
 }
 
 impl Writer<'_> {
-    /// Remembers a change that was authored here, with those fields of the `profile` that are different in it. Of a
-    /// deleted item only that it is deleted.
+    /// Logs a locally authored change; `profile` holds the fields that changed. For a deleted item,
+    /// only the tombstone is retained.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_authored(
         &self,
         changes: &Changes,
@@ -81,19 +81,19 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Forgets all of it.
+    /// Clears the log of authored changes.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn forget_authored(&self) -> Result<(), StoreError> {
         self.conn.execute("DELETE FROM authored", [])?;
         Ok(())
     }
 
-    /// What was authored here, as one change.
+    /// All logged changes, merged into one.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] when it cannot be read.
+    /// [`StoreError::Damaged`] if the log cannot be parsed.
     pub fn authored(&self) -> Result<Changes, StoreError> {
         let mut find = self
             .conn

@@ -8,20 +8,20 @@ use crate::{
     error::StoreError,
 };
 
-/// Media of a feed.
+/// Media statistics of a feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Media {
-    /// Files that it names.
+    /// Number of referenced files.
     pub files: u64,
-    /// Bytes of these.
+    /// Total bytes of the referenced files.
     pub bytes: u64,
-    /// Files of these that are kept.
+    /// Number of referenced files that are stored.
     pub files_here: u64,
-    /// Bytes of these.
+    /// Total bytes of the stored files.
     pub bytes_here: u64,
 }
 
-/// Whether a feed names media that are not kept.
+/// Whether a feed references media that is not stored.
 pub(crate) fn lacks_media(conn: &Connection, account: i64) -> Result<bool, StoreError> {
     let mut find = conn.prepare_cached(
         "SELECT EXISTS (SELECT 1 FROM file_use INDEXED BY file_use_account
@@ -32,28 +32,27 @@ pub(crate) fn lacks_media(conn: &Connection, account: i64) -> Result<bool, Store
 }
 
 impl Reader<'_> {
-    /// Whether an account's feed names media that are not kept.
+    /// Whether an account's feed references media that is not stored.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn lacks_media(&self, account: Account) -> Result<bool, StoreError> {
         let conn = self.conn()?;
         number(conn, account)?.map_or(Ok(false), |number| lacks_media(conn, number))
     }
 
-    /// Bytes of media that are kept of an account's feed, those that other feeds use too
-    /// included.
+    /// Bytes of stored media in an account's feed, including files shared with other feeds.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn media_bytes(&self, account: Account) -> Result<u64, StoreError> {
         Ok(self.media(account)?.bytes_here)
     }
 
-    /// How much media an account's feed names, and how much of it is kept.
+    /// Media statistics of an account's feed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn media(&self, account: Account) -> Result<Media, StoreError> {
         let conn = self.conn()?;
         let Some(number) = number(conn, account)? else {
@@ -67,7 +66,7 @@ impl Reader<'_> {
                 WHERE account = ? AND uses > 0 GROUP BY digest)",
         )?;
         let media = sum.query_row([number], |row| {
-            // Sums of sizes: whole numbers below 2^53.
+            // The sums are integers below 2^53.
             let whole = |at| row.get::<_, f64>(at).map(|sum| sum.max(0.0) as u64);
             Ok(Media {
                 files: row.get::<_, i64>(0)?.unsigned_abs(),

@@ -30,14 +30,14 @@ use crate::{
     },
 };
 
-/// How far a tree is mirrored.
+/// Mirroring progress of a tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TreeState {
-    /// All sources are in the feed, and all directories are here.
+    /// All source files are ingested and all directories are stored.
     Sources,
-    /// All media are here as well, or left out for good.
+    /// All media is also stored, or permanently skipped.
     Whole,
-    /// It is no feed's tree: it is not fetched again.
+    /// Not a valid feed tree; never fetched again.
     Refused,
 }
 
@@ -58,16 +58,16 @@ impl TreeState {
     }
 }
 
-/// A tree of a feed, and how far it is mirrored.
+/// A feed's tree and its mirroring progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tree {
-    /// Its root.
+    /// Link to the root.
     pub root: Link,
-    /// How far.
+    /// Mirroring progress.
     pub state: TreeState,
 }
 
-/// How far a tree is mirrored when its sources and directories are here.
+/// The state of a tree whose sources and directories are stored.
 fn reached(conn: &Connection, account: i64) -> Result<TreeState, StoreError> {
     Ok(match lacks_media(conn, account)? {
         true => TreeState::Sources,
@@ -109,30 +109,30 @@ fn fetched(
 }
 
 impl Reader<'_> {
-    /// The trees of an account's heads that were mirrored, or refused.
+    /// The mirrored or rejected trees of an account's heads.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn trees(&self, account: Account) -> Result<Vec<Tree>, StoreError> {
         let conn = self.conn()?;
         number(conn, account)?.map_or(Ok(Vec::new()), |number| trees(conn, number))
     }
 
-    /// A directory block that was fetched for a tree of an account that is not whole yet.
+    /// A directory block fetched for one of an account's incomplete trees.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn fetched(&self, account: Account, cid: &Cid) -> Result<Option<Vec<u8>>, StoreError> {
         let conn = self.conn()?;
         let number = number(conn, account)?;
         number.map_or(Ok(None), |number| fetched(conn, number, cid.digest()))
     }
 
-    /// Whether a directory block is kept where those of an account's trees lie: then all
-    /// below it are as well.
+    /// Whether a directory block is in the table for this account's trees, which implies that all
+    /// directory blocks below it are too.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn has_node(&self, account: Account, cid: &Cid) -> Result<bool, StoreError> {
         let conn = self.conn()?;
         match number(conn, account)? {
@@ -141,11 +141,10 @@ impl Reader<'_> {
         }
     }
 
-    /// Which source files were taken in of trees of an account that are not whole yet: the
-    /// digests of their CIDs.
+    /// CID digests of the source files already ingested from an account's incomplete trees.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn taken(&self, account: Account) -> Result<HashSet<[u8; 32]>, StoreError> {
         let conn = self.conn()?;
         let Some(number) = number(conn, account)? else {
@@ -159,18 +158,18 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// The trees of an account's heads that were mirrored, or refused.
+    /// The mirrored or rejected trees of an account's heads.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn trees(&self, account: Account) -> Result<Vec<Tree>, StoreError> {
         trees(self.conn, self.number(account)?)
     }
 
-    /// Notes how far a tree is mirrored that is here, or that it is refused.
+    /// Records a stored tree's mirroring progress, or that a tree is rejected.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_tree_state(
         &self,
         account: Account,
@@ -186,10 +185,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Of all trees it is looked again whether media are to come: there is more room, say.
+    /// Marks all complete trees to be rechecked for missing media, e.g. after a quota increase.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn reopen_trees(&self) -> Result<(), StoreError> {
         let (open, whole) = (TreeState::Sources.number(), TreeState::Whole.number());
         self.conn
@@ -197,11 +196,11 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Keeps directory blocks of a tree that is not whole yet, and notes which source files
-    /// are in the feed already, so that a later start goes on from there.
+    /// Saves an incomplete tree's directory blocks and which source files are already ingested, so
+    /// that the download can resume.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_fetched(
         &self,
         account: Account,
@@ -223,14 +222,14 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Takes a tree as its author signed it for an account's newest, of which all directory
-    /// blocks are here: fetched, kept, or among `fresh`. Its older trees go, but for those
-    /// in `others` (the trees of heads that nobody has merged). What was fetched is used up.
-    /// Gives the posts whose directories are new: their pages are in no index yet.
+    /// Adopts a tree, as signed, as the account's newest. Every directory block must be fetched,
+    /// stored or in `fresh`. Consumes the fetched blocks and drops older trees, except `others`
+    /// (those of unmerged heads). Returns the posts with new directories, whose pages are not
+    /// indexed yet.
     ///
     /// # Errors
-    /// [`StoreError::Dag`] with [`DagError::Absent`] when a block is missing;
-    /// [`StoreError`] of the database.
+    /// [`StoreError::Dag`] with [`DagError::Absent`] if a block is missing; [`StoreError`] on a
+    /// database error.
     pub fn adopt_tree(
         &self,
         account: Account,
@@ -272,10 +271,10 @@ impl Writer<'_> {
         Ok(posts)
     }
 
-    /// Drops what was fetched of an account's tree and is no whole.
+    /// Discards the fetched blocks of an account's incomplete trees.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn forget_fetched(&self, account: Account) -> Result<(), StoreError> {
         let mut drop = self
             .conn
@@ -284,11 +283,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// A tree has become another by a change that was made here: what was said of the older
-    /// one goes.
+    /// Replaces the mirror state of `old` with that of `new` after a change was applied locally.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn advance_tree(
         &self,
         account: Account,
@@ -310,7 +308,7 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// The roots that count as uses.
+    /// The roots that hold a reference count.
     fn pins(&self, account: i64) -> Result<Vec<Cid>, StoreError> {
         let mut pins: Vec<Cid> = trees(self.conn, account)?
             .into_iter()
@@ -354,7 +352,7 @@ impl Writer<'_> {
         Ok(found)
     }
 
-    /// Takes the trees of an account off their shelf: their roots, and all their blocks.
+    /// Removes an account's trees from their shelf and returns their roots and blocks.
     pub(crate) fn take_trees(&self, account: i64) -> Result<Trees, StoreError> {
         let shelf = Shelf::of(self.conn, account)?;
         let roots = self.pins(account)?;
@@ -375,7 +373,7 @@ impl Writer<'_> {
         Ok(Trees { roots, blocks })
     }
 
-    /// Puts them on the shelf where those of the account lie now.
+    /// Inserts the trees into the account's current shelf.
     pub(crate) fn give_trees(&self, account: i64, trees: Trees) -> Result<(), StoreError> {
         let shelf = Shelf::of(self.conn, account)?;
         let mut uses = Uses::new(self.conn, shelf, trees.blocks);
@@ -383,11 +381,11 @@ impl Writer<'_> {
         uses.write(&moved)
     }
 
-    /// Shows a post before the tree that it is in is here: only one that the feed does not
-    /// have. It is taken out again before the next change of the feed.
+    /// Shows a post before its tree arrives, unless the feed already has it. The post is removed
+    /// again before the feed's next change.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_early(&self, account: Account, item: &Item) -> Result<bool, StoreError> {
         let number = self.number(account)?;
         let mut feed = self.feed(account)?;
@@ -405,11 +403,10 @@ impl Writer<'_> {
         Ok(true)
     }
 
-    /// Takes out the posts that were shown early: to be done before the feed is changed.
-    /// Gives them.
+    /// Removes and returns the posts shown early. Call this before changing the feed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn take_early(&self, account: Account) -> Result<Vec<Item>, StoreError> {
         let number = self.number(account)?;
         let mut find = self
@@ -427,7 +424,7 @@ impl Writer<'_> {
         Ok(items)
     }
 
-    /// The kept files that a feed names.
+    /// The media files that a feed references.
     pub(crate) fn files_of(&self, account: i64) -> Result<Vec<Cid>, StoreError> {
         let mut find = self
             .conn
@@ -462,14 +459,14 @@ impl Writer<'_> {
     }
 }
 
-/// The trees of an account, off their shelf.
+/// An account's trees, in transit between shelves.
 #[derive(Debug)]
 pub(crate) struct Trees {
     roots: Vec<Cid>,
     blocks: HashMap<Digest, Vec<u8>>,
 }
 
-/// What the feed in this database fails with is the database's.
+/// Unwraps the store error behind a failure of the database-backed feed.
 fn state(error: ourspace_protocol::feed::state::StateError) -> StoreError {
     match error.0.downcast() {
         Ok(error) => *error,

@@ -26,17 +26,17 @@ use crate::tables::{
     recipients,
 };
 
-/// Announcements of one account that wait, at most: who misses older ones fetches.
+/// Maximum queued announcements per account. Peers that miss older ones fetch the feed.
 const WAITING: i64 = 64;
 
-/// Something that is still to be announced.
+/// An announcement in the outbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outgoing {
-    /// Its number, by which it is removed; later ones have greater numbers.
+    /// Increasing sequence number, used to remove the entry.
     pub number: i64,
     /// The record.
     pub record: Verified<SignedRecord>,
-    /// The delta that the record names, in its encoding; none when it was too large.
+    /// The record's encoded delta, or `None` if it was too large.
     pub delta: Option<Vec<u8>>,
 }
 
@@ -132,7 +132,7 @@ impl Reader<'_> {
         record.transpose().map_err(damaged("record"))
     }
 
-    /// The newest grant of each device of an account, expired ones too.
+    /// The newest grant of each of an account's devices, even if expired.
     ///
     /// # Errors
     /// [`StoreError::Damaged`] when a grant no longer verifies.
@@ -140,7 +140,7 @@ impl Reader<'_> {
         grants(self.conn()?, account, &mut self.shared.known())
     }
 
-    /// What is still to be announced, oldest first, at most `limit`.
+    /// Up to `limit` queued announcements, oldest first.
     ///
     /// # Errors
     /// [`StoreError::Damaged`] when a record no longer verifies.
@@ -195,10 +195,10 @@ impl Writer<'_> {
         }
     }
 
-    /// Drops a signer's record, and the account's announcements that wait.
+    /// Removes a signer's record and the account's queued announcements.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn remove_record(&self, account: Account, signer: Account) -> Result<(), StoreError> {
         let number = self.number(account)?;
         let sql = "DELETE FROM record WHERE account = ? AND signer = ?";
@@ -208,10 +208,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Takes a record among the heads of its account, by the rule of [`Heads::insert`].
+    /// Inserts a record into its account's heads, following [`Heads::insert`].
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_record(&self, record: &Verified<SignedRecord>) -> Result<Insert, StoreError> {
         let account = record.record().account;
         let number = self.number(account)?;
@@ -235,10 +235,11 @@ impl Writer<'_> {
         Ok(insert)
     }
 
-    /// Keeps a record whose tree is here, also when newer ones come: it proves that tree to others.
+    /// Retains a stored tree's record even after newer ones arrive, so that others can verify that
+    /// tree.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_last_whole(&self, record: &Verified<SignedRecord>) -> Result<(), StoreError> {
         let number = self.number(record.record().account)?;
         let put = "INSERT OR REPLACE INTO last_whole (account, bytes) VALUES (?, ?)";
@@ -247,11 +248,11 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Notes that a record is to be announced. The newest 64 of an account wait; older
-    /// ones are dropped, and who misses them fetches the feed.
+    /// Queues an announcement. Only an account's newest 64 are retained; peers that miss older ones
+    /// fetch the feed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_outgoing(
         &self,
         record: &Verified<SignedRecord>,
@@ -271,20 +272,20 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Removes what was announced.
+    /// Removes a sent announcement from the outbox.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn announced(&self, outgoing: i64) -> Result<(), StoreError> {
         self.conn
             .execute("DELETE FROM outbox WHERE number = ?", [outgoing])?;
         Ok(())
     }
 
-    /// Keeps a grant, instead of any other of the same device.
+    /// Stores a grant, replacing any other for the same device.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_grant(&self, grant: &Verified<SignedGrant>) -> Result<(), StoreError> {
         let SignedGrant { grant: granted, .. } = grant.get();
         let number = self.number(granted.account)?;
@@ -298,10 +299,10 @@ impl Writer<'_> {
         recipients::changed(self.conn)
     }
 
-    /// Forgets the grant of a device.
+    /// Removes a device's grant.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn remove_grant(&self, account: Account, device: Account) -> Result<(), StoreError> {
         let number = self.number(account)?;
         let drop = "DELETE FROM device_grant WHERE account = ? AND device = ?";

@@ -14,33 +14,33 @@ use crate::{
     error::StoreError,
 };
 
-/// The setting that holds the files of an older version of a feed, by name.
+/// Setting key for the file CIDs of a feed's previous version.
 fn left(account: Account) -> String {
     format!("{LEFT}{account}")
 }
 
 const LEFT: &str = "store.left.";
 
-/// The setting that says from which epoch a feed has to come anew.
+/// Setting key for the minimum epoch of a feed's replacement.
 fn outdated(account: Account) -> String {
     format!("store.outdated.{account}")
 }
 
 impl Reader<'_> {
-    /// The epoch of which a feed is to be, where the one here is of an earlier one: it is to be replaced as a whole.
+    /// If the stored feed is outdated, the minimum epoch of the feed that must replace it.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn outdated(&self, account: Account) -> Result<Option<u64>, StoreError> {
         self.setting(&outdated(account))
     }
 }
 
 impl Reader<'_> {
-    /// Whether posts of a feed are shown before the tree that they are in is here.
+    /// Whether a feed shows posts whose tree has not arrived yet.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn shows_early(&self, account: Account) -> Result<bool, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT 1 FROM early JOIN account ON number = account WHERE address = ?",
@@ -50,20 +50,20 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// Notes that a feed is to be replaced as a whole, by one of this `epoch` or a later one.
+    /// Marks a feed for replacement by one of `epoch` or later.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn outdate_feed(&self, account: Account, epoch: u64) -> Result<(), StoreError> {
         let before = self.outdated(account)?.unwrap_or(0);
         self.put_setting(&outdated(account), &before.max(epoch))
     }
 
-    /// Whether there is something in a feed that is not of the trees that are here: a newer one is being fetched, the
-    /// feed is being filled anew, or a post was shown before its time.
+    /// Whether a feed has content beyond its stored trees: a newer tree is being fetched, the feed
+    /// is being replaced, or a post was shown early.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn holds_more(&self, account: Account) -> Result<bool, StoreError> {
         let number = self.number(account)?;
         if self.setting::<BTreeSet<String>>(&left(account))?.is_some() {
@@ -76,34 +76,35 @@ impl Writer<'_> {
         Ok(find.query_row([number], |row| row.get(0))?)
     }
 
-    /// The feed is not to be replaced, or not any more.
+    /// Clears a feed's outdated mark.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn feed_is_current(&self, account: Account) -> Result<(), StoreError> {
         self.remove_setting(&outdated(account))
     }
 
-    /// As [`Reader::outdated`].
+    /// See [`Reader::outdated`].
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn outdated(&self, account: Account) -> Result<Option<u64>, StoreError> {
         self.setting(&outdated(account))
     }
 
-    /// Empties an outdated feed, to be filled from what was fetched of the newer version, which stays; its records, and
-    /// that it is followed, stay, too, and so do its files until it [is here](Self::feed_is_renewed).
+    /// Empties an outdated feed so that the newer version can refill it. Retains the fetched
+    /// blocks, the records and the follow, and the files until the feed [is
+    /// complete](Self::feed_is_renewed).
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn renew_feed(&self, account: Account) -> Result<(), StoreError> {
         let number = self.number(account)?;
         let before: Option<BTreeSet<String>> = self.setting(&left(account))?;
         let mut files = before.unwrap_or_default();
         files.extend(self.files_of(number)?.iter().map(Cid::to_string));
         self.clear_feed(account)?;
-        // Which of its sources were in the feed says nothing any more.
+        // The list of ingested source files is now stale.
         self.conn.execute(
             "DELETE FROM fetched WHERE account = ? AND body IS NULL",
             [number],
@@ -112,11 +113,11 @@ impl Writer<'_> {
         self.put_setting(&left(account), &files)
     }
 
-    /// The feed is here as a whole, or will not be: of the files of its older version those go that no feed uses,
-    /// and none that comes anew.
+    /// Ends a completed or abandoned replacement. Deletes the previous version's files, unless a
+    /// feed uses them or another pending replacement may.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn feed_is_renewed(&self, account: Account) -> Result<(), StoreError> {
         let Some(files) = self.setting::<BTreeSet<String>>(&left(account))? else {
             return Ok(());

@@ -29,12 +29,11 @@ use crate::{
 };
 
 impl Reader<'_> {
-    /// What may have this CID, or a block with it: for whom `account` is the own one,
-    /// everything; else (`None` of the last field of a follow) nothing that is followed
-    /// quietly. Of some hundred candidates one is wrong.
+    /// Files and posts that may have this CID or contain a block with it. One candidate in several
+    /// hundred is a false positive. Quiet follows are not filtered out.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn candidates(&self, cid: &Cid) -> Result<Vec<(Account, Place)>, StoreError> {
         let conn = self.conn()?;
         let mut found = Vec::new();
@@ -69,7 +68,7 @@ impl Reader<'_> {
     /// Whether a feed is served to peers: the user's, a public follow's or a friend's.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn is_open(&self, own: Account, account: Account) -> Result<bool, StoreError> {
         if own == account {
             return Ok(true);
@@ -81,10 +80,10 @@ impl Reader<'_> {
         Ok(find.exists([account.0])?)
     }
 
-    /// A directory block of a tree that may be given to others.
+    /// A directory block of a tree that may be served to peers.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn open_node(&self, cid: &Cid) -> Result<Option<Vec<u8>>, StoreError> {
         if cid.codec() != Codec::DagPb {
             return Ok(None);
@@ -92,10 +91,10 @@ impl Reader<'_> {
         Shelf::Open.get(self.conn()?, cid.digest())
     }
 
-    /// Whether a block is of a kept file that a feed uses which may be given to others.
+    /// Whether a block belongs to a stored file that a served feed references.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn is_open_file(&self, own: Account, cid: &Cid) -> Result<bool, StoreError> {
         let conn = self.conn()?;
         let mut find = conn.prepare_cached(
@@ -120,10 +119,10 @@ impl Reader<'_> {
         Ok(false)
     }
 
-    /// A block of a file that is kept as its author signed it, and may be given to others.
+    /// A block of a file stored as its author signed it, if it may be served to peers.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn foreign_block(&self, own: Account, cid: &Cid) -> Result<Option<Vec<u8>>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT address, body FROM foreign_file JOIN account ON number = account
@@ -141,10 +140,10 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// Keeps a file as its author signed it.
+    /// Stores a file verbatim, as its author signed it.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_foreign(&self, account: Account, block: &Block) -> Result<(), StoreError> {
         let mut put = self.conn.prepare_cached(
             "INSERT OR IGNORE INTO foreign_file (digest, account, body) VALUES (?, ?, ?)",
@@ -154,10 +153,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Bytes of an account's files that are kept as signed.
+    /// Total bytes of an account's files that are stored as signed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn foreign_bytes(&self, account: Account) -> Result<u64, StoreError> {
         let sum = "SELECT coalesce(sum(length(body)), 0) FROM foreign_file WHERE account = ?";
         let mut find = self.conn.prepare_cached(sum)?;
@@ -165,10 +164,10 @@ impl Writer<'_> {
         Ok(bytes.unsigned_abs())
     }
 
-    /// Drops all files of an account that were kept as signed.
+    /// Deletes all of an account's files that are stored as signed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn drop_foreign(&self, account: Account) -> Result<(), StoreError> {
         let number = self.number(account)?;
         let drop = "DELETE FROM foreign_file WHERE account = ?";
@@ -178,10 +177,10 @@ impl Writer<'_> {
 }
 
 impl Reader<'_> {
-    /// A block of a file of one account that is kept as signed.
+    /// A block of one of `account`'s files that is stored as signed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn signed_block(&self, account: Account, cid: &Cid) -> Result<Option<Vec<u8>>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT body FROM foreign_file JOIN account ON number = account
@@ -191,11 +190,10 @@ impl Reader<'_> {
         Ok(found.optional()?)
     }
 
-    /// A feed of which pages of posts are still to be put into the index, and the posts
-    /// before which key.
+    /// A feed with unindexed post pages, and the key before which its posts need indexing.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn unindexed(&self) -> Result<Option<(Account, ItemKey)>, StoreError> {
         let sql =
             "SELECT date, id, address FROM unindexed JOIN account ON number = account LIMIT 1";
@@ -209,10 +207,10 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// Puts the page of a post into the index, or its history, or its directory.
+    /// Indexes a post's page, history or directory.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn index_post(&self, account: Account, id: ItemId, cid: &Cid) -> Result<(), StoreError> {
         let number = self.number(account)?;
         let mut served = self.served.borrow_mut();
@@ -220,11 +218,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Notes that the pages of an account's posts before a key are still to be put into the
-    /// index; of none when that is `None`.
+    /// Marks the pages of an account's posts before a key as unindexed. `None` clears the mark.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_unindexed(
         &self,
         account: Account,
@@ -253,7 +250,7 @@ fn put_unindexed(conn: &Connection, account: i64, date: i64, id: ItemId) -> Resu
     Ok(())
 }
 
-/// Fills the index for a home of an older layout, which has none.
+/// Builds the index for a database whose schema predates it.
 pub(crate) fn fill(conn: &Connection) -> Result<(), StoreError> {
     if values::get::<(u32, i64)>(conn, CUT)?.is_some() {
         return Ok(());
@@ -264,7 +261,7 @@ pub(crate) fn fill(conn: &Connection) -> Result<(), StoreError> {
         let Some(root) = tree::root(&tx, account)? else {
             continue;
         };
-        // So much at once takes some megabytes.
+        // Each batch takes a few megabytes.
         let mut pending = Pending::default();
         let mut count = 0;
         for (place, digest) in all(&tx, &root.cid)? {
@@ -287,7 +284,7 @@ fn with_trees(conn: &Connection) -> Result<Vec<i64>, StoreError> {
     Ok(rows.collect::<Result<_, _>>()?)
 }
 
-/// All that the directories of a tree name.
+/// Everything that a tree's directories link to.
 fn all(conn: &Connection, root: &Cid) -> Result<Vec<(Place, Digest)>, StoreError> {
     let mut found = Vec::new();
     let mut seen = HashSet::new();

@@ -10,18 +10,19 @@ use crate::{
     error::StoreError,
 };
 
-/// Of a notice: its item is in none of the feeds that are here, which would say more of it, also that it is gone.
+/// SQL condition: no stored feed has the notice's item or its tombstone, either of which would take
+/// precedence.
 const NOWHERE: &str = "NOT gone AND NOT EXISTS (SELECT 1 FROM account WHERE address = sender AND (
     EXISTS (SELECT 1 FROM post AS one WHERE one.account = number AND one.id = notice.item)
     OR EXISTS (SELECT 1 FROM reaction AS one WHERE one.account = number AND one.id = notice.item)
     OR EXISTS (SELECT 1 FROM tombstone AS one WHERE one.account = number AND one.id = notice.item)))";
 
-/// An item that is about another one.
+/// An item that refers to another item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// Whose, and which.
+    /// Its author and ID.
     pub by: Key,
-    /// How it is about the other one. [`Reason::Thread`]: it stands somewhere below it.
+    /// How it refers to the other item. [`Reason::Thread`] means a descendant at any depth.
     pub reason: Reason,
     /// When it was written.
     pub date: Millis,
@@ -38,11 +39,11 @@ fn answer_of(row: &Row<'_>) -> Result<Option<Answer>, rusqlite::Error> {
 }
 
 impl Reader<'_> {
-    /// What is about an item, at most `limit`: in the feeds that are here, and in notices of what is in none of
-    /// these. The items themselves are not read.
+    /// Up to `limit` references to an item, from stored feeds and from notices of items that are in
+    /// no stored feed. Does not load the items themselves.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn answers(
         &self,
         account: Account,
@@ -63,11 +64,11 @@ impl Reader<'_> {
         Ok(all.into_iter().flatten().collect())
     }
 
-    /// All answers below an item, however deep, each with what it answers, at most `limit`. One that names the
-    /// first item of its thread is there twice: also as [`Reason::Thread`] of that one.
+    /// Up to `limit` replies below an item, at any depth, each with its parent. A reply that names
+    /// its thread's root appears a second time, as [`Reason::Thread`] of the root.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn answers_below(
         &self,
         (account, id): Key,

@@ -26,7 +26,7 @@ use crate::{
     },
 };
 
-/// A place in the timeline: what is older comes after it.
+/// A position in the timeline, from which paging continues with older posts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Cursor {
     pub(crate) key: ItemKey,
@@ -42,13 +42,13 @@ impl Cursor {
         account: Account([255; 20]),
     };
 
-    /// What is older than an account's post with this key, whether it is still there or not.
+    /// A cursor for posts older than the given one, which need not exist any more.
     #[must_use]
     pub fn new(account: Account, key: ItemKey) -> Self {
         Self { key, account }
     }
 
-    /// What [`Display`](fmt::Display) has written; none for anything else.
+    /// Parses the [`Display`](fmt::Display) format.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.splitn(3, '/');
@@ -59,17 +59,17 @@ impl Cursor {
         Some(Self::new(account, ItemKey { date, id }))
     }
 
-    /// Its place among the posts of its account.
+    /// The position among the account's posts.
     #[must_use]
     pub fn key(&self) -> ItemKey {
         self.key
     }
 
-    /// What is older than a post, and the post itself.
+    /// Adjusts the cursor to include its own post.
     #[must_use]
     pub fn with_itself(self) -> Self {
         let mut id = self.key.id.0;
-        // The next id in order; of two posts of one millisecond the other may be shown, too.
+        // Increment the ID. Another post from the same millisecond may be included too.
         for byte in id.iter_mut().rev() {
             *byte = byte.wrapping_add(1);
             if *byte != 0 {
@@ -84,10 +84,10 @@ impl Cursor {
         }
     }
 
-    /// What is older than a date.
+    /// A cursor for posts older than `date`.
     ///
     /// # Errors
-    /// [`StoreError::Date`] of a date that no post can have.
+    /// [`StoreError::Date`] if the date is out of range.
     pub fn before(date: Millis) -> Result<Self, StoreError> {
         instant(date)?;
         let id = ItemId([0; 10]);
@@ -98,7 +98,7 @@ impl Cursor {
     }
 }
 
-/// Address, id and date (Unix milliseconds) of the post, as links carry it.
+/// Formats the post's address, ID and date (Unix milliseconds) for use in links.
 impl fmt::Display for Cursor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}/{}", self.account, self.key.id, self.key.date)
@@ -108,20 +108,20 @@ impl fmt::Display for Cursor {
 /// A page of the timeline.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Timeline {
-    /// Newest first; those of one instant by their ids.
+    /// Posts, newest first, with ties broken by ID.
     pub hits: Vec<Hit>,
-    /// Where to go on; `None` when there is no more.
+    /// Cursor for the next page, or `None` on the last page.
     pub next: Option<Cursor>,
 }
 
-/// One of the two walks: rows of date, id, source, address, newest first.
+/// One of the two scans: rows of date, ID, source and address, newest first.
 struct Walk<'s> {
     rows: Rows<'s>,
     next: Option<Cursor>,
 }
 
 impl<'s> Walk<'s> {
-    /// A walk whose first row is older than `from`.
+    /// Starts at the first row older than `from`.
     fn new(rows: Rows<'s>, from: Cursor) -> Result<Self, StoreError> {
         let mut walk = Self { rows, next: None };
         walk.step()?;
@@ -144,10 +144,10 @@ impl<'s> Walk<'s> {
 }
 
 impl Reader<'_> {
-    /// What is older than a post; none when it is not here.
+    /// A cursor for posts older than the given one, or `None` if it is not stored.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn cursor(&self, account: Account, id: ItemId) -> Result<Option<Cursor>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT date, id FROM post JOIN account ON number = account
@@ -158,10 +158,10 @@ impl Reader<'_> {
         Ok(key.map(|key| Cursor { key, account }))
     }
 
-    /// The newest posts of `own` and of all follows before `from`, at most `limit`.
+    /// Up to `limit` of the newest posts before `from`, by `own` and all followed accounts.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn home_timeline(
         &self,
         own: Account,
@@ -210,11 +210,11 @@ impl Reader<'_> {
         }
         Ok(found)
     }
-    /// The newest posts of some people before `from`, at most `limit`: for a hundred people, not for
+    /// Up to `limit` of the newest posts by `people` before `from`. Suits a hundred accounts, not
     /// thousands.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn people_timeline(
         &self,
         people: &[Account],

@@ -55,7 +55,7 @@ impl Reader<'_> {
     /// The root of an account's tree, if it was ever computed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn root(&self, account: Account) -> Result<Option<Link>, StoreError> {
         let conn = self.conn()?;
         number(conn, account)?.map_or(Ok(None), |number| root(conn, number))
@@ -66,17 +66,17 @@ impl Writer<'_> {
     /// The root of an account's tree, if it was ever computed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn root(&self, account: Account) -> Result<Option<Link>, StoreError> {
         number(self.conn, account)?.map_or(Ok(None), |number| root(self.conn, number))
     }
 
-    /// Applies what [`merge`](ourspace_protocol::feed::tree::merge) says to an account's
-    /// tree and gives its new root. For each post that `paths` speaks of, they must name
-    /// all that `posts/ID` shall hold, as `merge` does.
+    /// Applies the output of [`merge`](ourspace_protocol::feed::tree::merge) to an account's tree
+    /// and returns the new root. For each post that it touches, `paths` must list the full contents
+    /// of `posts/ID`, as `merge` does.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Dag`] for paths that cannot be.
+    /// [`StoreError`] on a database error; [`StoreError::Dag`] for invalid paths.
     pub fn update_tree(&self, account: Account, paths: &PathChanges) -> Result<Link, StoreError> {
         let number = self.number(account)?;
         let old = root(self.conn, number)?;
@@ -102,8 +102,8 @@ impl Writer<'_> {
         Ok(new)
     }
 
-    /// Notes in the index of what is served what one tree has and another had not. Gives the
-    /// posts among it.
+    /// Updates the served-block index with the difference between two trees. Returns the added
+    /// posts.
     pub(crate) fn index(
         &self,
         account: i64,
@@ -134,7 +134,7 @@ impl Writer<'_> {
         Ok(posts)
     }
 
-    /// The same for the pages of single posts, which no directory that is kept names.
+    /// Indexes the pages of individual posts, which no stored directory links to.
     fn index_pages(&self, account: i64, paths: &PathChanges) -> Result<(), StoreError> {
         let mut served = self.served.borrow_mut();
         for (path, link) in paths {
@@ -151,7 +151,7 @@ impl Writer<'_> {
     }
 }
 
-/// Notes the root of an account's tree.
+/// Sets the root of an account's tree.
 pub(crate) fn put_root(
     conn: &Connection,
     account: i64,
@@ -164,7 +164,7 @@ pub(crate) fn put_root(
     Ok(())
 }
 
-/// The changes with one for each post instead of one for each of its files.
+/// Collapses the changes to each post's files into one change to its directory.
 fn with_whole_posts(paths: &PathChanges) -> Result<PathChanges, StoreError> {
     let mut changes = PathChanges::new();
     let mut posts: BTreeMap<&str, Vec<dag::Change<'_>>> = BTreeMap::new();
@@ -194,17 +194,17 @@ fn with_whole_posts(paths: &PathChanges) -> Result<PathChanges, StoreError> {
     Ok(changes)
 }
 
-/// How often blocks are used, while some roots take the place of others.
+/// Tracks block reference counts while roots are replaced.
 pub(crate) struct Uses<'c> {
     conn: &'c Connection,
     shelf: Shelf,
     /// New blocks, some of which the table may have already.
     fresh: HashMap<Digest, Vec<u8>>,
-    /// By how much the uses of a block change.
+    /// Change in each block's reference count.
     by: HashMap<Digest, i64>,
 }
 
-/// The blocks that come and those that go.
+/// Blocks to insert and delete.
 #[derive(Debug, Default)]
 pub(crate) struct Moved {
     pub(crate) added: HashSet<Digest>,
@@ -221,7 +221,7 @@ impl<'c> Uses<'c> {
         }
     }
 
-    /// The bytes of a block, new or kept.
+    /// Loads a new or stored block.
     fn load(&self, digest: &Digest) -> Result<Option<Vec<u8>>, StoreError> {
         match self.fresh.get(digest) {
             Some(bytes) => Ok(Some(bytes.clone())),
@@ -229,8 +229,8 @@ impl<'c> Uses<'c> {
         }
     }
 
-    /// Everything is counted first and then [written](Self::write), so that of the hundreds
-    /// of links that an old shard and its successor share not one is touched.
+    /// Computes all net changes before they are [written](Self::write), so the hundreds of links
+    /// that a shard shares with its replacement cause no writes.
     pub(crate) fn replace(&mut self, old: &[Cid], new: &[Cid]) -> Result<Moved, StoreError> {
         let mut moved = Moved::default();
         for root in new {
@@ -242,7 +242,7 @@ impl<'c> Uses<'c> {
         Ok(moved)
     }
 
-    /// Counts a root and all that it brings; adds the blocks to be written.
+    /// References a root and its new descendants, collecting the blocks to insert in `added`.
     fn add(&mut self, root: Digest, added: &mut HashSet<Digest>) -> Result<(), StoreError> {
         *self.by.entry(root).or_default() += 1;
         let mut stack = vec![root];
@@ -262,8 +262,8 @@ impl<'c> Uses<'c> {
         Ok(())
     }
 
-    /// Takes a root's use away, and the uses of all that nobody uses then; adds the blocks
-    /// to be removed.
+    /// Releases a root and, recursively, the children of unreferenced blocks. Collects the blocks
+    /// to delete in `gone`.
     fn remove(&mut self, root: Digest, gone: &mut HashSet<Digest>) -> Result<(), StoreError> {
         *self.by.entry(root).or_default() -= 1;
         let mut stack = vec![root];
@@ -273,7 +273,7 @@ impl<'c> Uses<'c> {
                 continue;
             }
             let uses = self.shelf.uses(self.conn, &digest)?;
-            // What is not in the table is a file, or the directory of a post.
+            // A block that is not in the table is a file or a post's directory.
             if uses.is_none_or(|uses| uses + by > 0) {
                 continue;
             }
@@ -289,7 +289,7 @@ impl<'c> Uses<'c> {
 
     pub(crate) fn write(&self, moved: &Moved) -> Result<(), StoreError> {
         let mut changed: Vec<_> = self.by.iter().filter(|(_, by)| **by != 0).collect();
-        // In the order of the table.
+        // Write in primary key order.
         changed.sort_unstable();
         let table = self.shelf.table();
         let sql = format!("INSERT INTO {table} (digest, uses, body) VALUES (?, ?, ?)");

@@ -10,7 +10,7 @@ use crate::{
     error::StoreError,
 };
 
-/// Locations of one account.
+/// Maximum locations per account.
 const MOST: usize = 8;
 
 /// The locations of one account.
@@ -18,15 +18,15 @@ const MOST: usize = 8;
 pub struct Named {
     /// URLs, at most eight.
     pub urls: Vec<String>,
-    /// Why nothing came from them when they were last asked, in words for people.
+    /// User-facing reason why the last fetch from them failed.
     pub trouble: Option<String>,
 }
 
 impl Reader<'_> {
-    /// All that was named, by account.
+    /// All user-supplied locations, by account.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn locations(&self) -> Result<BTreeMap<Account, Named>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT address, url, said FROM location JOIN account ON number = account
@@ -44,11 +44,11 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// Notes locations of an account that is followed, beside those that are known; where they
-    /// are too many, instead of these.
+    /// Adds locations for a followed account. Replaces the existing ones if the total would exceed
+    /// the limit.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn put_locations(&self, account: Account, urls: &[String]) -> Result<(), StoreError> {
         let number = self.number(account)?;
         let known: i64 = self.conn.query_row(
@@ -71,10 +71,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Notes why nothing came from the locations of an account, or that something did.
+    /// Records why fetching from an account's locations failed, or `None` on success.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn locations_said(
         &self,
         account: Account,

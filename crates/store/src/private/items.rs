@@ -84,7 +84,7 @@ impl Private<'_> {
         self.all(&sql, params, item_of)
     }
 
-    /// One item.
+    /// Looks up an item by author and ID.
     pub fn item(&self, (account, id): PostId) -> Result<Option<PrivateItem>, StoreError> {
         Ok(self
             .items("id = ? AND address = ?", params![id.0, account.0])?

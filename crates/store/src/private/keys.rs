@@ -25,9 +25,9 @@ const MAX_AUDIENCE_KEYS: u64 = 50_000;
 /// A device that keys can be sent to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recipient {
-    /// Its account.
+    /// The account that owns the device.
     pub account: Account,
-    /// Its address.
+    /// The device's address.
     pub device: Account,
     /// The epoch of its grant.
     pub epoch: u64,

@@ -45,7 +45,7 @@ pub struct StoredMessage {
     pub via_tox: bool,
     /// How far it has travelled.
     pub status: Delivery,
-    /// Its text.
+    /// The message text.
     pub text: String,
     /// Its file or call.
     pub body: MessageBody,

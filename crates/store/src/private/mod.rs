@@ -49,7 +49,7 @@ impl Reader<'_> {
     /// The private tables.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn private(&self) -> Result<Private<'_>, StoreError> {
         let (view, shared) = (self.view()?, self.shared);
         Ok(Private { view, shared })

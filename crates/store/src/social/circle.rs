@@ -6,15 +6,15 @@ use ourspace_protocol::account::Account;
 
 use crate::{db::reader::Reader, error::StoreError};
 
-/// Whom some accounts follow in public: tells of many others whether they are within two hops of one of them.
+/// The public follows of a set of accounts, cached for repeated two-hop tests.
 #[derive(Clone, Debug, Default)]
 pub struct Circle(HashSet<[u8; 20]>);
 
 impl Reader<'_> {
-    /// The circle of some accounts, as far as their feeds are here.
+    /// Builds the circle of the given accounts from their stored feeds.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn circle(&self, of: &[Account]) -> Result<Circle, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT followee FROM account JOIN edge ON follower = number WHERE address = ?",
@@ -28,10 +28,10 @@ impl Reader<'_> {
         Ok(Circle(all))
     }
 
-    /// Whether somebody is followed by one of these accounts, or by somebody whom one of them follows.
+    /// Whether `who` is in the circle or is followed by an account in it.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn is_in(&self, circle: &Circle, who: Account) -> Result<bool, StoreError> {
         if circle.0.contains(&who.0) {
             return Ok(true);

@@ -12,8 +12,8 @@ use crate::{
     error::StoreError,
 };
 
-/// What a deny-list calls a CID by, so that the list itself leads to nothing: the SHA-256 of
-/// its byte form.
+/// A CID's deny-list key: the SHA-256 of its bytes, so that the list cannot be used to find the
+/// content.
 #[must_use]
 pub fn denied_name(cid: &Cid) -> [u8; 32] {
     sha256(&cid.to_bytes())
@@ -25,7 +25,7 @@ fn denies_account(conn: &Connection, account: Account) -> Result<bool, StoreErro
 }
 
 fn denies(conn: &Connection, cid: &Cid) -> Result<bool, StoreError> {
-    // Lists are mostly empty, and this is asked for every block.
+    // Fast path: this runs for every block, and the list is usually empty.
     let mut any = conn.prepare_cached("SELECT 1 FROM denied_cid LIMIT 1")?;
     if !any.exists([])? {
         return Ok(false);
@@ -35,10 +35,10 @@ fn denies(conn: &Connection, cid: &Cid) -> Result<bool, StoreError> {
 }
 
 impl Reader<'_> {
-    /// Accounts on the deny-list, by address, at most `limit`.
+    /// Up to `limit` accounts on the deny-list, ordered by address.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn denied_accounts(&self, limit: usize) -> Result<Vec<Account>, StoreError> {
         let sql = "SELECT address FROM denied_account ORDER BY address LIMIT ?";
         let mut find = self.conn()?.prepare_cached(sql)?;
@@ -49,7 +49,7 @@ impl Reader<'_> {
     /// Whether an account is on the deny-list.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn denies_account(&self, account: Account) -> Result<bool, StoreError> {
         denies_account(self.conn()?, account)
     }
@@ -57,7 +57,7 @@ impl Reader<'_> {
     /// Whether a CID is on the deny-list.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn denies(&self, cid: &Cid) -> Result<bool, StoreError> {
         denies(self.conn()?, cid)
     }
@@ -67,7 +67,7 @@ impl Writer<'_> {
     /// Whether an account is on the deny-list.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn denies_account(&self, account: Account) -> Result<bool, StoreError> {
         denies_account(self.conn, account)
     }
@@ -75,15 +75,15 @@ impl Writer<'_> {
     /// Whether a CID is on the deny-list.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn denies(&self, cid: &Cid) -> Result<bool, StoreError> {
         denies(self.conn, cid)
     }
 
-    /// Puts an account on the deny-list, or takes it off.
+    /// Adds an account to the deny-list, or removes it.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn deny_account(&self, account: Account, denied: bool) -> Result<(), StoreError> {
         let sql = match denied {
             true => "INSERT OR IGNORE INTO denied_account (address) VALUES (?)",
@@ -93,10 +93,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Puts a [name](denied_name) of a CID on the deny-list, or takes it off.
+    /// Adds a CID's [hash](denied_name) to the deny-list, or removes it.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn deny(&self, name: [u8; 32], denied: bool) -> Result<(), StoreError> {
         let sql = match denied {
             true => "INSERT OR IGNORE INTO denied_cid (hash) VALUES (?)",
@@ -106,18 +106,18 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Whether any feed here uses a file.
+    /// Whether any stored feed references a file.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn is_file_used(&self, cid: Cid) -> Result<bool, StoreError> {
         is_used(self.conn, cid)
     }
 
-    /// Whether the feed of an account uses a file, and whether any other feed does.
+    /// Whether an account's feed references a file, and whether any other feed does.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn uses_of_file(&self, cid: Cid, account: Account) -> Result<(bool, bool), StoreError> {
         let mut find = self.conn.prepare_cached(
             "SELECT count(*) FILTER (WHERE address = ?2), count(*) FILTER (WHERE address <> ?2)
@@ -130,11 +130,11 @@ impl Writer<'_> {
         Ok(uses)
     }
 
-    /// Drops a kept file, though feeds use it, unless the own one or that of a pinned follow
-    /// does. Gives whether it was there and is gone.
+    /// Evicts a stored file, even a referenced one, unless the user's feed or a pinned follow uses
+    /// it. Returns whether it was removed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn evict(&self, own: Account, cid: Cid) -> Result<bool, StoreError> {
         let mut stays = self.conn.prepare_cached(
             "SELECT 1 FROM file_use JOIN account ON number = file_use.account
@@ -148,10 +148,10 @@ impl Writer<'_> {
         Ok(true)
     }
 
-    /// Drops a block of whatever was fetched, or kept as signed, of the feeds of others.
+    /// Deletes a block from other accounts' partial downloads and files stored as signed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn purge_blocks(&self, cid: &Cid) -> Result<(), StoreError> {
         for table in ["fetched", "foreign_file"] {
             let sql = format!("DELETE FROM {table} WHERE digest = ?");
@@ -160,18 +160,18 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Marks all packs in which files are dead: one that was dropped earlier may be what must be gone now.
-    /// [`free_space`](crate::Store::free_space) rewrites them.
+    /// Marks every pack with dead bytes for rewriting by [`free_space`](crate::Store::free_space),
+    /// since the content to purge may be in a previously deleted file.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn purge_dropped(&self) -> Result<(), StoreError> {
         let mark = "UPDATE volume SET purged = 1 WHERE cid IS NULL AND dead > 0";
         self.conn.execute(mark, [])?;
         Ok(())
     }
 
-    /// Has one pack rewritten at the end of this change, if that can be.
+    /// Compacts a pack at the end of this transaction, if possible.
     pub(crate) fn free(&self, pack: i64) {
         self.files.borrow_mut().touched.insert(pack);
     }

@@ -16,27 +16,27 @@ use crate::{
     tables::{columns::instant, edges::put_edges, search},
 };
 
-/// Somebody whom this home follows.
+/// A followed account and its settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Follow {
-    /// Who.
+    /// The followed account.
     pub account: Account,
     /// The follow is not published, and the feed is not served unless it is a friend's.
     pub quiet: bool,
     /// No media are fetched.
     pub text_only: bool,
-    /// Nothing of it is ever evicted.
+    /// Exempt from eviction.
     pub pinned: bool,
-    /// Bytes of media that may be kept of it; what the home allows when `None`.
+    /// Media quota in bytes, or `None` for the default.
     pub quota: Option<u64>,
-    /// Since when.
+    /// When the follow was added.
     pub since: Millis,
     /// The date up to which its posts were read; 0 when none were.
     pub read: Millis,
 }
 
 impl Follow {
-    /// A public follow of everything, since `since`.
+    /// Creates a public follow that includes media.
     #[must_use]
     pub fn new(account: Account, since: Millis) -> Self {
         Self {
@@ -67,7 +67,7 @@ fn follow_of(row: &Row<'_>) -> Result<Follow, rusqlite::Error> {
     })
 }
 
-/// Accounts of people only: those made up for web feeds are looked for in no network.
+/// SQL filter that excludes web feeds' synthetic accounts, which are never looked up on a network.
 const PEOPLE: &str =
     "WHERE NOT EXISTS (SELECT 1 FROM web_feed WHERE web_feed.account = follow.account)";
 
@@ -88,53 +88,53 @@ fn follow(conn: &Connection, account: Account) -> Result<Option<Follow>, StoreEr
 }
 
 impl Reader<'_> {
-    /// Everybody whom this home follows, by address; web feeds are not among them.
+    /// All follows except web feeds, ordered by address.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn follows(&self) -> Result<Vec<Follow>, StoreError> {
         follows(self.conn()?, PEOPLE)
     }
 
-    /// Everybody whom this home follows, and the accounts made up for web feeds.
+    /// All follows, including the synthetic accounts of web feeds.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn follows_and_web_feeds(&self) -> Result<Vec<Follow>, StoreError> {
         follows(self.conn()?, "")
     }
 
-    /// One of them.
+    /// The follow of `account`, if any.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn follow(&self, account: Account) -> Result<Option<Follow>, StoreError> {
         follow(self.conn()?, account)
     }
 }
 
 impl Writer<'_> {
-    /// Everybody whom this home follows, by address; web feeds are not among them.
+    /// All follows except web feeds, ordered by address.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn follows(&self) -> Result<Vec<Follow>, StoreError> {
         follows(self.conn, PEOPLE)
     }
 
-    /// One of them.
+    /// The follow of `account`, if any.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn follow(&self, account: Account) -> Result<Option<Follow>, StoreError> {
         follow(self.conn, account)
     }
 
-    /// Follows somebody, or changes how. Where it becomes quiet or public, the blocks of the
-    /// feed's tree go where those of such feeds lie.
+    /// Adds or updates a follow. Switching between quiet and public moves the feed's directory
+    /// blocks to the matching table.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn put_follow(&self, follow: &Follow) -> Result<(), StoreError> {
         let number = self.number(follow.account)?;
         let before = self.follow(follow.account)?;
@@ -164,7 +164,7 @@ impl Writer<'_> {
     /// Sets the followed feeds that are served to peers even if they are followed quietly.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn share_feeds(&self, accounts: &BTreeSet<Account>) -> Result<(), StoreError> {
         let sql = "SELECT address FROM shared_feed JOIN account ON number = account";
         let mut find = self.conn.prepare_cached(sql)?;
@@ -183,11 +183,11 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// As [`forget`](Self::forget), and no word of a post is left in the search index. That takes some
-    /// milliseconds a post.
+    /// Like [`forget`](Self::forget), but erases the posts' terms from the search index
+    /// immediately, at a few milliseconds per post.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn erase(&self, account: Account) -> Result<(), StoreError> {
         if let Some(number) = number(self.conn, account)? {
             self.drop_posts(number)?;
@@ -195,12 +195,11 @@ impl Writer<'_> {
         self.forget(account)
     }
 
-    /// No longer follows somebody, and forgets the whole feed with its records: what no other
-    /// feed uses is gone when this change is committed. Which words its posts had, the search index
-    /// forgets when it is merged the next time.
+    /// Unfollows an account and deletes its feed and records. Data that no other feed uses is
+    /// removed on commit. Its posts' terms stay in the search index until the next index merge.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn forget(&self, account: Account) -> Result<(), StoreError> {
         let Some(number) = number(self.conn, account)? else {
             return Ok(());
@@ -231,7 +230,7 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Empties an account's feed; its files stay, and so does what was fetched of a newer version.
+    /// Empties an account's feed, retaining its files and any fetched blocks of a newer version.
     pub(crate) fn clear_feed(&self, account: Account) -> Result<(), StoreError> {
         let number = self.number(account)?;
         drop(self.take_trees(number)?);

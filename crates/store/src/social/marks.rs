@@ -13,25 +13,25 @@ use crate::{
     tables::columns::instant,
 };
 
-/// A post to come back to.
+/// A bookmarked post.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bookmark {
-    /// In whose feed.
+    /// The post's author.
     pub account: Account,
-    /// The post.
+    /// The post's ID.
     pub id: ItemId,
-    /// When it was marked.
+    /// When it was bookmarked.
     pub since: Millis,
 }
 
-/// What a person does not want to see.
+/// The target of a mute.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Muted {
-    /// What somebody posts.
+    /// An account's posts.
     Account(Account),
-    /// Posts with a word, in any case of letters.
+    /// Posts that contain a word, ignoring case.
     Word(String),
-    /// The answers to a post, and the post.
+    /// A post and its replies.
     Thread(Account, ItemId),
     /// One post.
     Item(Account, ItemId),
@@ -82,11 +82,10 @@ fn bookmarks(
 }
 
 impl Reader<'_> {
-    /// Posts to come back to, the latest mark first, of those that were marked before a time; at
-    /// most `limit`.
+    /// Up to `limit` bookmarks created before `before`, newest first.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn bookmarks(
         &self,
         before: Option<Millis>,
@@ -95,10 +94,10 @@ impl Reader<'_> {
         bookmarks(self.conn()?, before, limit)
     }
 
-    /// Whether a post is marked.
+    /// Whether a post is bookmarked.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn is_bookmarked(&self, account: Account, id: ItemId) -> Result<bool, StoreError> {
         let mut find = self
             .conn()?
@@ -106,10 +105,10 @@ impl Reader<'_> {
         Ok(find.exists(params![account.0, id.0])?)
     }
 
-    /// What is not to be shown at a time, and until when; for good where no time is given.
+    /// The mutes active at `now`, each with its expiry (`None` if permanent).
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn muted(&self, now: Millis) -> Result<Vec<(Muted, Option<Millis>)>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT kind, what, ends FROM muted WHERE ends IS NULL OR ends > ? ORDER BY kind, what",
@@ -128,10 +127,10 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// Marks a post to come back to, or takes the mark away where no time is given.
+    /// Bookmarks a post, or removes the bookmark if `since` is `None`.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn bookmark(
         &self,
         account: Account,
@@ -140,7 +139,7 @@ impl Writer<'_> {
     ) -> Result<(), StoreError> {
         match since {
             Some(since) => self.conn.execute(
-                // One after the other, by which pages are told apart.
+                // Timestamps must strictly increase, because they serve as page cursors.
                 "INSERT OR IGNORE INTO bookmark (address, id, since)
                  VALUES (?, ?, max(?, (SELECT coalesce(max(since) + 1, 0) FROM bookmark)))",
                 params![account.0, id.0, instant(since)?],
@@ -153,10 +152,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Shows something no more, until a time or for good.
+    /// Adds a mute, which is permanent if `until` is `None`.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn mute(&self, muted: &Muted, until: Option<Millis>) -> Result<(), StoreError> {
         let (kind, what) = muted.columns();
         let ends = until.map(instant).transpose()?;
@@ -167,10 +166,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Shows it again.
+    /// Removes a mute.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn unmute(&self, muted: &Muted) -> Result<(), StoreError> {
         let (kind, what) = muted.columns();
         self.conn.execute(

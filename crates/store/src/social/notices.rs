@@ -21,39 +21,39 @@ use crate::{
     tables::{columns::instant, edges::is_near},
 };
 
-/// A notice as it is kept.
+/// A stored notice.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeptNotice {
-    /// Whose item it speaks of.
+    /// Author and ID of the notice's item.
     pub key: Key,
-    /// What decides whether it stays.
+    /// Metadata for the mailbox's retention policy.
     pub entry: Entry,
-    /// Why it concerns the account, and which item of theirs; none when it no longer does.
+    /// Why it concerns the recipient, and which of their items; `None` once retracted.
     pub reason: Option<(Reason, Option<ItemId>)>,
-    /// When it came here.
+    /// Arrival time.
     pub came: Millis,
-    /// The sender's record, in its encoding.
+    /// The sender's encoded record.
     pub record: Vec<u8>,
-    /// Its delta.
+    /// The record's delta.
     pub delta: Vec<u8>,
 }
 
-/// A notice of this home that is still to be handed to mirrors.
+/// An outgoing notice awaiting delivery to mirrors.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Owed {
-    /// For whom it is.
+    /// The recipient.
     pub target: Account,
-    /// Whose item it speaks of.
+    /// Author and ID of the notice's item.
     pub key: Key,
-    /// Mirrors that are still to have it.
+    /// Number of mirrors still to deliver to.
     pub owed: u32,
-    /// What stands for each that has it.
+    /// Concatenated identifiers of the mirrors that accepted it.
     pub keepers: String,
-    /// How often that was tried.
+    /// Delivery attempts so far.
     pub tries: u32,
-    /// The sender's record, in its encoding.
+    /// The sender's encoded record.
     pub record: Vec<u8>,
-    /// Its delta.
+    /// The record's delta.
     pub delta: Vec<u8>,
 }
 
@@ -144,39 +144,38 @@ pub(crate) fn most(limit: usize) -> i64 {
 }
 
 impl Reader<'_> {
-    /// What is known of the notices that wait for an account, to compare it.
+    /// Loads an account's mailbox metadata, for comparison with another copy.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn mailbox(&self, target: Account) -> Result<Mailbox, StoreError> {
         mailbox(self.conn()?, target, 0)
     }
 
-    /// One notice for an account.
+    /// The notice for `target` with this key.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn notice(&self, target: Account, key: Key) -> Result<Option<KeptNotice>, StoreError> {
         let rest = "target = ? AND sender = ? AND item = ?";
         let found = kept(self.conn()?, rest, &[&target.0, &key.0.0, &key.1.0])?;
         Ok(found.into_iter().next())
     }
 
-    /// A notice of an item, whomever it is for.
+    /// A notice of an item, for any recipient.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn notice_of(&self, key: Key) -> Result<Option<KeptNotice>, StoreError> {
         let rest = "sender = ? AND item = ? AND reason IS NOT NULL LIMIT 1";
         let found = kept(self.conn()?, rest, &[&key.0.0, &key.1.0])?;
         Ok(found.into_iter().next())
     }
 
-    /// Items that notices speak of and that are not deleted, whomever they are for, with ids
-    /// between two, at most `limit`.
+    /// Up to `limit` undeleted items with IDs in `first..=last`, from notices for any recipient.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn noticed_ids(
         &self,
         (first, last): (ItemId, ItemId),
@@ -190,11 +189,11 @@ impl Reader<'_> {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
-    /// The notices that still concern an account and came after an instant, in the order in
-    /// which they came, at most `limit`.
+    /// Up to `limit` of an account's unretracted notices that arrived after `since`, in arrival
+    /// order.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn notices_since(
         &self,
         target: Account,
@@ -209,18 +208,18 @@ impl Reader<'_> {
         )
     }
 
-    /// The notices that still concern an account, the newest first, at most `limit`.
+    /// Up to `limit` of an account's unretracted notices, newest first.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn notices(&self, target: Account, limit: usize) -> Result<Vec<KeptNotice>, StoreError> {
         self.notices_before(target, None, limit)
     }
 
-    /// The same from a place on.
+    /// Like `notices`, but continues from a cursor.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn notices_before(
         &self,
         target: Account,
@@ -241,37 +240,37 @@ impl Reader<'_> {
         kept(self.conn()?, rest, values)
     }
 
-    /// When the last of an account's notices came here.
+    /// Arrival time of an account's latest notice.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn last_notice(&self, target: Account) -> Result<Option<Millis>, StoreError> {
         last(self.conn()?, target)
     }
 
-    /// Notices of this home that are to be handed over by now, at most `limit`.
+    /// Up to `limit` outgoing notices that are due for delivery.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn owed(&self, now: Millis, limit: usize) -> Result<Vec<Owed>, StoreError> {
         let rest = "owed > 0 AND next <= ? ORDER BY next LIMIT ?";
         owed(self.conn()?, rest, &[&instant(now)?, &most(limit)])
     }
 
-    /// Whether a notice of this home that is younger than `since` is still owed to so many mirrors.
+    /// Whether an outgoing notice newer than `since` still needs at least `mirrors` deliveries.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn owes(&self, mirrors: u32, since: Millis) -> Result<bool, StoreError> {
         let sql = "SELECT EXISTS (SELECT 1 FROM notice WHERE owed >= ? AND owed > 0 AND came > ?)";
         let mut find = self.conn()?.prepare_cached(sql)?;
         Ok(find.query_row(params![mirrors, instant(since)?], |row| row.get(0))?)
     }
 
-    /// For whom notices of an item are here.
+    /// The recipients of an item's stored notices.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn told_of(&self, key: Key) -> Result<Vec<Account>, StoreError> {
         let sql = "SELECT target FROM notice WHERE sender = ? AND item = ?";
         let mut find = self.conn()?.prepare_cached(sql)?;
@@ -279,10 +278,10 @@ impl Reader<'_> {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
-    /// Notices of this home for one account that are to be handed over, now or later.
+    /// Pending outgoing notices for one account, whether due or not.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn owed_to(&self, target: Account, limit: usize) -> Result<Vec<Owed>, StoreError> {
         let rest = "owed > 0 AND target = ? LIMIT ?";
         owed(self.conn()?, rest, &[&target.0, &most(limit)])
@@ -290,58 +289,57 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// When the notice with this key came here.
+    /// Arrival time of the notice with this key.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn notice_came(&self, target: Account, key: Key) -> Result<Option<Millis>, StoreError> {
         let rest = "target = ? AND sender = ? AND item = ?";
         let found = kept(self.conn, rest, &[&target.0, &key.0.0, &key.1.0])?;
         Ok(found.first().map(|kept| kept.came))
     }
 
-    /// What is known of the notices that wait for an account. `secret` decides which strangers
-    /// stay.
+    /// Loads an account's mailbox metadata. `secret` determines which strangers' notices are
+    /// retained.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn mailbox(&self, target: Account, secret: u64) -> Result<Mailbox, StoreError> {
         mailbox(self.conn, target, secret)
     }
 
-    /// Whether somebody is within two hops of an account's public follows, as far as the feeds
-    /// are here.
+    /// Whether `other` is within two hops of an account's public follows, judged from stored feeds.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn is_near(&self, account: Account, other: Account) -> Result<bool, StoreError> {
         is_near(self.conn, account, other)
     }
 
-    /// When the last of an account's notices came here.
+    /// Arrival time of an account's latest notice.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn last_notice(&self, target: Account) -> Result<Option<Millis>, StoreError> {
         last(self.conn, target)
     }
 
-    /// Whether an account's feed, where it is here, has deleted an item.
+    /// Whether an account's stored feed has a tombstone for an item.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn is_dead(&self, account: Account, id: ItemId) -> Result<bool, StoreError> {
-        // An account that nothing is here of gets no number by that.
+        // Avoid allocating a row ID for an unknown account.
         match number(self.conn, account)? {
             Some(number) => Ok(self.view().tombstone(number, id)?.is_some()),
             None => Ok(false),
         }
     }
 
-    /// Keeps a notice in place of the one with its key, to be handed to so many mirrors.
+    /// Inserts or replaces a notice, to be delivered to `owed` mirrors.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn put_notice(
         &self,
         target: Account,
@@ -380,10 +378,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Drops a notice.
+    /// Deletes a notice.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn drop_notice(&self, target: Account, key: Key) -> Result<(), StoreError> {
         let mut drop = self
             .conn
@@ -392,30 +390,30 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Whether a notice for an account is here, also an old one.
+    /// Whether a notice for an account is stored, even if expired.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn has_notice(&self, target: Account, key: Key) -> Result<bool, StoreError> {
         let rest = "SELECT 1 FROM notice WHERE target = ? AND sender = ? AND item = ?";
         let mut find = self.conn.prepare_cached(rest)?;
         Ok(find.exists(params![target.0, key.0.0, key.1.0])?)
     }
 
-    /// Drops what somebody has sent, whomever it was for, and what waits for them.
+    /// Deletes all notices from an account, and those held for it.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn drop_notices_of(&self, account: Account) -> Result<(), StoreError> {
         let sql = "DELETE FROM notice WHERE sender = ?1 OR (target = ?1 AND standing <> 0)";
         self.conn.execute(sql, [account.0])?;
         Ok(())
     }
 
-    /// To whom this home has sent notices of an item of its own.
+    /// The accounts that this node notified about one of its own items.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn noticed(&self, own: Account, item: ItemId) -> Result<Vec<Account>, StoreError> {
         let mut find = self.conn.prepare_cached(
             "SELECT target FROM notice WHERE sender = ? AND item = ? AND standing = 0",
@@ -424,10 +422,10 @@ impl Writer<'_> {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
-    /// A mirror has taken a notice of this home. Each counts once, by what stands for it.
+    /// Records that a mirror accepted an outgoing notice. Each `keeper` counts once.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn handed(&self, target: Account, mark: Short, keeper: &str) -> Result<(), StoreError> {
         let mut note = self.conn.prepare_cached(
             "UPDATE notice SET owed = max(0, owed - 1), keepers = keepers || ?3
@@ -437,10 +435,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// A notice of this home is handed over again at `next`.
+    /// Schedules the next delivery attempt for an outgoing notice.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn owed_again(&self, owed: &Owed, next: Millis) -> Result<(), StoreError> {
         let mut note = self.conn.prepare_cached(
             "UPDATE notice SET next = ?4, tries = tries + 1

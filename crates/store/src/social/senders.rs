@@ -16,18 +16,18 @@ fn told_name(conn: &Connection, account: Account) -> Result<Option<String>, Stor
 }
 
 impl Reader<'_> {
-    /// What somebody calls themselves, as their notices say; none where they have said nothing.
+    /// The display name from an account's notices, if any.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn told_name(&self, account: Account) -> Result<Option<String>, StoreError> {
         told_name(self.conn()?, account)
     }
 
-    /// People of whom notices have told a name, at most `limit`.
+    /// Up to `limit` accounts whose display names are known from notices.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn named_strangers(&self, limit: usize) -> Result<Vec<Account>, StoreError> {
         let sql = "SELECT address FROM stranger ORDER BY address LIMIT ?";
         let mut find = self.conn()?.prepare_cached(sql)?;
@@ -37,18 +37,18 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// What somebody calls themselves, as their notices say; none where they have said nothing.
+    /// The display name from an account's notices, if any.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn told_name(&self, account: Account) -> Result<Option<String>, StoreError> {
         told_name(self.conn, account)
     }
 
-    /// Notes what somebody calls themselves, if they have not said anything later.
+    /// Stores a sender's display name, unless a newer one is known.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn tell_name(
         &self,
         account: Account,
@@ -63,10 +63,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// The record of the notice of somebody that was kept last, whomever it is for.
+    /// The record of a sender's most recently stored notice, for any recipient.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn last_told(&self, sender: Account) -> Result<Option<Vec<u8>>, StoreError> {
         let mut find = self.conn.prepare_cached(
             "SELECT record FROM notice WHERE rowid =

@@ -8,23 +8,23 @@ use crate::{
     error::StoreError,
 };
 
-/// Somebody whom those follow whom this home follows.
+/// An account followed by accounts that the user follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Suggestion {
-    /// Who.
+    /// The suggested account.
     pub account: Account,
-    /// How many of those whose feeds are here follow them in public.
+    /// Number of stored feeds that publicly follow it.
     pub friends: u64,
-    /// One of these, whom the home follows.
+    /// One such follower that the user follows.
     pub friend: Account,
 }
 
 impl Reader<'_> {
-    /// Whom those follow in public whom the home follows, and the home does not: the most followed
-    /// first, at most `limit`.
+    /// Up to `limit` accounts that the user's follows publicly follow but the user does not, most
+    /// followed first.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn suggestions(&self, own: Account, limit: usize) -> Result<Vec<Suggestion>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT followee, people,
@@ -51,11 +51,11 @@ impl Reader<'_> {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
-    /// Of whose posts most other people here speak: they answer, quote, like them or pass them on. Without
-    /// those whom the home follows, each with the number of people, at most `limit`.
+    /// Up to `limit` accounts that the user does not follow, ranked by how many others replied to,
+    /// quoted, liked or reposted their posts. Returns each with that count.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn spoken_of(&self, own: Account, limit: usize) -> Result<Vec<(Account, u64)>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT target, count(DISTINCT account) AS people FROM answer
@@ -73,11 +73,11 @@ impl Reader<'_> {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
-    /// Those who follow an account in public, as their feeds say where these are here, or as they have told it;
-    /// at most `limit`.
+    /// Up to `limit` of an account's public followers, according to their feeds if stored, or else
+    /// their follow notices.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn followers(&self, account: Account, limit: usize) -> Result<Vec<Account>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT address FROM edge JOIN account ON number = follower WHERE followee = ?1

@@ -16,23 +16,23 @@ use crate::{
 /// A followed web feed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebFeed {
-    /// The account that its posts have here; nobody has its key.
+    /// The synthetic account that holds its posts. It has no known key.
     pub account: Account,
-    /// Its address, as it is followed.
+    /// The URL that the user followed.
     pub url: String,
-    /// Where it is fetched from: after it moved, or a page led to it.
+    /// The URL to fetch, after redirects or discovery from a web page.
     pub at: String,
     /// The entity tag of the newest version.
     pub etag: Option<String>,
-    /// The date of the newest version, as the host wrote it.
+    /// The `Last-Modified` value of the newest version, verbatim.
     pub modified: Option<String>,
-    /// When it is fetched again.
+    /// Time of the next fetch.
     pub next: Millis,
-    /// Failures in a row.
+    /// Consecutive failures.
     pub failures: u32,
-    /// What went wrong last, for a person; none when nothing did.
+    /// User-facing message for the last error, if any.
     pub error: Option<String>,
-    /// Whether it said that it is gone for good: it is not fetched again.
+    /// Whether the host reported it permanently gone, which stops fetching.
     pub gone: bool,
     /// Whether its host may be in a private network.
     pub private: bool,
@@ -64,28 +64,28 @@ fn feeds(conn: &Connection, rest: &str, value: i64) -> Result<Vec<WebFeed>, Stor
 }
 
 impl Reader<'_> {
-    /// All web feeds, by address.
+    /// All web feeds, ordered by URL.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn web_feeds(&self) -> Result<Vec<WebFeed>, StoreError> {
         feeds(self.conn()?, "WHERE next >= ? ORDER BY url", 0)
     }
 
-    /// Those that are to be fetched by now, the one that has waited longest first. One that should wait for more
-    /// than a month was noted while the clock was wrong: no feed waits that long.
+    /// Web feeds that are due, most overdue first. Includes any scheduled over a month ahead, which
+    /// only a wrong clock can cause.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn web_feeds_due(&self, now: Millis) -> Result<Vec<WebFeed>, StoreError> {
         let due = "WHERE (next <= ?1 OR next > ?1 + 2678400000) AND NOT gone ORDER BY next, url";
         feeds(self.conn()?, due, instant(now)?)
     }
 
-    /// One of them.
+    /// The web feed with this synthetic account.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn web_feed(&self, account: Account) -> Result<Option<WebFeed>, StoreError> {
         let sql = format!(
             "SELECT {COLUMNS} FROM web_feed JOIN account ON number = account WHERE address = ?"
@@ -96,10 +96,10 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// Notes a web feed, or what is new about it. The account must be followed.
+    /// Inserts or updates a web feed. The account must be followed.
     ///
     /// # Errors
-    /// [`StoreError`] of the database; [`StoreError::Date`].
+    /// [`StoreError`] on a database error; [`StoreError::Date`].
     pub fn put_web_feed(&self, feed: &WebFeed) -> Result<(), StoreError> {
         let mut put = self.conn.prepare_cached(
             "INSERT INTO web_feed
@@ -133,10 +133,10 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Whether an account is made up for a web feed.
+    /// Whether `account` is a web feed's synthetic account.
     ///
     /// # Errors
-    /// [`StoreError`] of the database.
+    /// [`StoreError`] on a database error.
     pub fn is_web_feed(&self, account: Account) -> Result<bool, StoreError> {
         let Some(number) = number(self.conn, account)? else {
             return Ok(false);

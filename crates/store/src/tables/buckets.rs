@@ -5,12 +5,12 @@
 //! stored in the bucket with the number they map to. A lookup therefore returns candidates, of
 //! which one in several hundred is a false positive: the caller must compare the full digest.
 
-/// Bits of a digest that are looked at.
+/// Number of digest bits that are indexed.
 const PRECISION: u32 = 30;
-/// Buckets are never more than two to this.
+/// Log2 of the maximum bucket count.
 const MOST_BITS: u32 = 16;
-/// Entries of a bucket, on the average, at which the number of buckets doubles. A row then
-/// has half a kilobyte, which fills the database's pages well.
+/// Average entries per bucket at which the bucket count doubles. A row is then half a kilobyte,
+/// which packs well into database pages.
 pub(crate) const FULL: u64 = 128;
 
 /// The first bits of a digest.
@@ -19,7 +19,7 @@ pub(crate) fn prefix(digest: &[u8; 32]) -> u32 {
     u32::from_be_bytes([a, b, c, d]) >> (32 - PRECISION)
 }
 
-/// How the buckets are cut: two to so many.
+/// Log2 of the bucket count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Bits(u32);
 
@@ -32,12 +32,12 @@ impl Bits {
         self.0
     }
 
-    /// Twice as many; the same when there are no more.
+    /// Doubles the bucket count, up to the maximum.
     pub(crate) fn doubled(self) -> Self {
         Self::new(self.0 + 1)
     }
 
-    /// Whether `entries` are too many for so many buckets.
+    /// Whether the bucket count should double to hold `entries`.
     pub(crate) fn are_full(self, entries: u64) -> bool {
         self.0 < MOST_BITS && entries > FULL << self.0
     }
@@ -46,7 +46,7 @@ impl Bits {
         i64::from(prefix >> (PRECISION - self.0))
     }
 
-    /// The bits of a prefix that stand in its bucket.
+    /// The bits of a prefix that are stored in its bucket.
     fn rest(self, prefix: u32) -> u32 {
         prefix & ((1 << (PRECISION - self.0)) - 1)
     }
@@ -56,10 +56,10 @@ impl Bits {
     }
 }
 
-/// An entry: what a digest begins with, and where that leads.
+/// A digest prefix and the number it maps to.
 pub(crate) type Entry = (u32, i64);
 
-/// A bucket's entries as bytes, each with the difference of its number to the one before.
+/// Serializes a bucket, delta-encoding the numbers.
 pub(crate) fn encode(bits: Bits, entries: &mut Vec<Entry>) -> Vec<u8> {
     entries.sort_unstable_by_key(|&(prefix, number)| (number, prefix));
     entries.dedup();
@@ -75,7 +75,7 @@ pub(crate) fn encode(bits: Bits, entries: &mut Vec<Entry>) -> Vec<u8> {
     out
 }
 
-/// The entries of a bucket; none of those behind damage.
+/// Decodes a bucket, stopping at the first corrupt entry.
 pub(crate) fn decode(bits: Bits, bucket: i64, mut bytes: &[u8]) -> Vec<Entry> {
     let size = bits.rest_bytes();
     let high = u32::try_from(bucket).unwrap_or(0) << (PRECISION - bits.0);
@@ -151,7 +151,7 @@ mod tests {
 
     #[test]
     fn a_post_takes_few_bytes() {
-        // A million posts of three years, each with two digests.
+        // A million posts over three years, each with two digests.
         let bits = Bits::new(14);
         let mut bytes = 0;
         for bucket in 0..100u32 {

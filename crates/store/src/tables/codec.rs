@@ -28,19 +28,19 @@ use crate::{error::StoreError, tables::search_buffer::Fresh};
 const PLAIN: u8 = 0;
 const NO_DICTIONARY: u8 = 255;
 const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
-/// Above this level size hardly falls while time doubles.
+/// zstd level. Higher levels double the time for little gain.
 const LEVEL: i32 = 3;
-/// Sources that are shorter gain nothing without a dictionary.
+/// Shorter sources do not compress without a dictionary.
 const SHORT: usize = 256;
-/// No source is longer: a text, 32 descriptions and what belongs to them.
+/// Upper bound on a source's size: its text, 32 alt texts and their metadata.
 const LONGEST: usize = 4 << 20;
-/// Sources that a dictionary is learnt from, and its size. More of either gains a few
-/// bytes a post (2,000 and 32 KiB: 79 bytes, 4,000 and 64 KiB: 76, 10,000: 75).
+/// Training sample count and dictionary size. Raising them saves only a few bytes per post (2,000
+/// and 32 KiB: 79 bytes; 4,000 and 64 KiB: 76; 10,000: 75).
 pub(crate) const SAMPLES: usize = 4000;
 const DICTIONARY: usize = 64 * 1024;
 
-/// An item without what stands in columns and what is usual; the fields in the order of
-/// their names.
+/// An item without default values or fields that have their own columns. Fields are in alphabetical
+/// order.
 #[derive(Serialize)]
 struct Lean<'i> {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -67,7 +67,7 @@ struct Lean<'i> {
     written: Option<Millis>,
 }
 
-/// The same as it is read.
+/// Owned counterpart of `Lean`, for deserializing.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Kept {
@@ -119,7 +119,7 @@ fn first() -> u32 {
     1
 }
 
-/// A source in its shortest JSON.
+/// Serializes an item as minimal JSON.
 fn to_json(item: &Item) -> Vec<u8> {
     let lean = Lean {
         about: &item.about,
@@ -157,7 +157,7 @@ fn from_json(key: ItemKey, json: &[u8]) -> Result<Item, StoreError> {
     })
 }
 
-/// Reads sources; keeps the dictionaries that it has met.
+/// Decodes sources and caches their dictionaries.
 #[derive(Default)]
 pub(crate) struct Codec {
     dictionaries: RwLock<HashMap<u8, Arc<DecoderDictionary<'static>>>>,
@@ -174,7 +174,7 @@ thread_local! {
 }
 
 impl Codec {
-    /// The item whose source is `bytes`.
+    /// Decodes a stored source.
     pub(crate) fn decode(
         &self,
         conn: &Connection,
@@ -255,14 +255,14 @@ fn load_dictionary(conn: &Connection, number: u8) -> Result<Option<Vec<u8>>, Sto
     Ok(find.query_row([number], |row| row.get(0)).optional()?)
 }
 
-/// Writes sources.
+/// Encodes sources.
 pub(crate) struct Encoder {
     context: CCtx<'static>,
     dictionary: Option<(u8, EncoderDictionary<'static>)>,
-    /// Sources until a dictionary can be learnt.
+    /// Samples still needed to train a dictionary.
     missing: usize,
     buffer: Vec<u8>,
-    /// What the search index is still to be told of the posts that were written.
+    /// Written posts that are not yet in the search index.
     pub(crate) fresh: Fresh,
     /// Detached files of removed carriers, to release when the transaction ends.
     pub(crate) unlisted: Vec<ourspace_protocol::dag::Cid>,
@@ -278,7 +278,7 @@ impl fmt::Debug for Encoder {
 }
 
 impl Encoder {
-    /// With the newest dictionary of the database.
+    /// Creates an encoder with the database's newest dictionary.
     pub(crate) fn load(conn: &Connection) -> Result<Self, StoreError> {
         let newest: Option<u8> =
             conn.query_row("SELECT max(number) FROM dictionary", [], |row| row.get(0))?;
@@ -308,7 +308,7 @@ impl Encoder {
         Ok(())
     }
 
-    /// The source of an item, as the database keeps it.
+    /// Encodes an item for storage.
     pub(crate) fn encode(&mut self, item: &Item) -> Vec<u8> {
         let json = to_json(item);
         let (form, packed) = match &self.dictionary {
@@ -343,7 +343,7 @@ impl Encoder {
         self.buffer.reserve(compress_bound(size));
     }
 
-    /// Counts a post that was written; learns a dictionary when there are enough.
+    /// Counts a written post, and trains a dictionary once there are enough.
     pub(crate) fn count(&mut self, conn: &Connection, codec: &Codec) -> Result<(), StoreError> {
         if self.dictionary.is_some() {
             return Ok(());
@@ -360,12 +360,12 @@ impl Encoder {
             let (key, source) = crate::tables::columns::key_and_source(row)?;
             samples.push(to_json(&codec.decode(conn, key, source)?));
         }
-        // Posts that have nothing in common teach nothing; then try again much later.
+        // Training fails if the posts have nothing in common; retry after another full sample.
         let Ok(mut bytes) = zstd::dict::from_samples(&samples, DICTIONARY) else {
             self.missing = SAMPLES;
             return Ok(());
         };
-        // Without a number of its own a frame need not repeat it (RFC 8878, 3.1.1.1.3).
+        // Zero the dictionary ID so that frames can omit it (RFC 8878, 3.1.1.1.3).
         bytes[4..8].fill(0);
         conn.execute(
             "INSERT INTO dictionary (number, bytes) VALUES (1, ?)",

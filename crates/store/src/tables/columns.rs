@@ -8,7 +8,7 @@ use rusqlite::Row;
 
 use crate::error::StoreError;
 
-/// A date as the database keeps it.
+/// Converts a date to its column value.
 pub(crate) fn instant(date: Millis) -> Result<i64, StoreError> {
     i64::try_from(date).map_err(|_| StoreError::Date(date))
 }

@@ -21,10 +21,10 @@ pub(crate) enum Shelf {
 }
 
 impl Shelf {
-    /// Both, the larger one first.
+    /// Both tables, the larger one first.
     pub(crate) const ALL: [Self; 2] = [Self::Open, Self::Quiet];
 
-    /// Where the blocks of an account's feed lie.
+    /// The table that stores an account's directory blocks.
     pub(crate) fn of(conn: &Connection, account: i64) -> Result<Self, StoreError> {
         let mut find = conn.prepare_cached(
             "SELECT quiet AND account NOT IN shared_feed FROM follow WHERE account = ?",
@@ -36,7 +36,6 @@ impl Shelf {
         })
     }
 
-    /// The other one.
     pub(crate) fn other(self) -> Self {
         match self {
             Self::Open => Self::Quiet,
@@ -73,7 +72,7 @@ impl Shelf {
         Ok(self.uses(conn, digest)?.is_some())
     }
 
-    /// How often a block is used; none when it is not here.
+    /// A block's reference count, or `None` if it is not stored.
     pub(crate) fn uses(
         self,
         conn: &Connection,
@@ -88,7 +87,7 @@ impl Shelf {
     }
 }
 
-/// The bytes of a directory block, wherever it lies.
+/// Looks up a directory block in both tables.
 pub(crate) fn node(conn: &Connection, digest: &Digest) -> Result<Option<Vec<u8>>, StoreError> {
     for shelf in Shelf::ALL {
         if let Some(bytes) = shelf.get(conn, digest)? {
@@ -98,12 +97,12 @@ pub(crate) fn node(conn: &Connection, digest: &Digest) -> Result<Option<Vec<u8>>
     Ok(None)
 }
 
-/// A block as it is kept.
+/// Encodes a block for storage.
 pub(crate) fn packed(bytes: &[u8]) -> Vec<u8> {
     pack(bytes)
 }
 
-/// A kept block as it was.
+/// Decodes a stored block.
 pub(crate) fn unpacked(body: &[u8]) -> Result<Vec<u8>, StoreError> {
     unpack(body).ok_or_else(|| StoreError::damaged("directory block"))
 }

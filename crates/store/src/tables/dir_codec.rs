@@ -13,11 +13,11 @@ use ourspace_protocol::dag::{
 const PLAIN: u8 = 0;
 const PACKED: u8 = 1;
 
-/// How a link's name is written: the high bits of its first byte.
+/// Encodings of a link's name, tagged in the high bits of the link's first byte.
 mod name {
-    /// Length and bytes.
+    /// Length-prefixed bytes.
     pub(super) const TEXT: u8 = 0;
-    /// Two hex digits: a shard below.
+    /// Two hex digits: a child shard.
     pub(super) const SLOT: u8 = 1;
     /// Sixteen base32 digits: an item's id.
     pub(super) const ID: u8 = 2;
@@ -25,7 +25,7 @@ mod name {
     pub(super) const SLOT_AND_ID: u8 = 3;
 }
 
-/// A block as it is kept.
+/// Encodes a block for storage.
 pub(crate) fn pack(bytes: &[u8]) -> Vec<u8> {
     let packed = PbNode::decode(bytes).ok().map(|node| pack_node(&node));
     match packed {
@@ -38,7 +38,7 @@ pub(crate) fn pack(bytes: &[u8]) -> Vec<u8> {
     }
 }
 
-/// The block that was packed; `None` when the bytes are damaged.
+/// Decodes a stored block, or returns `None` if it is corrupt.
 pub(crate) fn unpack(packed: &[u8]) -> Option<Vec<u8>> {
     match packed.split_first()? {
         (&PLAIN, bytes) => Some(bytes.to_vec()),
@@ -210,7 +210,7 @@ mod tests {
         #[test]
         fn anything_comes_back(bytes in proptest::collection::vec(any::<u8>(), 0..99)) {
             prop_assert_eq!(unpack(&pack(&bytes)), Some(bytes.clone()));
-            // Damage is no panic and no endless allocation.
+            // Corrupt input must not cause a panic or unbounded allocation.
             drop(unpack(&[&[PACKED], &bytes[..]].concat()));
         }
 

@@ -7,7 +7,7 @@ use rusqlite::{Connection, OptionalExtension as _, params};
 
 use crate::error::StoreError;
 
-/// Whether somebody is within two hops of an account's public follows.
+/// Whether `other` is within two hops of an account's public follows.
 pub(crate) fn is_near(
     conn: &Connection,
     account: Account,
@@ -28,7 +28,7 @@ pub(crate) fn is_near(
     Ok(found.is_some())
 }
 
-/// Notes whom an account follows in public, in place of what was noted before.
+/// Replaces an account's public follow edges.
 pub(crate) fn put_edges(
     conn: &Connection,
     follower: i64,

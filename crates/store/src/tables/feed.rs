@@ -26,23 +26,23 @@ use crate::{
     },
 };
 
-/// The feed of one account, in a snapshot or in a change under way.
+/// An account's feed, within a snapshot or a transaction.
 ///
-/// In a snapshot every writing method fails with [`StoreError::ReadersOnly`].
+/// In a snapshot, every write method fails with [`StoreError::ReadersOnly`].
 #[derive(Debug)]
 pub struct Feed<'v> {
     pub(crate) view: View<'v>,
     pub(crate) account: Account,
-    /// The account's number; `None` in a snapshot that has nothing of it.
+    /// The account's row ID; `None` if a snapshot does not know the account.
     pub(crate) number: Option<i64>,
-    /// What writes items; `None` in a snapshot.
+    /// Item encoder; `None` in a snapshot.
     pub(crate) encoder: Option<&'v RefCell<Encoder>>,
 }
 
-/// The greatest size by which a file is in use, before and after a change.
+/// The largest size that any reference declares for a file, before and after a change.
 type Uses = (Option<u64>, Option<u64>);
 
-/// No row belongs to it.
+/// An account row ID that matches no row.
 const NOBODY: i64 = -1;
 
 /// The digest of the CID in `media/YYYY/MM/CID.ext`; empty where there is none.
@@ -54,7 +54,7 @@ fn digest_of(path: &str) -> Vec<u8> {
 }
 
 impl Feed<'_> {
-    /// Whose feed it is.
+    /// The feed's account.
     #[must_use]
     pub fn account(&self) -> Account {
         self.account
@@ -122,7 +122,7 @@ impl Feed<'_> {
         Ok((before, self.greatest_size(&digest, path)?))
     }
 
-    /// The greatest size by which the account's feed uses a file.
+    /// The largest size that the feed declares for a file.
     fn greatest_size(&self, digest: &[u8], path: &str) -> Result<Option<u64>, StoreError> {
         let mut find = self.view.conn.prepare_cached(
             "SELECT max(size) FROM file_use

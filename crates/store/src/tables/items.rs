@@ -32,7 +32,7 @@ pub(crate) const fn table(list: List) -> &'static str {
 /// A key as two columns.
 type Bound = (i64, Vec<u8>);
 
-/// The ends of a span as bounds that every key is between.
+/// Converts a span to SQL bounds, with sentinels for open ends.
 fn bounds(span: Span) -> Result<(Bound, Bound), StoreError> {
     let after = match span.after {
         Some(key) => (instant(key.date)?, key.id.0.to_vec()),
@@ -46,7 +46,7 @@ fn bounds(span: Span) -> Result<(Bound, Bound), StoreError> {
 }
 
 impl View<'_> {
-    /// The keys of `table` (a list's, or `page`) within `span`, ascending, through `each`.
+    /// Runs a range query over `span` and calls `each` with every row, in ascending order.
     fn scan(
         &self,
         sql: &str,
@@ -129,7 +129,7 @@ impl View<'_> {
         Ok(pages)
     }
 
-    /// The key that `sql` finds for an account and a key.
+    /// Runs `sql` with an account and a key, and returns the first key found.
     pub(crate) fn nearest(
         &self,
         sql: &str,
@@ -197,7 +197,6 @@ impl View<'_> {
         Ok(ids)
     }
 
-    /// The tombstone of an item.
     pub(crate) fn tombstone(
         &self,
         account: i64,
@@ -240,11 +239,11 @@ impl View<'_> {
     }
 }
 
-/// The newest version of an item and where it lies.
+/// The newest version of an item and its label.
 #[derive(Debug)]
 pub(crate) struct Newest {
     pub(crate) item: Item,
-    /// Where a post lies; a reaction has no label.
+    /// A post's row ID; reactions have none.
     pub(crate) label: Option<i64>,
 }
 
@@ -349,7 +348,7 @@ fn replace_newest(
     encoder.count(view.conn, view.codec)
 }
 
-/// Removes what `new` replaces; gives the label of a post that can stay where it is.
+/// Removes the version that `new` replaces. Returns the post's label if it can be reused.
 fn take_out(
     conn: &Connection,
     encoder: &mut Encoder,
@@ -373,14 +372,14 @@ fn take_out(
     Ok(None)
 }
 
-/// Milliseconds for each label: a power of two near a quarter of a second. Finer labels
-/// would make the search index larger (whole milliseconds: 30 bytes a post), coarser
-/// ones would crowd a feed of many authors.
+/// Milliseconds per label (a post's row ID): a power of two near a quarter second. Finer labels
+/// would enlarge the search index (30 bytes per post at 1 ms); coarser ones would collide often
+/// with many authors.
 pub(crate) const LABEL_MILLIS: u64 = 256;
 
-/// A label that no post has yet: the one of the item's date or, where many posts share an
-/// instant, a random one in a stretch after it that doubles until a free one is found.
-/// So a crowd spreads over a stretch a few times as long as itself.
+/// Finds an unused label, starting with the one for the item's date. On a collision, probes
+/// randomly in a window after it that doubles each time, so n posts with the same date spread over
+/// a few times n labels.
 pub(crate) fn free_label(conn: &Connection, key: ItemKey) -> Result<i64, StoreError> {
     let base = instant(key.date / LABEL_MILLIS)?;
     let random = RandomState::new();
@@ -398,7 +397,7 @@ pub(crate) fn free_label(conn: &Connection, key: ItemKey) -> Result<i64, StoreEr
     Ok(label)
 }
 
-/// Writes a tombstone, instead of any other of the same item.
+/// Writes a tombstone, replacing any other for the same item.
 pub(crate) fn put_tombstone(
     conn: &Connection,
     account: i64,

@@ -12,15 +12,15 @@ use ourspace_protocol::{
 
 use crate::{error::StoreError, tables::dir_blocks::Digest};
 
-/// How a page is written.
+/// File extensions of a page.
 const ENDINGS: [&str; 3] = ["json", "xml", "html"];
 
-/// Something in a feed's tree that is rendered.
+/// The location of rendered content in a feed's tree.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Place {
-    /// A file at the top, by name.
+    /// A top-level file, by name.
     Live(String),
-    /// A page of a list: its key, and its ending.
+    /// A page of a list, by key and file extension.
     Page(List, ItemKey, &'static str),
     /// The directory of a post.
     Post(ItemId),
@@ -37,7 +37,7 @@ impl Place {
         }
     }
 
-    /// The place of a page or of a file at the top, as the database keeps it.
+    /// Encodes the location for storage.
     pub(crate) fn to_bytes(&self) -> Vec<u8> {
         match self {
             Self::Live(name) => [&[0], name.as_bytes()].concat(),
@@ -85,12 +85,12 @@ pub(crate) enum Folder {
     Top,
     Posts,
     Pages(List),
-    /// Of media, with so many levels of directories below it.
+    /// A media directory, with the number of directory levels below it.
     Media(u8),
 }
 
 impl Folder {
-    /// The directory that an entry of this one is, if it is one of many things.
+    /// The subdirectory called `name`, if traversal descends into it.
     fn below(self, name: &str) -> Option<Self> {
         match (self, name) {
             (Self::Top, "posts") => Some(Self::Posts),
@@ -118,15 +118,14 @@ impl Folder {
     }
 }
 
-/// A directory or shard that is to be read: what it is, its block, and how many shards are
-/// above it.
+/// A directory or shard to read: its kind, block digest and shard depth.
 type Step = (Folder, Digest, u32);
 
-/// Levels of a sharded directory, at most.
+/// Maximum depth of a sharded directory.
 const LEVELS: u32 = 8;
 
-/// Reads one directory block: gives the directories and shards below it, and calls `found`
-/// with what it names.
+/// Reads a directory block, calls `found` for each rendered entry, and returns its child
+/// directories and shards.
 pub(crate) fn read(
     (folder, digest, level): Step,
     bytes: &[u8],
@@ -161,44 +160,44 @@ pub(crate) fn read(
     Ok(below)
 }
 
-/// Where the reading of a tree begins.
+/// The first step of a tree traversal.
 pub(crate) fn top(root: &Cid) -> Step {
     (Folder::Top, *root.digest(), 1)
 }
 
-/// A directory, or shard of one, of a feed's tree: what whoever fetches a tree goes down by.
-/// The directories of single posts and large media files are none.
+/// A directory or shard that is traversed when fetching a feed's tree. Excludes the directories of
+/// individual posts, and large media files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Branch(Step);
 
 impl Branch {
-    /// The tree itself.
+    /// The root directory.
     #[must_use]
     pub fn top(root: &Cid) -> Self {
         Self(top(root))
     }
 
-    /// Its block.
+    /// The CID of its block.
     #[must_use]
     pub fn cid(&self) -> Cid {
         Cid::from_digest(Codec::DagPb, self.0.1)
     }
 
-    /// The directories and shards below it, out of the bytes of its block.
+    /// Parses this branch's block and returns its child directories and shards.
     ///
     /// # Errors
-    /// [`StoreError::Dag`] when that is no directory, or a shard too deep.
+    /// [`StoreError::Dag`] if it is not a directory, or shards are nested too deeply.
     pub fn below(&self, bytes: &[u8]) -> Result<Vec<Self>, StoreError> {
         let below = read(self.0, bytes, &mut |_, _| {})?;
         Ok(below.into_iter().map(Self).collect())
     }
 }
 
-/// Gives the bytes of a directory block.
+/// Loads a directory block.
 pub(crate) type Load<'l> = dyn Fn(&Digest) -> Result<Option<Vec<u8>>, StoreError> + 'l;
 
-/// Calls `found` with all that the directories of a tree name, of those blocks that are in
-/// `only`: a set that has with each block the one above it.
+/// Calls `found` for the entries of a tree's directory blocks that are in `only`. That set must
+/// contain the parent of each of its blocks.
 pub(crate) fn each(
     root: &Cid,
     only: &HashSet<Digest>,

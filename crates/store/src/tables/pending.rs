@@ -17,21 +17,21 @@ use crate::{
     },
 };
 
-/// How the buckets are cut, and how many entries are in them: `[bits, entries]`.
+/// Setting key for the index's bucket bits and entry count: `[bits, entries]`.
 pub(crate) const CUT: &str = "store.served";
 
-/// What came into the index and what left it.
+/// Buffered index insertions and removals.
 #[derive(Debug, Default)]
 pub(crate) struct Pending {
     added: BTreeSet<(i64, Place, Digest)>,
     removed: BTreeSet<(i64, Place, Digest)>,
 }
 
-/// By how much a bucket changes.
+/// Pending changes to one bucket.
 #[derive(Default)]
 struct Change {
     added: Vec<Entry>,
-    /// With the post that had it, and its label, if there still is one.
+    /// Prefixes, each with its post's label if the post still exists.
     removed: Vec<(u32, Option<i64>)>,
 }
 
@@ -48,7 +48,7 @@ impl Pending {
         self.removed.insert(row);
     }
 
-    /// Writes everything.
+    /// Flushes the buffered changes.
     pub(crate) fn write(self, conn: &Connection) -> Result<(), StoreError> {
         if self.added.is_empty() && self.removed.is_empty() {
             return Ok(());
@@ -94,7 +94,7 @@ impl Pending {
     }
 }
 
-/// What the index is cut into, and how many entries it has.
+/// The index's bucket bits and entry count.
 pub(crate) fn cut(conn: &Connection) -> Result<(Bits, i64), StoreError> {
     let (bits, entries) = values::get(conn, CUT)?.unwrap_or((0, 0));
     Ok((Bits::new(bits), entries))
@@ -106,7 +106,7 @@ pub(crate) fn file_prefix(digest: &Digest) -> i64 {
     i64::from_be_bytes([0, 0, a, b, c, d, e, f])
 }
 
-/// Where a post lies.
+/// A post's row ID.
 fn label(conn: &Connection, account: i64, id: ItemId) -> Result<Option<i64>, StoreError> {
     let mut find = conn.prepare_cached("SELECT label FROM post WHERE account = ? AND id = ?")?;
     Ok(find
@@ -140,7 +140,7 @@ fn put_bucket(
     Ok(())
 }
 
-/// Changes one bucket; gives how many entries it has more.
+/// Applies changes to a bucket and returns the net change in its entry count.
 fn rewrite(conn: &Connection, bits: Bits, number: i64, change: Change) -> Result<i64, StoreError> {
     let mut entries = bucket(conn, bits, number)?;
     let before = entries.len();
@@ -149,7 +149,7 @@ fn rewrite(conn: &Connection, bits: Bits, number: i64, change: Change) -> Result
         let mut kept = Vec::with_capacity(entries.len());
         for (prefix, label) in entries {
             let mut gone = change.removed.iter().filter(|removed| removed.0 == prefix);
-            // Another post's digest may begin alike: it stays while there is such a post.
+            // Another post may share the prefix; keep its entry while that post exists.
             let mut goes = false;
             if let Some((_, of)) = gone.next() {
                 goes = *of == Some(label) || !find.exists([label])?;
@@ -166,7 +166,7 @@ fn rewrite(conn: &Connection, bits: Bits, number: i64, change: Change) -> Result
     Ok(count(entries.len()) - count(before))
 }
 
-/// Cuts every bucket in two.
+/// Splits every bucket in two.
 fn double(conn: &Connection, bits: Bits) -> Result<Bits, StoreError> {
     let next = bits.doubled();
     let mut all = conn.prepare_cached("SELECT bucket, entries FROM served ORDER BY bucket")?;

@@ -16,14 +16,14 @@ use crate::{
     },
 };
 
-/// The setting that says which version of the index is there.
+/// Setting key for the index version.
 const NAME: &str = "store.answers";
 const VERSION: u32 = 2;
 
-/// The items that an item is about, and how: its target, and the first one of its thread.
+/// The items that `item` refers to, and how: its target and its thread's root.
 fn about(item: &Item) -> impl Iterator<Item = (Account, ItemId, Reason)> {
     let reason = match item.kind {
-        // A post of its own is about nothing.
+        // Unused: a standalone post has no target.
         Kind::Post => Reason::Thread,
         Kind::Reply => Reason::Reply,
         Kind::Repost => Reason::Repost,
@@ -42,10 +42,10 @@ fn about(item: &Item) -> impl Iterator<Item = (Account, ItemId, Reason)> {
     })
 }
 
-/// Notes what an item of an account is about.
+/// Indexes an item's references.
 pub(crate) fn add(conn: &Connection, account: i64, item: &Item) -> Result<(), StoreError> {
     for (target, id, reason) in about(item) {
-        // Its target comes first: whatever answers the first item of its thread is noted as an answer.
+        // The target comes first, so a direct reply to the thread's root is indexed as a reply.
         let mut put = conn.prepare_cached(
             "INSERT OR IGNORE INTO answer (target, item, account, id, reason, date)
              VALUES (?, ?, ?, ?, ?, ?)",
@@ -56,7 +56,7 @@ pub(crate) fn add(conn: &Connection, account: i64, item: &Item) -> Result<(), St
     Ok(())
 }
 
-/// Forgets it.
+/// Removes an item's references from the index.
 pub(crate) fn remove(conn: &Connection, account: i64, item: &Item) -> Result<(), StoreError> {
     for (target, id, _) in about(item) {
         let mut drop = conn.prepare_cached(
@@ -67,7 +67,7 @@ pub(crate) fn remove(conn: &Connection, account: i64, item: &Item) -> Result<(),
     Ok(())
 }
 
-/// Goes through all items once, in a home that was made before there was this index.
+/// Builds the index once for a database that predates it.
 pub(crate) fn fill(conn: &Connection, codec: &Codec) -> Result<(), StoreError> {
     if values::get(conn, NAME)? == Some(VERSION) {
         return Ok(());

@@ -17,47 +17,47 @@ use crate::{
     },
 };
 
-/// Candidates that one call looks at, at most, when words alone do not decide.
+/// Maximum candidates examined per call when index matches need further filtering.
 const LOOKED_AT: usize = 1024;
-/// Candidates that are looked at together.
+/// Candidates per batch.
 const BATCH: usize = 64;
 
-/// Where a search goes on.
+/// Pagination cursor for a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SearchCursor(pub i64);
 
-/// A post that was found.
+/// A matching post.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hit {
-    /// In whose feed.
+    /// The post's author.
     pub account: Account,
     /// The post.
     pub item: Item,
 }
 
-/// A page of what was found.
+/// A page of search results.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Found {
-    /// Newest first (where more than one post falls into a quarter of a second, these
-    /// may stand in any order across pages).
+    /// Matches, newest first. Posts within the same quarter second may be out of order across
+    /// pages.
     pub hits: Vec<Hit>,
-    /// Where to go on; `None` when there is no more. A phrase of frequent words may need
-    /// further calls to find anything.
+    /// Cursor for the next page, or `None` at the end. A phrase of common words may take several
+    /// calls to yield a match.
     pub next: Option<SearchCursor>,
 }
 
-/// What is searched for.
+/// Search parameters.
 #[derive(Clone, Copy, Debug)]
 pub struct Search<'q> {
-    /// Words that must all be there; "phrases in quotes"; `#tags`; accounts that are
-    /// mentioned. Where no post has all of the words, the last one counts as the
-    /// beginning of a word, if it has three letters.
+    /// Terms that must all match: words, "quoted phrases", `#tags` and mentioned accounts. If no
+    /// post has all the words, the last one matches as a prefix, provided it has at least three
+    /// letters.
     pub query: &'q str,
     /// Only posts of this account.
     pub account: Option<Account>,
-    /// Where to go on, as the page before it said.
+    /// Cursor from the previous page.
     pub from: Option<SearchCursor>,
-    /// Posts on a page.
+    /// Page size.
     pub limit: usize,
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn add(conn: &Connection, label: i64, item: &Item) -> Result<(), Stor
     Ok(())
 }
 
-/// Removes a post, which must be the one that was added.
+/// Removes a post from the index. `item` must be identical to the one added.
 pub(crate) fn remove(conn: &Connection, label: i64, item: &Item) -> Result<(), StoreError> {
     let mut remove =
         conn.prepare_cached("INSERT INTO search (search, rowid, text) VALUES ('delete', ?, ?)")?;
@@ -76,8 +76,8 @@ pub(crate) fn remove(conn: &Connection, label: i64, item: &Item) -> Result<(), S
     Ok(())
 }
 
-/// Whether the words of removed posts may stay in the index until it is merged. To take them out at once, each of
-/// them is looked up.
+/// Sets whether deleted posts' terms may stay in the index until the next merge. Erasing them
+/// immediately costs a lookup per term.
 pub(crate) fn leave_words(conn: &Connection, leave: bool) -> Result<(), StoreError> {
     let mut set =
         conn.prepare_cached("INSERT INTO search (search, rank) VALUES ('secure-delete', ?)")?;
@@ -85,7 +85,7 @@ pub(crate) fn leave_words(conn: &Connection, leave: bool) -> Result<(), StoreErr
     Ok(())
 }
 
-/// Makes the index anew from the posts.
+/// Rebuilds the index from the posts.
 pub(crate) fn rebuild(view: View<'_>) -> Result<(), StoreError> {
     view.conn
         .execute("INSERT INTO search (search) VALUES ('delete-all')", [])?;
@@ -114,7 +114,7 @@ pub(crate) fn decrypted(row: &rusqlite::Row<'_>, column: usize) -> Result<Item, 
     serde_json::from_str(source).map_err(|_| StoreError::damaged("decrypted post"))
 }
 
-/// A candidate and where it lies.
+/// A possible match and its row ID.
 struct Candidate {
     label: i64,
     hit: Hit,
@@ -126,8 +126,8 @@ pub(crate) fn find(
     words: &Words,
     (search, private): (&Search<'_>, bool),
 ) -> Result<Found, StoreError> {
-    // A word that some post has is taken as finished: the posts of all words that begin
-    // with "the" are half of a large store, and would be merged before the first is shown.
+    // Try whole words first: a prefix such as "the" matches half of a large store, and those
+    // matches would all be merged before the first result.
     let mut query = words.query(search.query, false)?;
     if !query.words.is_empty()
         && candidates(view, (&query.words, private), (i64::MAX, 1))?.is_empty()
@@ -207,7 +207,7 @@ fn candidates(
     (words, private): (&str, bool),
     (before, limit): (i64, usize),
 ) -> Result<Vec<Candidate>, StoreError> {
-    // Sorted inside of the index: to sort after the join would look up every match.
+    // Sort inside the index; sorting after the join would look up every match.
     let mut find = view.conn.prepare_cached(
         "SELECT post.date, post.id, post.source, hit.rowid,
                 coalesce(account.address, private_item.address), private_item.source

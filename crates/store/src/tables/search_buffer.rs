@@ -8,10 +8,10 @@ use rusqlite::{Connection, params};
 
 use crate::error::StoreError;
 
-/// Bytes of words that are held.
+/// Buffer capacity in bytes.
 const HELD: usize = 8 << 20;
 
-/// Words by label.
+/// Text awaiting indexing, by post label.
 #[derive(Debug, Default)]
 pub(crate) struct Fresh {
     posts: BTreeMap<i64, String>,
@@ -19,7 +19,7 @@ pub(crate) struct Fresh {
 }
 
 impl Fresh {
-    /// Adds a post, whose label has no words in the index.
+    /// Buffers a post. Its label must not be in the index yet.
     pub(crate) fn add(
         &mut self,
         conn: &Connection,
@@ -34,7 +34,7 @@ impl Fresh {
         Ok(())
     }
 
-    /// Forgets a post; false when its words are in the index.
+    /// Removes a buffered post. Returns false if it was already indexed.
     pub(crate) fn remove(&mut self, label: i64) -> bool {
         let Some(words) = self.posts.remove(&label) else {
             return false;
@@ -43,7 +43,7 @@ impl Fresh {
         true
     }
 
-    /// Puts all of it into the index.
+    /// Flushes the buffer to the index.
     pub(crate) fn write(&mut self, conn: &Connection) -> Result<(), StoreError> {
         let mut add = conn.prepare_cached("INSERT INTO search (rowid, text) VALUES (?, ?)")?;
         for (label, words) in std::mem::take(&mut self.posts) {

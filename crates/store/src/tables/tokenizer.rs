@@ -15,23 +15,23 @@ use crate::{
     tables::fold::{Tokens, fold_tag},
 };
 
-/// Which text of a post is searched: to be raised with every change of [`indexed`], so
-/// that older homes are indexed anew.
+/// Index format version. Increment it whenever [`indexed`] changes, so that existing databases are
+/// reindexed.
 pub(crate) const VERSION: i64 = 2;
 
-/// Private-use characters are letters to the tokenizer: with these, tags and mentions are
-/// words that no text can contain.
+/// The tokenizer treats private-use characters as letters, so these turn tags and mentions into
+/// tokens that no text can contain.
 const TAG: char = '\u{e000}';
 const ESCAPE: char = '\u{e001}';
 const MENTION: char = '\u{e002}';
 
-/// Shorter beginnings of words stand for too many words: they match as whole words only.
+/// Minimum prefix length. Shorter terms would match too much, so they match only whole words.
 const PREFIX_CHARS: usize = 3;
 
-/// Terms of a query; what comes after them is not read.
+/// Maximum terms per query; the rest are ignored.
 const TERMS: usize = 32;
 
-/// What is searched of a post: everything that somebody wrote.
+/// A post's searchable text: all of its user-written fields.
 pub(crate) fn indexed(item: &Item) -> String {
     let mut text = String::with_capacity(item.text.len() + 16);
     let mut bigrams = Vec::new();
@@ -63,7 +63,7 @@ pub(crate) fn indexed(item: &Item) -> String {
     text
 }
 
-/// The one word that stands for a tag.
+/// Encodes a tag as a single token.
 fn tag_word(tag: &str) -> String {
     let mut word = String::from(TAG);
     for character in fold_tag(tag) {
@@ -83,26 +83,26 @@ fn mention_word(account: Account) -> String {
         .replace("0x", &MENTION.to_string())
 }
 
-/// A query, read.
+/// A parsed query.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Query {
-    /// What the search index is asked for; empty when the query has no word.
+    /// The FTS5 match expression; empty if the query has no words.
     pub(crate) words: String,
-    /// What each candidate is asked for besides: words that must follow each other.
+    /// Phrases that each candidate must also contain.
     pub(crate) phrases: Vec<Phrase>,
 }
 
-/// Words that follow each other.
+/// Consecutive words.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Phrase {
     words: Vec<String>,
-    /// Whether the last word is only the beginning of one.
+    /// Whether the last word matches as a prefix.
     prefix: bool,
 }
 
 impl Phrase {
-    /// Whether a text of ASCII has it. There the tokenizer's rules are few, and SQLite
-    /// need not be asked: words are letters and digits, in lower case.
+    /// Matches ASCII text without calling SQLite: its tokens are just lowercased runs of letters
+    /// and digits.
     fn is_in_ascii(&self, text: &str) -> bool {
         let words: Vec<&str> = text
             .split(|c: char| !c.is_ascii_alphanumeric())
@@ -125,7 +125,6 @@ impl Phrase {
     }
 }
 
-/// A part of a query.
 #[derive(Debug, PartialEq, Eq)]
 struct Term {
     text: String,
@@ -153,8 +152,7 @@ impl Term {
     }
 }
 
-/// Cuts a query into words, phrases in quotes, `#tags` and mentioned accounts. The last
-/// one may be unfinished.
+/// Splits a query into words, quoted phrases, `#tags` and mentions. The last term may be a prefix.
 fn terms(query: &str) -> Vec<Term> {
     let mut terms = Vec::new();
     for (at, part) in query.split(['"', '“', '”']).enumerate() {
@@ -186,7 +184,7 @@ fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('"', "\"\""))
 }
 
-/// SQLite's tokenizer, at work in a database of its own in memory.
+/// SQLite's tokenizer, run in a separate in-memory database.
 #[derive(Debug)]
 pub(crate) struct Words {
     conn: Connection,
@@ -228,7 +226,7 @@ impl Words {
         Ok(())
     }
 
-    /// Reads a query; its last word counts as the beginning of one if it is `unfinished`.
+    /// Parses a query. If `unfinished`, its last word matches as a prefix.
     pub(crate) fn query(&self, query: &str, unfinished: bool) -> Result<Query, StoreError> {
         let mut read = Query::default();
         for term in terms(query).into_iter().take(TERMS) {
@@ -262,7 +260,7 @@ impl Words {
         Ok(read)
     }
 
-    /// Which of the numbered texts have all the phrases.
+    /// Returns the numbers of the texts that contain all the phrases.
     pub(crate) fn having(
         &self,
         phrases: &[Phrase],
@@ -281,7 +279,7 @@ impl Words {
         Ok(good)
     }
 
-    /// The same, as SQLite says it.
+    /// Slow path of `having`, which matches through SQLite.
     fn asked(&self, phrases: &[Phrase], texts: &[(i64, &str)]) -> Result<Vec<i64>, StoreError> {
         self.fill(texts)?;
         let mut query = String::new();

@@ -13,26 +13,26 @@ use ourspace_protocol::{
     verify::{Context, KnownGrants, Refusal, Verified, verify},
 };
 
-/// So many records are remembered: about a kilobyte each.
+/// Cache capacity. Each record takes about a kilobyte.
 const RECORDS: usize = 1_024;
 
-/// When a record was stored it was not from the future, and its epoch not superseded.
+/// Skips the clock and epoch checks, which a record passed when it was stored.
 const STORED: Context = Context {
     now: MAX_MILLIS,
     highest_epoch: 0,
 };
 
-/// What was checked lately.
+/// Recently verified records and grants.
 #[derive(Debug, Default)]
 pub(crate) struct Known {
     pub(crate) grants: KnownGrants,
-    /// By the SHA-256 of their encoding.
+    /// Keyed by the SHA-256 of the encoded record.
     records: HashMap<[u8; 32], Verified<SignedRecord>>,
     order: VecDeque<[u8; 32]>,
 }
 
 impl Known {
-    /// Verifies a record that was stored, or knows its bytes.
+    /// Verifies a stored record, unless its bytes are cached.
     pub(crate) fn record(&mut self, bytes: &[u8]) -> Result<Verified<SignedRecord>, Refusal> {
         let key = sha256(bytes);
         if let Some(record) = self.records.get(&key) {
@@ -43,7 +43,7 @@ impl Known {
         Ok(record)
     }
 
-    /// Remembers a record that is stored in these bytes now.
+    /// Caches a record that was just stored as `bytes`.
     pub(crate) fn stored(&mut self, bytes: &[u8], record: &Verified<SignedRecord>) {
         self.remember(sha256(bytes), record);
     }

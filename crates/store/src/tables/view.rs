@@ -4,7 +4,7 @@ use rusqlite::Connection;
 
 use crate::tables::codec::Codec;
 
-/// A state of the database and what reads it: a snapshot, or a change under way.
+/// The connection and codec of a snapshot or transaction.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct View<'v> {
     pub(crate) conn: &'v Connection,

@@ -1,4 +1,4 @@
-//! What the tests of kept files share.
+//! Shared helpers for file storage tests.
 
 use std::{collections::BTreeMap, fs, io::Read, path::Path};
 
@@ -6,17 +6,16 @@ use ourspace_protocol::dag::{Block, BlockSink, Cid, FileBuilder, FileDag, Leaf};
 use ourspace_store::{Kept, Stage, Store};
 use ourspace_testkit::random::Random;
 
-/// 2^20.
 pub(crate) const MIB: usize = 1 << 20;
 
-/// Bytes that no other seed gives.
+/// Pseudorandom bytes, distinct for each seed.
 pub(crate) fn bytes(seed: u64, length: usize) -> Vec<u8> {
     let mut random = Random::new(seed);
     let words = std::iter::repeat_with(|| random.number().to_le_bytes());
     words.flatten().take(length).collect()
 }
 
-/// The DAG that the protocol makes, block by block in one thread.
+/// The reference DAG, built sequentially by the protocol crate.
 pub(crate) fn dag(bytes: &[u8]) -> (FileDag, BTreeMap<Cid, Vec<u8>>) {
     struct Blocks(BTreeMap<Cid, Vec<u8>>);
     impl BlockSink for Blocks {
@@ -37,14 +36,14 @@ pub(crate) fn dag(bytes: &[u8]) -> (FileDag, BTreeMap<Cid, Vec<u8>>) {
     (dag, blocks.0)
 }
 
-/// A new store in a home that goes away with it.
+/// A new store in a temporary directory.
 pub(crate) fn store() -> (tempfile::TempDir, Store) {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     (home, store)
 }
 
-/// Keeps files in one change.
+/// Stores files in one transaction.
 pub(crate) fn add(store: &Store, files: &[&[u8]]) -> Vec<Cid> {
     let mut stage = store.stage().unwrap();
     let cids = files.iter().map(|file| add_to(&mut stage, file)).collect();
@@ -57,7 +56,7 @@ pub(crate) fn add_to(stage: &mut Stage<'_>, mut file: &[u8]) -> Cid {
     stage.add(&mut file).unwrap().cid
 }
 
-/// All bytes of a kept file.
+/// Reads a whole stored file.
 pub(crate) fn read(store: &Store, cid: Cid) -> Option<Vec<u8>> {
     let mut file = store.read().unwrap().file(cid).unwrap()?;
     let mut bytes = Vec::new();
@@ -66,12 +65,12 @@ pub(crate) fn read(store: &Store, cid: Cid) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// How much is kept.
+/// Disk usage of stored files.
 pub(crate) fn kept(store: &Store) -> Kept {
     store.read().unwrap().kept().unwrap()
 }
 
-/// Names and sizes in the folder of volumes.
+/// Volume file names and sizes.
 pub(crate) fn volumes(home: &Path) -> BTreeMap<String, u64> {
     let listing = fs::read_dir(home.join("files")).unwrap();
     let name_and_size = |entry: std::io::Result<fs::DirEntry>| {

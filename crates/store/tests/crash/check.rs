@@ -1,4 +1,4 @@
-//! What must be true of a home after a crash.
+//! Invariants of a store after a crash.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -29,13 +29,13 @@ const ALL: Span = Span {
     until: None,
 };
 
-/// Opens the home and checks everything; gives the number of changes that it has.
+/// Opens the store, checks all invariants and returns the number of committed changes.
 pub(crate) fn check(home: &Path, acknowledged: u64) -> u64 {
     let store = Store::open(home).unwrap();
     let reader = store.read().unwrap();
     let done: Option<u64> = reader.setting(DONE).unwrap();
     let done = done.unwrap_or(0);
-    // One more may have been made, its maker killed before he could say so.
+    // The worker may have been killed between a commit and its acknowledgment.
     assert!(
         (acknowledged..=acknowledged + 1).contains(&done),
         "{acknowledged} were acknowledged, {done} are here"
@@ -57,12 +57,12 @@ pub(crate) fn check(home: &Path, acknowledged: u64) -> u64 {
     done
 }
 
-/// The numbers of the posts that are left of `done`.
+/// The numbers of the posts that remain after `done` changes.
 fn living(done: u64) -> impl Iterator<Item = u64> {
     done.saturating_sub(LIFE) + 1..=done
 }
 
-/// The feed of the author of post `n`.
+/// Checks the feed of post `n`'s author.
 fn check_feed(reader: &Reader<'_>, n: u64, done: u64) {
     if n == 0 {
         return;
@@ -137,7 +137,7 @@ fn dag_of(bytes: &[u8]) -> FileDag {
     dag
 }
 
-/// The database holds together, and the folder has what it names and nothing else.
+/// Checks that the database is consistent and that exactly its volumes exist on disk.
 fn check_rows(home: &Path) {
     let conn = Connection::open(home.join("store.db")).unwrap();
     let text = |sql: &str| -> Vec<String> {

@@ -1,8 +1,8 @@
-//! A process that works on a store is killed, at random points and at every named step;
-//! whatever it had acknowledged is there, and nothing is left over.
+//! Kills a worker process at random times and at every named step, then checks that all
+//! acknowledged changes survived and no garbage remains.
 //!
-//! The test starts itself again as that process. `OURSPACE_SOAK_KILLS` sets how often it
-//! is killed at random: 50 times, if nothing is said.
+//! The test binary re-executes itself as the worker. `OURSPACE_SOAK_KILLS` sets the number of
+//! random kills (default 50).
 
 mod check;
 mod work;
@@ -19,18 +19,18 @@ use std::{
 use ourspace_store::steps::Step;
 use ourspace_testkit::random::Random;
 
-/// Where a started process works; it is set in no other.
+/// The worker's data directory; set only in the worker.
 const HOME: &str = "OURSPACE_CRASH_HOME";
-/// At which step it kills itself, as `number of the step:number of the time`.
+/// Where the worker kills itself, as `step index:occurrence`.
 const AT: &str = "OURSPACE_CRASH_AT";
-/// How many changes it makes.
+/// Number of changes for the worker to make.
 const CHANGES: &str = "OURSPACE_CRASH_CHANGES";
-/// Changes in which every step must be reached so often.
+/// Every tested occurrence of a step must be reached within this many changes.
 const MOST: u64 = 400;
 /// `SIGKILL`.
 const KILLED: i32 = 9;
 
-/// Does the work if this is the process to be killed.
+/// Runs the workload and returns true if this process is the worker.
 fn is_the_worker() -> bool {
     let Some(home) = env::var_os(HOME) else {
         return false;
@@ -47,8 +47,8 @@ fn is_the_worker() -> bool {
     true
 }
 
-/// A folder that goes away again: in memory where there is such a place, since a killed
-/// process takes nothing from the system that it had given it, synced or not.
+/// A temporary directory, in memory if possible: killing a process loses no writes that reached the
+/// kernel, synced or not.
 fn home() -> tempfile::TempDir {
     let memory = Path::new("/dev/shm");
     let in_memory = tempfile::tempdir_in(memory);
@@ -69,8 +69,8 @@ fn start(test: &str, home: &Path, at: Option<(usize, u32)>, changes: u64) -> Chi
     command.spawn().unwrap()
 }
 
-/// Kills it within some milliseconds: one in four times while it opens the home, else when
-/// it is at work.
+/// Kills the worker after a short random delay: one time in four during startup, otherwise while it
+/// makes changes.
 fn kill(mut child: Child, random: &mut Random) -> (Option<i32>, u64) {
     let mut said = BufReader::new(child.stdout.take().unwrap());
     let mut line = String::new();
@@ -84,7 +84,7 @@ fn kill(mut child: Child, random: &mut Random) -> (Option<i32>, u64) {
     ended(child, &line)
 }
 
-/// Waits for its end; gives how it ended, and the last change that it acknowledged.
+/// Waits for the worker and returns its exit signal and last acknowledged change.
 fn end(mut child: Child) -> (Option<i32>, u64) {
     let mut said = String::new();
     let mut out = child.stdout.take().unwrap();
@@ -98,7 +98,7 @@ fn ended(mut child: Child, said: &str) -> (Option<i32>, u64) {
         status.success() || status.signal() == Some(KILLED),
         "it failed by itself: {status}"
     );
-    // The last line may be cut.
+    // The last line may be truncated.
     let whole = said.rsplit_once('\n').map_or("", |(whole, _)| whole);
     let mut acknowledged = whole.lines().filter_map(|line| line.strip_prefix("made "));
     let last = acknowledged.next_back().map_or(0, |n| n.parse().unwrap());
@@ -116,7 +116,7 @@ fn killed_at_random() {
     let (mut changes, mut in_time) = (0, 0);
     let mut left = kills;
     while left > 0 {
-        // A new home now and then, so that its check does not grow.
+        // Start a fresh store periodically, to keep the checks fast.
         let home = home();
         let mut done = 0;
         for _ in 0..left.min(25) {
@@ -136,11 +136,11 @@ fn killed_at_random() {
     );
 }
 
-/// At which times a step is tried: when the home is new, and when there is much to remove.
+/// The occurrences of a step to crash at: in a new store, and when there is much to remove.
 fn times(step: Step) -> &'static [u32] {
     match step {
         Step::Migrated => &[1],
-        // What they make serves many changes.
+        // These are rare, since one pack lasts for many changes.
         Step::PackStarted | Step::Compacted => &[1, 5],
         _ => &[1, 30],
     }
@@ -167,7 +167,7 @@ fn killed_at_every_step() {
                 "{step:?} was not reached {time} times"
             );
             let done = check::check(home.path(), acknowledged);
-            // It goes on from there.
+            // The worker can resume from there.
             let (signal, acknowledged) =
                 end(start("killed_at_every_step", home.path(), None, done + 3));
             assert_eq!((signal, acknowledged), (None, done + 3));
@@ -200,7 +200,7 @@ fn killed_while_it_recovers() {
                 Some(KILLED),
                 "{first:?} was not reached {time} times"
             );
-            // No change is made: what is reached now is reached by opening.
+            // With no changes to make, any step reached is part of recovery.
             let child = start(test, home.path(), Some((number(second), 1)), 0);
             seen |= end(child).0 == Some(KILLED);
             check::check(home.path(), acknowledged);

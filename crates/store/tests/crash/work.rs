@@ -1,4 +1,4 @@
-//! What the process does: change number `n` is the same in every run.
+//! The worker's deterministic workload: change `n` is the same in every run.
 
 use std::{
     io::Write,
@@ -30,14 +30,14 @@ use ourspace_testkit::{
 };
 use rustix::process::{Signal, getpid, kill_process};
 
-/// A post is deleted when so many came after it: an even number, so that it is its author who does it.
+/// A post is deleted this many changes later. Even, so that its own author deletes it.
 pub(crate) const LIFE: u64 = 6;
-/// Announcements that wait.
+/// Number of announcements left in the outbox.
 pub(crate) const WAITING: u64 = 5;
-/// The last change that was made.
+/// Setting key for the number of the last committed change.
 pub(crate) const DONE: &str = "crash.done";
 
-/// Kills the process when it comes to a step for the `time`-th time.
+/// Kills the process the `time`-th time it reaches a step.
 #[derive(Debug)]
 struct Killer {
     at: Option<(Step, u32)>,
@@ -63,7 +63,7 @@ pub(crate) fn work(home: &Path, at: Option<(Step, u32)>, changes: u64) {
     let done: Option<u64> = store.read().unwrap().setting(DONE).unwrap();
     for n in done.unwrap_or(0) + 1..=changes {
         if n % 7 == 3 {
-            // Somebody changes his mind.
+            // Stage files and then abandon them.
             let mut stage = store.stage().unwrap();
             stage.add(&mut bytes(n + 1_000_000).as_slice()).unwrap();
             stage.add(&mut large(n).as_slice()).unwrap();
@@ -75,7 +75,7 @@ pub(crate) fn work(home: &Path, at: Option<(Step, u32)>, changes: u64) {
     }
 }
 
-/// Two people post in turn, both the same file.
+/// Two authors take turns, and both post the same file.
 pub(crate) fn author(n: u64) -> TestKey {
     TestKey::named(if n.is_multiple_of(2) { "alice" } else { "bob" })
 }
@@ -97,7 +97,7 @@ fn large(seed: u64) -> Vec<u8> {
     random(seed, (1 << 20) + 77)
 }
 
-/// Quickly made, also without optimisation.
+/// Pseudorandom bytes that are cheap to generate even in debug builds.
 fn random(seed: u64, length: usize) -> Vec<u8> {
     let mut random = Random::new(seed);
     let words = std::iter::repeat_with(|| random.number().to_le_bytes());
@@ -130,7 +130,7 @@ fn publish(w: &Writer<'_>, n: u64, dag: FileDag) -> Result<Link, StoreError> {
     let mut changes = Changes::default();
     changes.items.push(item(n, dag));
     if n % 4 == 1 && n > 2 {
-        // The post before is edited; its file stays.
+        // Edit the author's previous post, keeping its file.
         let mut edited = w.feed(us)?.versions_of(id(n - 2)).remove(0);
         edited.edits += 1;
         edited.written = Some(edited.date + 5);
@@ -150,7 +150,7 @@ fn publish(w: &Writer<'_>, n: u64, dag: FileDag) -> Result<Link, StoreError> {
     w.update_tree(us, &paths)
 }
 
-/// The kept files that leave the tree.
+/// The media files that `paths` removes from the tree.
 fn left(paths: &PathChanges) -> Vec<Cid> {
     let gone = paths.iter().filter(|(_, link)| link.is_none());
     let names = gone.filter_map(|(path, _)| path.strip_prefix("media/2023/11/"));
