@@ -1,8 +1,8 @@
-//! A Mainline DHT of this machine alone, by nodes of `mainline`.
+//! A local Mainline DHT of `mainline` nodes.
 
 use anyhow::{Context as _, Result};
 
-/// The DHT; it ends with the value.
+/// A local DHT, stopped on drop.
 pub struct MainlineNet {
     net: mainline::Testnet,
 }
@@ -16,10 +16,10 @@ impl std::fmt::Debug for MainlineNet {
 }
 
 impl MainlineNet {
-    /// So many nodes that know each other.
+    /// Starts `nodes` interconnected nodes.
     ///
     /// # Errors
-    /// When their sockets cannot be opened.
+    /// If their sockets cannot be opened.
     pub fn new(nodes: usize) -> Result<Self> {
         let net = mainline::Testnet::builder(nodes).build();
         Ok(Self {
@@ -27,7 +27,7 @@ impl MainlineNet {
         })
     }
 
-    /// Where one of them is, `host:port`.
+    /// One node's address, as `host:port`.
     #[must_use]
     pub fn address(&self) -> &str {
         self.net.bootstrap.first().map_or("", String::as_str)

@@ -1,17 +1,17 @@
-//! Chance that is the same in every run.
+//! Deterministic random numbers.
 
-/// Numbers out of a seed (SplitMix64): good for tests, useless for secrets.
+/// A seeded SplitMix64 generator for tests. Not cryptographically secure.
 #[derive(Clone, Debug)]
 pub struct Random(u64);
 
 impl Random {
-    /// Begins at a seed.
+    /// Creates a generator from a seed.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    /// Any number.
+    /// A uniformly random `u64`.
     pub fn number(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
@@ -25,24 +25,25 @@ impl Random {
         usize::try_from(self.number() % (limit.max(1) as u64)).unwrap_or(0)
     }
 
-    /// One of them; `None` when there are none.
+    /// A random element, or `None` if the slice is empty.
     pub fn pick<'a, T>(&mut self, of: &'a [T]) -> Option<&'a T> {
         of.get(self.below(of.len()))
     }
 
-    /// True once in `of` times.
+    /// True with probability `1 / of`.
     pub fn once_in(&mut self, of: usize) -> bool {
         self.below(of) == 0
     }
 
-    /// Puts a list into some order.
+    /// Shuffles a slice in place.
     pub fn shuffle<T>(&mut self, list: &mut [T]) {
         for at in (1..list.len()).rev() {
             list.swap(at, self.below(at + 1));
         }
     }
 
-    /// Changes a few bytes: flips, cuts, insertions, repetitions, other heads.
+    /// Applies a few random mutations: flips, deletions, insertions, repetitions or changed CBOR
+    /// heads.
     pub fn mutate(&mut self, bytes: &mut Vec<u8>) {
         for _ in 0..=self.below(3) {
             let at = self.below(bytes.len());

@@ -14,30 +14,30 @@ use ourspace_protocol::{
 
 pub use self::tree::{files, write_tree};
 
-/// Whose feed it is: the address of secret key 1.
+/// The feed's author: the address of secret key 1.
 pub const ACCOUNT: &str = "0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf";
-/// Somebody else: secret key 2.
+/// A second account: the address of secret key 2.
 pub const OTHER: &str = "0x2B5AD5c4795c026514f8317c7a215E218DcCD6cF";
 
 /// 24 November 2026, 12:00 UTC.
 const NOON: u64 = 1_795_521_600_000;
 const HOUR: u64 = 3_600_000;
 
-/// Bytes of one media file, with what is known of them.
+/// A media file and its metadata.
 #[derive(Debug, Clone)]
 pub struct Media {
-    /// The file.
+    /// File contents.
     pub bytes: Vec<u8>,
     /// Its media type.
     pub mime: &'static str,
-    /// The ending of its path.
+    /// File extension.
     pub extension: &'static str,
     /// Its width and height.
     pub pixels: Option<(u32, u32)>,
 }
 
 impl Media {
-    /// Bytes that stand for a file, where nobody looks at it.
+    /// Placeholder bytes for a file that is never decoded.
     #[must_use]
     pub fn stand_in(name: &str, mime: &'static str, extension: &'static str) -> Self {
         Self {
@@ -48,7 +48,7 @@ impl Media {
         }
     }
 
-    /// The same with its measures.
+    /// Sets the pixel dimensions.
     #[must_use]
     pub fn sized(self, width: u32, height: u32) -> Self {
         Self {
@@ -57,7 +57,7 @@ impl Media {
         }
     }
 
-    /// The file as an item names it, in one block.
+    /// An item's reference to this file, as a single block.
     #[must_use]
     pub fn file(&self) -> File {
         let cid = Cid::of(Codec::Raw, &self.bytes);
@@ -70,26 +70,26 @@ impl Media {
     }
 }
 
-/// The media of the sample feed: pictures (each with a smaller size), video with its
-/// still, sound, a document.
+/// The sample feed's media: images with smaller variants, a video with its poster, audio and a
+/// document.
 #[derive(Debug, Clone)]
 pub struct MediaSet {
-    /// Five pictures, each in two sizes.
+    /// Five images, each in two sizes.
     pub pictures: Vec<(Media, Media)>,
-    /// The author's picture.
+    /// The author's avatar.
     pub avatar: Media,
     /// A video.
     pub video: Media,
-    /// Its still picture.
+    /// The video's poster image.
     pub poster: Media,
-    /// A recording.
+    /// An audio recording.
     pub sound: Media,
     /// A file that is only downloaded.
     pub document: Media,
 }
 
 impl MediaSet {
-    /// Stand-ins for everything.
+    /// A set of placeholder files.
     #[must_use]
     pub fn stand_in() -> Self {
         let picture = |n: u32| {
@@ -110,7 +110,7 @@ impl MediaSet {
         }
     }
 
-    /// Every file there is.
+    /// Iterates over all files.
     pub fn all(&self) -> impl Iterator<Item = &Media> {
         let pictures = self.pictures.iter().flat_map(|(wide, small)| [wide, small]);
         pictures.chain([
@@ -135,9 +135,9 @@ impl MediaSet {
 /// Everything in the sample feed.
 #[derive(Debug, Clone)]
 pub struct Sample {
-    /// Whose feed it is.
+    /// The feed's author.
     pub account: Account,
-    /// Who they are.
+    /// The author's profile.
     pub profile: Profile,
     /// Posts, newest first.
     pub items: Vec<Item>,
@@ -145,7 +145,7 @@ pub struct Sample {
     pub older: Vec<Item>,
     /// A like and a vote.
     pub likes: Vec<Item>,
-    /// An account, a web feed, and one followed no longer.
+    /// An account, a web feed and a removed follow.
     pub follows: Follows,
     /// Two deleted items.
     pub tombstones: Vec<Tombstone>,
@@ -183,11 +183,11 @@ pub fn sample(media: &MediaSet) -> Sample {
 }
 
 fn account(text: &str) -> Account {
-    // Both addresses are right; a typing error in them would show in every golden file.
+    // Both addresses are valid; a typo would show up in every golden file.
     text.parse().unwrap_or(Account([0; 20]))
 }
 
-/// Ids that look like ids, one for every number.
+/// A realistic-looking ID for each `n`.
 #[must_use]
 pub fn id(n: u8) -> ItemId {
     ItemId(std::array::from_fn(|at| {
@@ -353,7 +353,7 @@ fn relations() -> Vec<Item> {
     ]
 }
 
-/// The edited post and what it was before.
+/// The edited post and its previous version.
 fn edited() -> (Item, Item) {
     let older = post(20, "The shop opens at nine.");
     let newer = Item {

@@ -1,7 +1,7 @@
-//! Keys, grants and records for tests: made from names, the same in every run.
+//! Deterministic keys, grants and records for tests, derived from names.
 //!
-//! The keys are public (`spec/vectors/README.md` says how they are made): they sign test
-//! vectors and never anything real.
+//! The keys are not secret (`spec/vectors/README.md` gives their derivation), so they must never
+//! sign anything real.
 
 use ourspace_protocol::{
     account::Account,
@@ -22,10 +22,10 @@ use secp256k1::{
 
 /// The reader's clock in tests: 2025-11-24T16:00:00Z.
 pub const NOW: Millis = 1_764_000_000_000;
-/// A day.
+/// One day in milliseconds.
 pub const DAY: Millis = 24 * 60 * 60 * 1000;
 
-/// A key that anybody can make again.
+/// A publicly derivable key.
 #[derive(Clone, Debug)]
 pub struct TestKey(SecretKey);
 
@@ -35,7 +35,7 @@ impl TestKey {
     pub fn named(name: &str) -> Self {
         let mut seed = keccak256(format!("ourspace test key: {name}").as_bytes());
         loop {
-            // One hash in 2^128 is no key.
+            // One hash in 2^128 is not a valid key.
             match SecretKey::from_secret_bytes(seed) {
                 Ok(key) => return Self(key),
                 Err(_) => seed = keccak256(&seed),
@@ -96,7 +96,7 @@ pub fn grant(wallet: &TestKey, device: &TestKey) -> Grant {
     }
 }
 
-/// A record of `wallet` from a minute before [`NOW`], in epoch 0, with nothing before it.
+/// A record of `wallet` from a minute before [`NOW`], in epoch 0, with no parents.
 #[must_use]
 pub fn record(wallet: &TestKey) -> Record {
     Record {
@@ -111,7 +111,7 @@ pub fn record(wallet: &TestKey) -> Record {
     }
 }
 
-/// Signs a grant with the typed data.
+/// Signs a grant as EIP-712 typed data.
 #[must_use]
 pub fn sign_grant(grant: Grant, wallet: &TestKey) -> SignedGrant {
     sign_grant_as(grant, Scheme::TypedData, wallet)
@@ -128,7 +128,7 @@ pub fn sign_grant_as(grant: Grant, scheme: Scheme, wallet: &TestKey) -> SignedGr
     }
 }
 
-/// Signs a record with the typed data; fills in the digest of the grant.
+/// Signs a record as EIP-712 typed data, filling in the grant's digest.
 #[must_use]
 pub fn sign_record(record: Record, grant: Option<SignedGrant>, key: &TestKey) -> SignedRecord {
     sign_record_as(record, grant, Scheme::TypedData, key)

@@ -1,26 +1,26 @@
-//! CBOR as a tree that tests can break: it writes what the protocol's own writer never
-//! would. It shares no code with that writer, so the two also check each other.
+//! A CBOR value tree that lets tests produce invalid encodings. It shares no code with the
+//! protocol's encoder, so the two also cross-check each other.
 
 use ourspace_protocol::{
     grant::SignedGrant, record::SignedRecord, signature::Scheme, succession::SignedSuccession,
 };
 
-/// A value.
+/// A CBOR value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Tree {
     /// An unsigned integer.
     Uint(u64),
     /// A byte string.
     Bytes(Vec<u8>),
-    /// A text; the bytes need not be UTF-8.
+    /// A text string, not necessarily valid UTF-8.
     Text(Vec<u8>),
     /// An array.
     List(Vec<Self>),
-    /// Tag 42 over a byte string, in which a zero byte should stand before the CID.
+    /// Tag 42 over a byte string, normally a zero byte followed by a CID.
     Link(Vec<u8>),
     /// Null.
     Null,
-    /// Bytes that are written as they are.
+    /// Bytes that are emitted verbatim.
     Raw(Vec<u8>),
 }
 
@@ -90,13 +90,13 @@ impl Tree {
         ])
     }
 
-    /// A text.
+    /// Creates a text string.
     #[must_use]
     pub fn text(text: &str) -> Self {
         Self::Text(text.as_bytes().to_vec())
     }
 
-    /// The value at a path of positions; `None` where there is none.
+    /// The value at a path of array indices, if any.
     pub fn at(&mut self, path: &[usize]) -> Option<&mut Self> {
         let Some((first, rest)) = path.split_first() else {
             return Some(self);
@@ -107,7 +107,7 @@ impl Tree {
         }
     }
 
-    /// This tree with another value at `path`; unchanged where there is none.
+    /// Replaces the value at `path`, if there is one.
     #[must_use]
     pub fn with(mut self, path: &[usize], value: Self) -> Self {
         if let Some(place) = self.at(path) {
@@ -116,7 +116,7 @@ impl Tree {
         self
     }
 
-    /// The encoding.
+    /// Encodes the tree as CBOR.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         match self {
@@ -148,7 +148,7 @@ pub fn head(major: u8, value: u64) -> Vec<u8> {
     long_head(major, value, width)
 }
 
-/// A head with `width` bytes (0, 1, 2, 4 or 8) for the value, however few would do.
+/// A head that encodes the value in `width` bytes (0, 1, 2, 4 or 8), even if not minimal.
 #[must_use]
 pub fn long_head(major: u8, value: u64, width: usize) -> Vec<u8> {
     let bytes = value.to_be_bytes();

@@ -1,5 +1,5 @@
-//! The form of the test vectors in `spec/vectors/` for everything that is signed, and what
-//! this implementation says of one.
+//! The format of the signed-data test vectors in `spec/vectors/`, and their validation by this
+//! implementation.
 
 use data_encoding::HEXLOWER;
 use ourspace_protocol::{
@@ -16,27 +16,27 @@ use ourspace_protocol::{
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-/// What is to be judged, and what the reader knows.
+/// Data to validate, with the reader's context.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Input {
     /// A record.
     Record {
-        /// Its bytes.
+        /// The encoded record.
         bytes: Hex,
         /// The reader's clock.
         now: Millis,
         /// The highest epoch of the account that the reader has seen.
         highest_epoch: u64,
     },
-    /// A grant that travels alone.
+    /// A standalone grant.
     Grant {
-        /// Its bytes.
+        /// The encoded grant.
         bytes: Hex,
     },
     /// A succession.
     Succession {
-        /// Its bytes.
+        /// The encoded succession.
         bytes: Hex,
         /// The account that the reader knows.
         account: Account,
@@ -47,7 +47,7 @@ pub enum Input {
     },
     /// A delta.
     Delta {
-        /// Its bytes.
+        /// The encoded delta.
         bytes: Hex,
         /// The hash in the record.
         hash: Hex,
@@ -80,28 +80,28 @@ impl<'de> Deserialize<'de> for Hex {
     }
 }
 
-/// A vector.
+/// A test vector.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Vector {
-    /// What it is called; no two of a file alike.
+    /// Name, unique within its file.
     pub name: String,
-    /// Why it is there.
+    /// Purpose of the vector.
     pub about: String,
-    /// What is judged.
+    /// The data to validate.
     pub input: Input,
-    /// `valid`, or the name of the refusal.
+    /// `valid`, or the name of the expected error.
     pub verdict: String,
-    /// What it says, if it is valid.
+    /// The decoded value, if valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub decoded: Option<Json>,
 }
 
-/// The name of the verdict, and what the bytes say if they are valid.
+/// The name of the validation result, and the decoded value if valid.
 pub type Judgement = (String, Option<Json>);
 
 impl Input {
-    /// The bytes that are judged.
+    /// The bytes to validate.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         match self {
@@ -112,7 +112,7 @@ impl Input {
         }
     }
 
-    /// The same with other bytes.
+    /// Replaces the bytes to validate.
     #[must_use]
     pub fn with_bytes(mut self, new: Vec<u8>) -> Self {
         match &mut self {
@@ -124,7 +124,7 @@ impl Input {
         self
     }
 
-    /// What this implementation says.
+    /// Validates the input with this implementation.
     pub fn judge(&self, known: &mut KnownGrants) -> Judgement {
         match self {
             Self::Record {
@@ -231,7 +231,7 @@ fn of_delta(delta: &Delta) -> Json {
     })
 }
 
-/// What was signed, by which scheme, in the words of other programs.
+/// A signed value and its scheme, in the formats that other programs use.
 fn signed<T: TypedData>(value: &T, scheme: Scheme, signature: &[u8]) -> Json {
     let scheme_name = match scheme {
         Scheme::TypedData => "typed_data",
@@ -252,7 +252,7 @@ fn hex(bytes: &[u8]) -> String {
     format!("0x{}", HEXLOWER.encode(bytes))
 }
 
-/// Other lengths than 32 become zeros: no hash and no commitment is that.
+/// Any length other than 32 yields zeros, which match no hash or commitment.
 fn fixed(bytes: &[u8]) -> [u8; 32] {
     bytes.try_into().unwrap_or([0; 32])
 }

@@ -1,4 +1,4 @@
-//! An ordinary web server for one folder: Python's.
+//! Serves a directory with Python's static web server.
 
 use std::{
     io::{BufRead as _, BufReader},
@@ -8,19 +8,19 @@ use std::{
 
 use anyhow::{Context as _, Result};
 
-/// A web server on loopback; it ends with the value.
+/// A web server on loopback, stopped on drop.
 #[derive(Debug)]
 pub struct WebHost {
     child: Child,
-    /// Where it is: `http://127.0.0.1:40563/`.
+    /// Base URL, such as `http://127.0.0.1:40563/`.
     pub url: String,
 }
 
 impl WebHost {
-    /// Serves a folder.
+    /// Serves a directory.
     ///
     /// # Errors
-    /// When there is no `python3`, or it does not say where it listens.
+    /// If `python3` is missing or does not print its address.
     pub fn start(folder: &Path) -> Result<Self> {
         let mut child = Command::new("python3")
             .args(["-u", "-m", "http.server", "--bind", "127.0.0.1", "0"])
@@ -40,7 +40,7 @@ impl WebHost {
 
 impl Drop for WebHost {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // It may already have exited.
         let _killed = self.child.kill();
         let _ended = self.child.wait();
     }

@@ -1,5 +1,5 @@
-//! The lab is what it says: its link, its routers, its end. (With the peers, for it needs
-//! programs that not every machine has.)
+//! Tests the lab's link, routers and teardown. Grouped with the peer tests because it needs
+//! programs that not every machine has.
 
 use std::{
     fs,
@@ -42,15 +42,15 @@ fn the_link_is_as_late_and_as_bad_as_it_is_told() {
     let before = lab.traffic();
     let pinged = one.ping(&other, 150).unwrap();
     let after = lab.traffic();
-    // 50 ms each way, a tenth 30 ms later: 106 ms in the mean.
+    // 50 ms each way, plus 30 ms for a tenth of the packets: 106 ms on average.
     assert!((100.0..106.0).contains(&pinged.least), "{pinged:?}");
     assert!((101.0..118.0).contains(&pinged.mean), "{pinged:?}");
-    // A tenth of the questions and a tenth of the answers are lost, give or take.
+    // About a tenth of the requests and a tenth of the replies are lost.
     assert!((90..150).contains(&pinged.answers), "{pinged:?}");
     let lost = after.lost - before.lost;
     assert_eq!(u64::from(pinged.answers) + lost, 150, "{after:?}");
     assert!(after.late > before.late);
-    // Cut off, nothing comes; then it does again.
+    // A partition blocks all packets until it heals.
     lab.set_weather(Weather::FINE);
     lab.cut(&[&one]);
     assert!(one.ping(&other, 3).is_err());
@@ -61,7 +61,7 @@ fn the_link_is_as_late_and_as_bad_as_it_is_told() {
 
 #[test]
 fn what_a_killed_lab_leaves_is_swept() {
-    // What a process leaves that is gone: of a name with a process that cannot be.
+    // Fake a dead process's namespace by naming it with an impossible PID.
     let name = "ourspace-lab-4194304-1-0-1";
     let made = Command::new("ip").args(["netns", "add", name]).status();
     assert!(made.unwrap().success());
@@ -82,14 +82,14 @@ fn what_a_killed_lab_leaves_is_swept() {
     let mut lab = Lab::new(Weather::FINE).unwrap();
     assert!(!left.wait().unwrap().success(), "it was killed");
     assert!(!names().contains(&name.to_owned()));
-    // And its own ends with it.
+    // Dropping a host removes its namespaces and processes too.
     let host = lab.host(Nat::Symmetric).unwrap();
     let mut child = host.command("sh");
     child
         .args(["-c", "echo; exec sleep 600"])
         .stdout(Stdio::piped());
     let mut child = child.spawn().unwrap();
-    // Only then it is there to be ended.
+    // Wait until it runs inside the namespace, or it would not be killed.
     let mut said = [0];
     child
         .stdout

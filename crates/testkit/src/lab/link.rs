@@ -1,5 +1,5 @@
-//! The link between hosts: packets go from TUN device to TUN device through this process, late,
-//! lost or out of order as it is told.
+//! Emulated link: forwards packets between the hosts' TUN devices in this process, with
+//! configurable delay, loss and reordering.
 
 use std::{
     cmp::Reverse,
@@ -19,26 +19,26 @@ use tokio_tun::Tun;
 
 use crate::random::Random;
 
-/// The longest packet of a device.
+/// Maximum packet size.
 const PACKET: usize = 2_048;
-/// Packets that wait for one host: as many as a router of a home keeps, and more are lost.
+/// Packet queue length per host, similar to a home router's. Excess packets are dropped.
 const WAITING: usize = 4_096;
 
-/// How the link is. The same both ways, between any two hosts.
+/// Link conditions, the same in both directions and between all hosts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Weather {
-    /// How long a packet takes, one way.
+    /// One-way delay.
     pub delay: Duration,
-    /// Packets in a thousand that are lost.
+    /// Packets lost per thousand.
     pub lost: usize,
-    /// Packets in a thousand that come late, so that others overtake them.
+    /// Packets per thousand that get an extra delay, which reorders them.
     pub late: usize,
-    /// By how much.
+    /// The extra delay of a late packet.
     pub lateness: Duration,
 }
 
 impl Weather {
-    /// Nothing is late or lost.
+    /// No delay, loss or reordering.
     pub const FINE: Self = Self {
         delay: Duration::ZERO,
         lost: 0,
@@ -47,25 +47,25 @@ impl Weather {
     };
 }
 
-/// What the link has done.
+/// Link statistics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
-    /// Packets that were carried, the late ones too.
+    /// Packets forwarded, including late ones.
     pub carried: u64,
-    /// Bytes of them, with IP headers.
+    /// Bytes forwarded, including IP headers.
     pub bytes: u64,
     /// Packets that were lost.
     pub lost: u64,
-    /// Packets that came late.
+    /// Packets given an extra delay.
     pub late: u64,
-    /// Packets for the other side of a cut, or for nobody.
+    /// Packets addressed across a partition or to an unknown host.
     pub refused: u64,
 }
 
 #[derive(Debug)]
 struct State {
     weather: Weather,
-    /// The part that a host is in; hosts of different parts do not reach each other.
+    /// Each host's partition. Hosts in different partitions cannot reach each other.
     parts: HashMap<Ipv4Addr, usize>,
     random: Random,
     ports: HashMap<Ipv4Addr, mpsc::Sender<Packet>>,
@@ -80,7 +80,7 @@ struct Packet {
     bytes: Vec<u8>,
 }
 
-/// The link. It ends with the value, and with it the devices.
+/// The emulated link. Dropping it removes its devices.
 #[derive(Debug)]
 pub(super) struct Link {
     runtime: Option<Runtime>,
@@ -105,7 +105,7 @@ impl Link {
         })
     }
 
-    /// Makes the device of a host in the network namespace of this thread.
+    /// Creates a host's TUN device in this thread's network namespace.
     pub(super) fn plug(&self, name: &str, address: Ipv4Addr) -> Result<()> {
         let runtime = self.runtime.as_ref().context("the link has ended")?;
         let _inside = runtime.enter();
@@ -122,7 +122,7 @@ impl Link {
         Ok(())
     }
 
-    /// What is sent to `new` comes to the device of `old`, and what is sent to that to nobody.
+    /// Moves a device from address `old` to `new`. Packets for `old` are then dropped.
     pub(super) fn readdress(&self, old: Ipv4Addr, new: Ipv4Addr) {
         let mut state = lock(&self.state);
         if let Some(port) = state.ports.remove(&old) {
@@ -138,13 +138,13 @@ impl Link {
         lock(&self.state).weather = weather;
     }
 
-    /// Cuts these off from all others, in both directions.
+    /// Partitions these hosts from all others, in both directions.
     pub(super) fn cut(&self, off: &[Ipv4Addr]) {
         let mut state = lock(&self.state);
         state.parts = off.iter().map(|address| (*address, 1)).collect();
     }
 
-    /// Packets go everywhere again.
+    /// Removes the partition.
     pub(super) fn heal(&self) {
         lock(&self.state).parts.clear();
     }
@@ -162,7 +162,7 @@ fn lock(state: &Mutex<State>) -> std::sync::MutexGuard<'_, State> {
     state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Takes what a host sends.
+/// Reads and routes a host's outgoing packets.
 async fn take(device: Arc<Tun>, from: Ipv4Addr, state: Arc<Mutex<State>>) {
     let mut buffer = vec![0; PACKET];
     while let Ok(len) = device.recv(&mut buffer).await {
@@ -172,7 +172,7 @@ async fn take(device: Arc<Tun>, from: Ipv4Addr, state: Arc<Mutex<State>>) {
     }
 }
 
-/// Where an IPv4 packet goes.
+/// The destination address of an IPv4 packet.
 fn destination(packet: &[u8]) -> Option<Ipv4Addr> {
     let is_v4 = packet.first()? >> 4 == 4;
     let bytes: [u8; 4] = packet.get(16..20)?.try_into().ok()?;
@@ -214,7 +214,7 @@ impl State {
     }
 }
 
-/// Gives a host what is due.
+/// Delivers a host's incoming packets when they are due.
 async fn give(device: Arc<Tun>, mut come: mpsc::Receiver<Packet>) {
     let mut waiting: BinaryHeap<Reverse<Packet>> = BinaryHeap::new();
     loop {
@@ -229,7 +229,7 @@ async fn give(device: Arc<Tun>, mut come: mpsc::Receiver<Packet>) {
             biased;
             () = wait => {
                 if let Some(Reverse(packet)) = waiting.pop() {
-                    // A device that is down takes nothing: the packet is lost.
+                    // If the device is down, the packet is lost.
                     drop(device.send(&packet.bytes).await);
                 }
             }

@@ -32,17 +32,17 @@ pub use self::{
 };
 use self::{link::Link, space::Space};
 
-/// Labs of this process so far: their names differ.
+/// Counter that gives each lab in this process a unique name.
 static LABS: AtomicU32 = AtomicU32::new(0);
-/// Hosts of a lab, at most.
+/// Maximum hosts per lab.
 const HOSTS: usize = 200;
 
-/// A small internet.
+/// A simulated internet.
 #[derive(Debug)]
 pub struct Lab {
     number: u32,
     hosts: usize,
-    // Last: devices end after the namespaces.
+    // Declared last, so the devices are dropped after the namespaces.
     link: Link,
 }
 
@@ -55,10 +55,10 @@ pub struct Host {
 }
 
 impl Lab {
-    /// One without hosts.
+    /// Creates an empty lab.
     ///
     /// # Errors
-    /// When this machine cannot have one: it says what is absent.
+    /// If a prerequisite is missing; the error names it.
     pub fn new(weather: Weather) -> Result<Self> {
         space::sweep()?;
         Ok(Self {
@@ -68,16 +68,16 @@ impl Lab {
         })
     }
 
-    /// Adds a host. Behind a router it has the address 192.168.1.2, as many have.
+    /// Adds a host. Behind a router, it gets the common private address 192.168.1.2.
     ///
     /// # Errors
-    /// When the machine refuses: it says what.
+    /// If a system operation fails; the error names it.
     pub fn host(&mut self, nat: Nat) -> Result<Host> {
         ensure!(self.hosts < HOSTS, "a lab has at most {HOSTS} hosts");
         self.hosts += 1;
         let (lab, at) = (self.number, self.hosts);
-        // A neighbourhood for each. Addresses that count as public, of a network that
-        // is not announced on the internet; nothing of this leaves the machine anyway.
+        // One subnet per host, in a range that counts as public but is not announced on the
+        // internet. No traffic leaves the machine in any case.
         let address = Ipv4Addr::new(11, u8::try_from(at)?, 0, 1);
         let own = Space::new(&format!("{lab}-{at}"))?;
         if nat == Nat::Open {
@@ -122,18 +122,18 @@ impl Lab {
         Ok(hosts)
     }
 
-    /// Gives a namespace the device and address by which it is reached.
+    /// Attaches a namespace to the link with a public address.
     fn connect(&self, space: &Space, address: Ipv4Addr) -> Result<()> {
         space.within(|| self.link.plug("wan", address))??;
         space.ip(&["addr", "add", &format!("{address}/32"), "dev", "wan"])?;
         space.ip(&["route", "add", "default", "dev", "wan"])
     }
 
-    /// Gives a host, or its router, another public address, as an ISP may at night. Packets to
-    /// the old one are lost, and the router forgets its mappings.
+    /// Gives a host, or its router, another public address, as an ISP may at night. Packets to the
+    /// old one are lost, and the router forgets its mappings.
     ///
     /// # Errors
-    /// When the machine refuses: it says what.
+    /// If a system operation fails; the error names it.
     pub fn readdress(&self, host: &mut Host) -> Result<()> {
         let [network, at, _, last] = host.address.octets();
         let new = Ipv4Addr::new(network, at, 0, last.checked_add(1).context("no more")?);
@@ -148,23 +148,23 @@ impl Lab {
         Ok(())
     }
 
-    /// Changes how the link is.
+    /// Changes the link conditions.
     pub fn set_weather(&self, weather: Weather) {
         self.link.set_weather(weather);
     }
 
-    /// Cuts these hosts off from all others; they reach each other.
+    /// Partitions these hosts from all others. They can still reach each other.
     pub fn cut(&self, off: &[&Host]) {
         let off: Vec<Ipv4Addr> = off.iter().map(|host| host.address).collect();
         self.link.cut(&off);
     }
 
-    /// Ends the cut.
+    /// Removes the partition.
     pub fn heal(&self) {
         self.link.heal();
     }
 
-    /// What the link has done so far.
+    /// Link statistics so far.
     #[must_use]
     pub fn traffic(&self) -> Traffic {
         self.link.traffic()
@@ -172,7 +172,7 @@ impl Lab {
 }
 
 impl Host {
-    /// By which others reach it, if its router lets them.
+    /// The public address of the host or its router.
     #[must_use]
     pub fn address(&self) -> Ipv4Addr {
         self.address
@@ -209,14 +209,14 @@ impl Host {
         both.context("ip printed no byte counts")
     }
 
-    /// A program that will run on this host.
+    /// Builds a command that runs on this host.
     #[must_use]
     pub fn command(&self, program: impl AsRef<OsStr>) -> Command {
         self.own.command(program.as_ref())
     }
 
-    /// The same program with the same arguments, folder and environment, on this host. The
-    /// environment is the one that the command names, and nothing else.
+    /// Copies a command to run on this host, with the same arguments and working directory. It gets
+    /// only the environment variables that were set explicitly.
     #[must_use]
     pub fn moved(&self, command: &Command) -> Command {
         let mut moved = self.command(command.get_program());
@@ -242,10 +242,10 @@ impl Host {
         Ok(stream)
     }
 
-    /// Does something on a thread that is on this host: sockets that are opened stay there.
+    /// Runs `act` on a thread in this host's namespace. Sockets that it opens stay there.
     ///
     /// # Errors
-    /// When its namespace cannot be entered.
+    /// If the namespace cannot be entered.
     pub fn within<T: Send>(&self, act: impl FnOnce() -> T + Send) -> Result<T> {
         self.own.within(act)
     }

@@ -1,6 +1,6 @@
-//! Routers of homes: what they let in and how they name ports, as rules of nftables.
+//! Home router NATs, implemented as nftables rules.
 //!
-//! The kinds are those of RFC 4787: how a port is mapped, and who may answer to it.
+//! The types follow the mapping and filtering behaviors of RFC 4787.
 
 use std::{
     io::Write as _,
@@ -14,21 +14,21 @@ use super::{
     space::Space,
 };
 
-/// What stands between a host and the rest.
+/// The type of NAT in front of a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Nat {
-    /// Nothing: the host has its public address itself.
+    /// No NAT: the host has a public address.
     Open,
-    /// One port outside for each port inside, and whoever sends there gets in.
+    /// One external port per internal port, open to any sender.
     Cone,
-    /// One port outside for each port inside; only those get in that were written to.
+    /// One external port per internal port, open only to endpoints that the host has contacted.
     PortRestricted,
-    /// Another port outside for each destination; only that destination gets in.
+    /// A different external port per destination, open only to that destination.
     Symmetric,
 }
 
 impl Nat {
-    /// What a probe finds.
+    /// The expected probe result for this type.
     #[must_use]
     pub fn expected(self) -> Probed {
         let (same_port, enters) = match self {
@@ -39,8 +39,8 @@ impl Nat {
         Probed { same_port, enters }
     }
 
-    /// A router drops what nobody inside asked for and says nothing: with an answer, a
-    /// packet that comes too early would close the hole that it was to come through.
+    /// The nftables ruleset. Unsolicited packets are dropped silently: if the router responded, an
+    /// early packet would break hole punching.
     fn rules(self) -> String {
         let masquerade = match self {
             Self::Symmetric => "masquerade fully-random",
@@ -74,7 +74,7 @@ impl Nat {
         )
     }
 
-    /// Makes a namespace such a router.
+    /// Configures a namespace as a router of this type.
     pub(super) fn install(self, router: &Space) -> Result<()> {
         router
             .within(|| std::fs::write("/proc/sys/net/ipv4/ip_forward", "1"))?

@@ -1,4 +1,4 @@
-//! What a router really does, seen from both sides; and how long packets really take.
+//! Measures a router's actual NAT behavior and the link's latency.
 
 use std::{
     net::{Ipv4Addr, SocketAddr, UdpSocket},
@@ -11,46 +11,46 @@ use super::{Host, space::output};
 
 /// How long to wait for a packet, apart from the link's own delay. Allows for a busy machine.
 const PACKET_TIMEOUT: Duration = Duration::from_millis(400);
-/// A packet is sent so often: some are lost.
+/// Send attempts per packet, to tolerate loss.
 const TRIES: u32 = 5;
 
-/// Who gets in at a port that a router has mapped.
+/// NAT filtering behavior: which senders can reach a mapped port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Enters {
-    /// Whoever sends there.
+    /// Any sender.
     Anybody,
-    /// The host that was written to, from any of its ports.
+    /// The contacted host, from any port.
     SameHost,
-    /// Only the port of the host that was written to.
+    /// Only the contacted host and port.
     SamePort,
 }
 
-/// What was seen of a router.
+/// Observed NAT behavior.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Probed {
     /// Whether two destinations see the same port.
     pub same_port: bool,
-    /// Who gets in.
+    /// Filtering behavior.
     pub enters: Enters,
 }
 
-/// What `ping` told.
+/// Statistics from `ping`.
 #[derive(Clone, Copy, Debug)]
 pub struct Pinged {
     /// The shortest round trip, in milliseconds.
     pub least: f64,
     /// The mean round trip, in milliseconds.
     pub mean: f64,
-    /// Answers that came.
+    /// Number of replies received.
     pub answers: u32,
 }
 
 impl Host {
-    /// Finds out how this host's router maps and filters, with the help of two hosts that
-    /// stand in the open.
+    /// Detects the mapping and filtering behavior of this host's router, using two hosts without
+    /// NAT.
     ///
     /// # Errors
-    /// When no packet gets out at all.
+    /// If no packet gets out.
     pub fn probe(&self, first: &Self, second: &Self) -> Result<Probed> {
         let inside = self.socket()?;
         let (written_to, beside) = (first.socket()?, first.socket()?);
@@ -83,7 +83,7 @@ impl Host {
     /// Pings another host's public address.
     ///
     /// # Errors
-    /// When there is no `ping`, or no answer.
+    /// If `ping` is missing or gets no reply.
     pub fn ping(&self, other: &Self, times: u32) -> Result<Pinged> {
         let mut ping = self.command("ping");
         ping.args(["-q", "-i", "0.02", "-W", "2", "-c"])
@@ -94,7 +94,7 @@ impl Host {
     }
 }
 
-/// As whom a host sees a socket.
+/// The address of `from` as observed by `socket`.
 fn seen(from: &UdpSocket, to: Ipv4Addr, socket: &UdpSocket) -> Result<SocketAddr> {
     let port = socket.local_addr()?.port();
     for _ in 0..TRIES {
@@ -106,14 +106,14 @@ fn seen(from: &UdpSocket, to: Ipv4Addr, socket: &UdpSocket) -> Result<SocketAddr
     anyhow::bail!("nothing gets out to {to}")
 }
 
-/// Whether a packet to a mapped port comes out inside.
+/// Whether a packet to a mapped port reaches the inside socket.
 fn enters(from: &UdpSocket, mapped: SocketAddr, inside: &UdpSocket) -> Result<bool> {
     let word = format!("from {}", from.local_addr()?);
     for _ in 0..TRIES {
         from.send_to(word.as_bytes(), mapped)?;
     }
     let mut buffer = [0; 64];
-    // What came of an earlier question is not taken for an answer to this one.
+    // Skip leftover packets from earlier probes.
     while let Ok((len, _)) = inside.recv_from(&mut buffer) {
         if buffer.get(..len) == Some(word.as_bytes()) {
             return Ok(true);

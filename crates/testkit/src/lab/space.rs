@@ -1,4 +1,4 @@
-//! Network namespaces: made, entered, and gone with the value.
+//! Network namespaces that are removed on drop.
 
 use std::{
     fs,
@@ -15,21 +15,21 @@ use rustix::{
     thread::{LinkNameSpaceType, move_into_link_name_space},
 };
 
-/// Begins the names of all namespaces that are ours.
+/// Name prefix of our namespaces.
 const PREFIX: &str = "ourspace-lab";
-/// Where `ip` keeps them.
+/// Directory in which `ip` stores namespaces.
 const FOLDER: &str = "/run/netns";
 /// Where `ip netns exec` looks for files that replace those in `/etc`.
 const ETC: &str = "/etc/netns";
 
-/// A network namespace. What runs in it ends with the value.
+/// A network namespace. Dropping it kills the processes in it.
 #[derive(Debug)]
 pub(super) struct Space {
     name: String,
 }
 
 impl Space {
-    /// Makes one; its name says which process made it, and when that began.
+    /// Creates a namespace named after this process's PID and start time.
     pub(super) fn new(label: &str) -> Result<Self> {
         let own = std::process::id();
         let began = began(own).context("no start time of the own process in /proc")?;
@@ -51,19 +51,19 @@ impl Space {
         Ok(fs::write(folder.join("resolv.conf"), text)?)
     }
 
-    /// Runs `ip` in it.
+    /// Runs `ip` in the namespace.
     pub(super) fn ip(&self, words: &[&str]) -> Result<()> {
         ip(&[&["-n", &self.name], words].concat())
     }
 
-    /// A program that will run in it.
+    /// Builds a command that runs in the namespace.
     pub(super) fn command(&self, program: &std::ffi::OsStr) -> Command {
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &self.name]).arg(program);
         command
     }
 
-    /// Does something on a thread that is in it: sockets that are opened stay there.
+    /// Runs `act` on a thread in the namespace. Sockets that it opens stay there.
     pub(super) fn within<T: Send>(&self, act: impl FnOnce() -> T + Send) -> Result<T> {
         let path = Path::new(FOLDER).join(&self.name);
         let file = File::open(&path).with_context(|| format!("no {}", path.display()))?;
@@ -81,18 +81,18 @@ impl Space {
 
 impl Drop for Space {
     fn drop(&mut self) {
-        // A test that fails is ending, and what cannot be removed the next start sweeps.
+        // Ignore errors: a failed test may be unwinding, and the next run sweeps leftovers.
         drop(remove(&self.name));
     }
 }
 
-/// Removes what processes left that were killed before they could.
+/// Removes namespaces left behind by killed processes.
 ///
 /// # Errors
-/// When there is no `ip`.
+/// If `ip` is missing.
 pub(super) fn sweep() -> Result<()> {
     let Ok(entries) = fs::read_dir(FOLDER) else {
-        // Nothing was ever made here.
+        // No namespace was ever created on this machine.
         return Ok(());
     };
     for entry in entries {
@@ -104,7 +104,7 @@ pub(super) fn sweep() -> Result<()> {
     Ok(())
 }
 
-/// Whether it is a name of ours whose maker has ended.
+/// Whether the namespace is ours and its creator has exited.
 fn is_abandoned(name: &str) -> bool {
     let Some(rest) = name.strip_prefix(PREFIX) else {
         return false;
@@ -117,19 +117,19 @@ fn is_abandoned(name: &str) -> bool {
     }
 }
 
-/// When a process began, in ticks since the machine did; the 22nd field of `stat`, after a
-/// name in brackets that may hold anything.
+/// A process's start time in ticks since boot: field 22 of `stat`, after a parenthesized name that
+/// may contain any character.
 fn began(pid: u32) -> Option<String> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let (_, rest) = stat.rsplit_once(')')?;
     rest.split_whitespace().nth(19).map(str::to_owned)
 }
 
-/// Ends what runs there, and removes it.
+/// Kills a namespace's processes and removes it.
 fn remove(name: &str) -> Result<()> {
     let pids = output(Command::new("ip").args(["netns", "pids", name]))?;
     for pid in pids.lines().filter_map(|line| line.trim().parse().ok()) {
-        // It may have ended by itself.
+        // It may already have exited.
         let _gone = Pid::from_raw(pid).map(|pid| kill_process(pid, Signal::KILL));
     }
     let etc = Path::new(ETC).join(name);
@@ -143,7 +143,7 @@ pub(super) fn ip(words: &[&str]) -> Result<()> {
     output(Command::new("ip").args(words)).map(drop)
 }
 
-/// Runs a program to its end; what it wrote, or why it failed.
+/// Runs a program to completion and returns its stdout.
 pub(super) fn output(command: &mut Command) -> Result<String> {
     let told = || format!("{command:?}").replace('"', "");
     let words = told();

@@ -65,7 +65,7 @@ impl MainlineNodes {
 
 impl Drop for MainlineNodes {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // It may already have exited.
         drop(self.child.kill());
         drop(self.child.wait());
     }

@@ -1,4 +1,4 @@
-//! A program that takes a line and answers with a line.
+//! A child process that exchanges requests and responses as JSON lines.
 
 use std::{
     io::{BufRead as _, BufReader, Write as _},
@@ -11,7 +11,7 @@ use std::{
 use anyhow::{Context as _, Result, bail};
 use serde_json::Value;
 
-/// The running program; it ends with the value.
+/// A child process, killed on drop.
 #[derive(Debug)]
 pub struct Lines {
     child: Child,
@@ -20,10 +20,10 @@ pub struct Lines {
 }
 
 impl Lines {
-    /// Starts a program; what it writes to its standard error goes nowhere.
+    /// Starts a program, discarding its stderr.
     ///
     /// # Errors
-    /// When it does not start.
+    /// If it fails to start.
     pub fn start(mut command: Command) -> Result<Self> {
         let name = command.get_program().to_os_string();
         let mut child = command
@@ -35,7 +35,7 @@ impl Lines {
         let input = child.stdin.take().context("no input")?;
         let output = BufReader::new(child.stdout.take().context("no output")?);
         let (send, receive) = channel();
-        // It ends with the program.
+        // The thread exits when the program does.
         thread::spawn(move || {
             for line in output.lines().map_while(Result::ok) {
                 if send.send(line).is_err() {
@@ -60,10 +60,10 @@ impl Lines {
         serde_json::from_str(&line).with_context(|| format!("not JSON: {line}"))
     }
 
-    /// Writes a line and gives the next one that the program writes.
+    /// Sends a request and returns the response.
     ///
     /// # Errors
-    /// As [`Lines::next`], and what the program says in a field `error`.
+    /// See [`Lines::next`]; also if the response has an `error` field.
     pub fn order(&mut self, order: &Value, limit: Duration) -> Result<Value> {
         writeln!(self.input, "{order}")?;
         let answer = self.next(limit)?;
@@ -76,7 +76,7 @@ impl Lines {
 
 impl Drop for Lines {
     fn drop(&mut self) {
-        // It may be in the middle of something that never ends.
+        // Kill it, since it may be stuck.
         if self.child.kill().is_ok() {
             drop(self.child.wait());
         }

@@ -33,15 +33,15 @@ pub use self::{
 };
 use crate::lab::Host;
 
-/// How long an order may take: far longer than any does.
+/// Command timeout, far longer than any command needs.
 const LIMIT: Duration = Duration::from_secs(300);
 
-/// What a node has used so far.
+/// A node's resource usage so far.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Used {
     /// CPU time of all its threads.
     pub cpu: Duration,
-    /// The most memory that it ever had, in bytes.
+    /// Peak memory in bytes.
     pub peak: u64,
 }
 
@@ -49,7 +49,7 @@ pub struct Used {
 #[derive(Debug)]
 pub struct IpfsNode {
     lines: Lines,
-    /// Where it listens, with its peer id at the end.
+    /// Listen address, ending in the peer ID.
     pub address: String,
     /// Its peer id.
     pub id: String,
@@ -57,47 +57,47 @@ pub struct IpfsNode {
 }
 
 impl IpfsNode {
-    /// Kubo 0.22 with its defaults. With `sync` it flushes blocks to the disk, as it does by
+    /// Starts Kubo 0.22 with default settings. `sync` flushes blocks to disk, as Kubo does by
     /// default.
     ///
     /// # Errors
-    /// When `OURSPACE_PEERS` does not say where Kubo is, or it does not start.
+    /// If Kubo is not found under `OURSPACE_PEERS` or fails to start.
     pub fn kubo(sync: bool) -> Result<Self> {
         let folder = tempfile::tempdir()?;
         Self::start(kubo(folder.path(), sync, Ipv4Addr::LOCALHOST)?, folder)
     }
 
-    /// Kubo on a host of a lab, without flushing.
+    /// Starts Kubo on a lab host, without flushing.
     ///
     /// # Errors
-    /// As [`kubo`](Self::kubo).
+    /// See [`kubo`](Self::kubo).
     pub fn kubo_on(host: &Host) -> Result<Self> {
         let folder = tempfile::tempdir()?;
         let kubo = kubo(folder.path(), false, host.address())?;
         Self::start(host.moved(&kubo), folder)
     }
 
-    /// Helia, with its blocks in memory.
+    /// Starts Helia with an in-memory block store.
     ///
     /// # Errors
-    /// When `OURSPACE_PEERS` does not say where Helia is, or it does not start.
+    /// If Helia is not found under `OURSPACE_PEERS` or fails to start.
     pub fn helia() -> Result<Self> {
         Self::start(helia()?, tempfile::tempdir()?)
     }
 
-    /// Helia on a host of a lab. It dials others and is not dialled.
+    /// Starts a dial-only Helia on a lab host.
     ///
     /// # Errors
-    /// As [`helia`](Self::helia).
+    /// See [`helia`](Self::helia).
     pub fn helia_on(host: &Host) -> Result<Self> {
         Self::start(host.moved(&helia()?), tempfile::tempdir()?)
     }
 
-    /// Any program that takes the same orders; its last argument is an empty folder that
-    /// lives as long as the value.
+    /// Starts any program that accepts the same commands. Its last argument is an empty directory
+    /// that is removed on drop.
     ///
     /// # Errors
-    /// When it does not start.
+    /// If it fails to start.
     pub fn other(mut command: Command) -> Result<Self> {
         let folder = tempfile::tempdir()?;
         command.arg(folder.path());
@@ -115,10 +115,10 @@ impl IpfsNode {
         })
     }
 
-    /// Gives an order that only some programs know, and its answer.
+    /// Sends a program-specific command and returns the response.
     ///
     /// # Errors
-    /// When it cannot be done, or not in time.
+    /// If the command fails or times out.
     pub fn order(&mut self, order: &Value) -> Result<Value> {
         self.lines.order(order, LIMIT)
     }
@@ -126,54 +126,54 @@ impl IpfsNode {
     /// Connects to another node.
     ///
     /// # Errors
-    /// When it cannot.
+    /// If the connection fails.
     pub fn connect(&mut self, address: &str) -> Result<()> {
         let order = json!({ "do": "connect", "address": address });
         self.lines.order(&order, LIMIT).map(drop)
     }
 
-    /// Adds a folder with all that is in it; gives its CID as the node writes it.
+    /// Adds a directory recursively and returns its CID as the node formats it.
     ///
     /// # Errors
-    /// When it cannot.
+    /// If the import fails.
     pub fn add(&mut self, folder: &Path) -> Result<String> {
         let order = json!({ "do": "add", "path": folder });
         text(&self.lines.order(&order, LIMIT)?, "cid")
     }
 
-    /// Fetches a folder from whoever it is connected to and writes it to `into`, which is
-    /// not there yet. Gives what the node says about it.
+    /// Fetches a directory from connected peers to `into`, which must not exist. Returns the node's
+    /// response.
     ///
     /// # Errors
-    /// When it cannot, or not in time.
+    /// If the fetch fails or times out.
     pub fn fetch(&mut self, cid: &str, into: &Path) -> Result<Value> {
         let order = json!({ "do": "fetch", "cid": cid, "path": into });
         self.lines.order(&order, LIMIT)
     }
 
-    /// Keeps a tree, and says in the DHT that it does (Kubo only).
+    /// Pins a tree and publishes a provider record (Kubo only).
     ///
     /// # Errors
-    /// When it cannot, or not in time.
+    /// If the command fails or times out.
     pub fn pin(&mut self, cid: &str) -> Result<()> {
         let order = json!({ "do": "pin", "cid": cid });
         self.lines.order(&order, LIMIT).map(drop)
     }
 
-    /// The peers that the DHT names as having something, with their addresses (Helia only).
+    /// Finds a CID's providers and their addresses in the DHT (Helia only).
     ///
     /// # Errors
-    /// When it cannot ask.
+    /// If the query fails.
     pub fn providers(&mut self, cid: &str) -> Result<BTreeMap<String, Vec<String>>> {
         let order = json!({ "do": "providers", "cid": cid });
         let mut told = self.lines.order(&order, LIMIT)?;
         Ok(serde_json::from_value(told["found"].take())?)
     }
 
-    /// What it has used.
+    /// The node's resource usage.
     ///
     /// # Errors
-    /// When it does not answer.
+    /// If the node does not respond.
     pub fn used(&mut self) -> Result<Used> {
         let told = self.lines.order(&json!({ "do": "cost" }), LIMIT)?;
         let cpu = told["cpu"].as_f64().context("no CPU time")?;
@@ -191,7 +191,7 @@ fn kubo(folder: &Path, sync: bool, host: Ipv4Addr) -> Result<Command> {
         .arg(folder)
         .arg(if sync { "sync" } else { "nosync" })
         .arg(host.to_string())
-        // It looks there for a repository even where it is told of another.
+        // Kubo looks for a repository in `HOME` even when given another path.
         .env("HOME", folder);
     Ok(python)
 }

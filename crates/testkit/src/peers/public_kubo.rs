@@ -61,18 +61,18 @@ impl PublicKubo {
         current().is_some()
     }
 
-    /// Starts one that knows no peers.
+    /// Starts a node with no known peers.
     ///
     /// # Errors
-    /// When it does not start.
+    /// If it fails to start.
     pub fn start(host: Host) -> Result<Self> {
         Self::start_as(host, true)
     }
 
-    /// Starts one that only queries the DHT, so that no other node learns of it there.
+    /// Starts a node in DHT client mode, so that other nodes cannot discover it there.
     ///
     /// # Errors
-    /// When it does not start.
+    /// If it fails to start.
     pub fn client(host: Host) -> Result<Self> {
         Self::start_as(host, false)
     }
@@ -106,7 +106,7 @@ impl PublicKubo {
     /// Connects to a peer.
     ///
     /// # Errors
-    /// When it cannot.
+    /// If the connection fails.
     pub fn connect(&mut self, address: &str) -> Result<()> {
         match &mut self.program {
             Program::Current(daemon) => daemon.run(&self.host, &["swarm", "connect", address]),
@@ -117,7 +117,7 @@ impl PublicKubo {
     /// Finds providers of a folder and writes it to `into`, which must not exist.
     ///
     /// # Errors
-    /// When it cannot, or not in time.
+    /// If the fetch fails or times out.
     pub fn fetch(&mut self, cid: &str, into: &Path) -> Result<()> {
         match &mut self.program {
             Program::Current(daemon) => {
@@ -158,7 +158,7 @@ impl Daemon {
 
 impl Drop for Daemon {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // It may already have exited.
         drop(self.child.kill());
         drop(self.child.wait());
     }

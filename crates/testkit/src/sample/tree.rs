@@ -1,4 +1,4 @@
-//! The sample feed as files on a disk, two pages of it: the live one and a closed one.
+//! Renders the sample feed to files, with a live page and one closed page.
 
 use std::{collections::BTreeMap, fs, io, path::Path};
 
@@ -10,11 +10,11 @@ use ourspace_protocol::feed::{
 
 use super::{MediaSet, Sample};
 
-/// Every rendered file of the sample by its path: all items live, the older half of them
-/// in a closed page as well.
+/// The sample's rendered files, by path. All items are in the live feed, and the older half also in
+/// a closed page.
 ///
 /// # Errors
-/// None while renderer 1 is known.
+/// Never, as long as renderer 1 is supported.
 pub fn files(sample: &Sample) -> Result<BTreeMap<String, Vec<u8>>, UnknownRenderer> {
     let entries: Vec<Entry<'_>> = sample
         .items

@@ -112,7 +112,7 @@ impl StockTor {
 
 impl Drop for StockTor {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // It may already have exited.
         drop(self.child.kill());
         drop(self.child.wait());
     }
