@@ -7,16 +7,16 @@ use std::{
 
 use ourspace_protocol::seams::is_public;
 
-/// Addresses that one lookup passes on: as many as a node of the DHT keeps under a key.
+/// Maximum addresses yielded per lookup: as many as a DHT node stores under one key.
 const MOST: usize = 512;
-/// Addresses that are looked at: more are thrown away.
+/// Maximum addresses examined; the rest are discarded.
 const LOOKED_AT: usize = 16 * 1024;
 
-/// Passes on each address once, of each neighbourhood (/24) one at once and the others
-/// only later: who has many addresses side by side is one stranger, not many.
+/// Deduplicates addresses, yielding the first of each /24 immediately and deferring the rest, so
+/// that many adjacent addresses count as one party.
 #[derive(Debug)]
 pub(crate) struct Sieve {
-    /// Whether addresses of private networks count: each is a neighbourhood of its own.
+    /// Whether to accept private addresses, each of which counts as its own subnet.
     private: bool,
     seen: HashSet<SocketAddrV4>,
     neighbourhoods: HashSet<[u8; 3]>,
@@ -39,7 +39,7 @@ impl Sieve {
         }
     }
 
-    /// Looks at an address; true when it is to be passed on now.
+    /// Records an address and returns whether to yield it now.
     pub(crate) fn admits(&mut self, address: SocketAddrV4) -> bool {
         let public = is_public((*address.ip()).into());
         let usable = address.port() != 0 && (public || self.private && is_somebody(*address.ip()));
@@ -59,7 +59,7 @@ impl Sieve {
         self.pass()
     }
 
-    /// One that was put off, now that everybody else had their turn.
+    /// Pops a deferred address, once every subnet has had its turn.
     pub(crate) fn late(&mut self) -> Option<SocketAddrV4> {
         let address = self.later.pop()?;
         self.pass().then_some(address)
@@ -71,17 +71,17 @@ impl Sieve {
         more
     }
 
-    /// Different addresses that were seen.
+    /// Number of distinct addresses seen.
     pub(crate) fn seen(&self) -> u64 {
         self.seen.len() as u64
     }
 
-    /// Different neighbourhoods that were seen: as many strangers there are at least.
+    /// Number of distinct subnets seen, taken as a lower bound on distinct parties.
     pub(crate) fn strangers(&self) -> u64 {
         self.first
     }
 
-    /// Addresses that cannot be anybody's.
+    /// Number of addresses rejected as unusable or over the limit.
     pub(crate) fn refused(&self) -> u64 {
         self.refused
     }

@@ -1,21 +1,21 @@
-//! What was asked and told since the program began.
+//! Lookup and announcement counters since startup.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-/// What was asked and told so far.
+/// Lookup and announcement statistics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Lookups.
+    /// Number of lookups.
     pub lookups: u64,
-    /// Addresses that lookups passed on.
+    /// Addresses that lookups yielded.
     pub found: u64,
-    /// Addresses that were no good: of nobody, of private networks, too many.
+    /// Addresses rejected as invalid, private or over the limit.
     pub refused: u64,
-    /// Announcements that the DHT took.
+    /// Announcements that the DHT accepted.
     pub announced: u64,
-    /// Announcements that were left out because enough others are there.
+    /// Announcements skipped because enough other peers had announced.
     pub held_back: u64,
-    /// Announcements that no node of the DHT took.
+    /// Announcements that no DHT node accepted.
     pub failed: u64,
 }
 
@@ -42,7 +42,6 @@ impl Counters {
     }
 }
 
-/// Adds to a counter.
 pub(crate) fn add(counter: &AtomicU64, count: u64) {
     counter.fetch_add(count, Relaxed);
 }

@@ -1,10 +1,10 @@
-//! Under which 20 bytes somebody is looked for, and when. Pure.
+//! Derives the rotating 20-byte DHT keys for rendezvous. Pure: no I/O.
 
 use ourspace_protocol::{account::Account, hash::sha256, time::Millis};
 
-/// Bytes of a key of the DHT.
+/// Length of a DHT key in bytes.
 pub const KEY_BYTES: usize = 20;
-/// Shards under which nodes of the network find each other.
+/// Number of shards under which OurSpace nodes find each other.
 pub const SHARDS: u8 = 16;
 
 const HOUR: Millis = 60 * 60 * 1000;
@@ -13,18 +13,17 @@ const WEEK: Millis = 7 * 24 * HOUR;
 /// How long after a period's end its key is still looked up: announcements live for about
 /// half an hour, and clocks differ.
 const AFTER: Millis = HOUR / 2;
-/// How long before a period's end the next one's key is looked up: for a clock that is
-/// behind.
+/// How early the next period's key is looked up, to allow for a slow clock.
 const BEFORE: Millis = HOUR / 12;
 
-/// A key of the DHT ("infohash").
+/// A DHT key (infohash).
 pub type Key = [u8; KEY_BYTES];
 
-/// Where the holders of an account's feed are found in a week: the first 20 bytes of
-/// `SHA-256("ourspace/rec/1" || account || week)`, the week as 8 bytes, big-endian, counted
-/// from 1970-01-01T00:00:00Z.
+/// The weekly key for providers of an account's feed: the first 20 bytes of
+/// `SHA-256("ourspace/rec/1" || account || week)`. The week is 8 bytes, big-endian, counted from
+/// 1970-01-01T00:00:00Z.
 ///
-/// It changes every week, so that nobody can settle beside an account for long.
+/// Rotation keeps an attacker from staying close to an account's key for long.
 #[must_use]
 pub fn of_account(account: Account, week: u64) -> Key {
     first(&[b"ourspace/rec/1", &account.0, &week.to_be_bytes()])
@@ -37,35 +36,33 @@ pub fn of_seeders(account: Account, week: u64) -> Key {
     first(&[b"ourspace/git/1", &account.0, &week.to_be_bytes()])
 }
 
-/// Where nodes of the network are found in an hour: the first 20 bytes of
-/// `SHA-256("ourspace/boot/1" || shard || hour)`, the shard as one byte below
-/// [`SHARDS`], the hour as 8 bytes, big-endian, counted from 1970-01-01T00:00:00Z.
+/// The hourly key for discovering OurSpace nodes: the first 20 bytes of
+/// `SHA-256("ourspace/boot/1" || shard || hour)`. The shard is one byte below [`SHARDS`]; the hour
+/// is 8 bytes, big-endian, counted from 1970-01-01T00:00:00Z.
 #[must_use]
 pub fn of_shard(shard: u8, hour: u64) -> Key {
     first(&[b"ourspace/boot/1", &[shard % SHARDS], &hour.to_be_bytes()])
 }
 
-/// The week in which one announces.
+/// The week to announce under.
 #[must_use]
 pub const fn week(now: Millis) -> u64 {
     now / WEEK
 }
 
-/// The hour in which one announces.
+/// The hour to announce under.
 #[must_use]
 pub const fn hour(now: Millis) -> u64 {
     now / HOUR
 }
 
-/// The weeks in which holders are looked up: this one first, and its neighbour near the
-/// boundary.
+/// The weeks to search for providers: the current one, then the adjacent one if near a boundary.
 #[must_use]
 pub fn weeks(now: Millis) -> Vec<u64> {
     around(now, WEEK)
 }
 
-/// The hours in which nodes are looked up: this one first, and its neighbour near the
-/// boundary.
+/// The hours to search for nodes: the current one, then the adjacent one if near a boundary.
 #[must_use]
 pub fn hours(now: Millis) -> Vec<u64> {
     around(now, HOUR)
@@ -129,8 +126,8 @@ mod tests {
         assert_eq!(weeks(start + WEEK - 1), [2916, 2917]);
         assert_eq!(hours(start), [2916 * 168, 2916 * 168 - 1]);
         assert_eq!(weeks(0), [0]);
-        // Whoever announced just before the boundary is found just after it, and the
-        // other way round with a clock that is behind.
+        // An announcement made just before the boundary is found just after it, and vice versa with
+        // a slow clock.
         assert!(weeks(start + 1).contains(&week(start - 1)));
         assert!(weeks(start - 1).contains(&week(start + 1)));
     }

@@ -1,30 +1,29 @@
-//! Who announces, and how often: so that an account with a million readers, or a network
-//! of a million nodes, is no burden to the few nodes of the DHT that are near its key. Pure.
+//! Throttles announcements, so that an account with a million readers or a network of a million
+//! nodes does not overload the few DHT nodes near its key. Pure: no I/O.
 
 use std::time::Duration;
 
-/// Holders of a feed that should be found under its key; the others need not announce.
+/// Target number of providers under a feed's key; others need not announce.
 pub const HOLDERS: u64 = 50;
-/// Nodes of the network that should be found in all shards together.
+/// Target number of announced nodes across all shards.
 pub const NODES: u64 = 200;
-/// How often an announcement is made again: nodes forget it after half an hour or more.
+/// Re-announce interval. DHT nodes expire announcements after half an hour or more.
 pub const EVERY: Duration = Duration::from_secs(25 * 60);
 
-/// Whether a holder announces who saw so many others: surely while there are fewer than
-/// [`HOLDERS`], else with the probability that leaves about as many. `chance` is any number,
-/// each as likely as the others.
+/// Whether a provider that saw `others` should announce: always up to [`HOLDERS`], and with
+/// probability `HOLDERS / others` above that. `chance` must be uniformly random.
 #[must_use]
 pub fn holder_announces(others: u64, chance: u64) -> bool {
     falls(HOLDERS, others, chance)
 }
 
-/// Whether a node announces itself in a network of about so many nodes.
+/// Whether a node should announce itself in a network of about `nodes` nodes.
 #[must_use]
 pub fn node_announces(nodes: u64, chance: u64) -> bool {
     falls(NODES, nodes, chance)
 }
 
-/// When to announce again: [`EVERY`], give or take a fifth, so that nobody does so in step.
+/// Delay until the next announcement: [`EVERY`] with ±20% jitter, so that nodes do not synchronize.
 #[must_use]
 pub fn pause(chance: u64) -> Duration {
     let base = EVERY.as_secs();
@@ -62,7 +61,7 @@ mod tests {
 
     #[test]
     fn a_crowd_settles_at_the_number_that_is_wanted() {
-        // Of 1,000 holders one after the other sees who is there and decides anew.
+        // Each of 1,000 providers in turn counts the announced ones and decides again.
         let mut random = Random::new(2);
         let mut rolling = std::collections::VecDeque::new();
         for _ in 0..50_000 {

@@ -1,4 +1,4 @@
-//! Addresses as they are found.
+//! Streams peer addresses from a DHT lookup.
 
 use std::{
     net::{SocketAddr, SocketAddrV4},
@@ -26,19 +26,17 @@ use crate::{
     running::Client,
 };
 
-/// How long a lookup takes at most.
+/// Lookup timeout.
 const LONGEST: Duration = Duration::from_secs(20);
-/// Times that the DHT is asked when there is a crowd: each node names a few of those that
-/// it knows, others each time.
+/// Query rounds for a crowded key. Each node returns a different sample of its peers each time.
 const ROUNDS: usize = 4;
-/// From so many addresses on it is a crowd.
+/// Number of addresses at which a key counts as crowded.
 const CROWD: u64 = 50;
-/// Addresses that wait to be taken.
+/// Capacity of the result channel.
 const WAITING: usize = 64;
 
-/// Addresses at which somebody may listen, each as soon as it is found. Dropping this ends
-/// the lookup. They are strangers' words: whoever dials them does so a few at a time, and
-/// asks for something that can be checked.
+/// A stream of candidate peer addresses, yielded as they are found. Dropping it cancels the lookup.
+/// The addresses are untrusted: dial only a few at a time, and request verifiable data.
 #[derive(Debug)]
 pub struct Peers {
     found: Receiver<SocketAddr>,
@@ -59,7 +57,7 @@ impl Drop for Peers {
     }
 }
 
-/// What a lookup needs.
+/// Shared context for lookups.
 #[derive(Clone)]
 pub(crate) struct Lookup {
     pub(crate) client: Arc<Client>,
@@ -68,7 +66,7 @@ pub(crate) struct Lookup {
 }
 
 impl Lookup {
-    /// Looks under these keys at once. Needs a runtime of tokio.
+    /// Looks up `keys` concurrently. Needs a tokio runtime.
     pub(crate) fn begin(self, keys: Vec<Key>) -> Peers {
         let (tell, found) = mpsc::channel(WAITING);
         let task = tokio::spawn(async move {
@@ -121,7 +119,7 @@ impl Lookup {
     }
 }
 
-/// What the DHT names under some keys.
+/// Merges the `get_peers` results for `keys`.
 pub(crate) fn named(
     dht: &AsyncDht,
     keys: &[Key],

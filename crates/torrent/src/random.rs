@@ -4,7 +4,6 @@ use mainline::Id;
 
 use crate::keys::SHARDS;
 
-/// Any number.
 pub(crate) fn number() -> u64 {
     let id = Id::random();
     let mut bytes = [0; 8];

@@ -1,4 +1,4 @@
-//! Being found, and finding.
+//! Announces this node and discovers peers on the Mainline DHT.
 
 use std::{
     fmt,
@@ -26,44 +26,42 @@ use crate::{
 /// Timeout for counting the other peers under a key, and for an announcement.
 const ANNOUNCE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How the DHT is used.
+/// Mainline DHT settings.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
-    /// Whether it is used at all.
+    /// Whether the DHT is enabled.
     pub on: bool,
-    /// Nodes of the DHT to begin with, `host:port`, IPv4. Their names are looked up by the
-    /// system.
+    /// Bootstrap nodes as `host:port` (IPv4), resolved by the system resolver.
     pub bootstrap: Vec<String>,
-    /// Nodes of the DHT that were known last time ([`Rendezvous::nodes`]).
+    /// DHT nodes saved from the previous run ([`Rendezvous::nodes`]).
     pub known: Vec<SocketAddrV4>,
-    /// The address of this machine to use; any if none.
+    /// Local address to bind, or `None` for any.
     pub bind: Option<Ipv4Addr>,
-    /// Whether addresses in private networks and on this machine are passed on: for
-    /// networks of one's own.
+    /// Whether lookups yield private and loopback addresses, for use in private networks.
     pub private: bool,
 }
 
-/// What became of an announcement.
+/// Outcome of an announcement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Announced {
-    /// Whether it was made; if not, enough others are there.
+    /// False if it was skipped because enough other peers had announced.
     pub made: bool,
-    /// Others that were seen there.
+    /// Number of other peers seen under the key.
     pub others: u64,
-    /// When to come again.
+    /// Delay until the next announcement.
     pub again: Duration,
 }
 
-/// Why nothing was announced.
+/// An announcement failed.
 #[derive(Debug, thiserror::Error)]
 pub enum RendezvousError {
     /// The DHT is switched off.
     #[error("rendezvous on the Mainline DHT is turned off")]
     Off,
-    /// The client could not begin.
+    /// The client failed to start.
     #[error("could not query the Mainline DHT: {0}")]
     Start(#[from] std::io::Error),
-    /// No node of the DHT took the announcement.
+    /// No DHT node accepted the announcement.
     #[error("no Mainline DHT node accepted the announcement: {0}")]
     NotTaken(String),
 }
@@ -84,7 +82,7 @@ impl fmt::Debug for Rendezvous {
 }
 
 impl Rendezvous {
-    /// Nothing is opened or sent before something is asked.
+    /// Creates a client that opens no socket until first use.
     #[must_use]
     pub fn new(settings: Settings) -> Self {
         Self::with_fallback(settings, Vec::new())
@@ -107,12 +105,12 @@ impl Rendezvous {
         }
     }
 
-    /// Switches on or off.
+    /// Enables or disables the DHT.
     pub async fn switch(&self, on: bool) {
         self.lookup.client.switch(on).await;
     }
 
-    /// Whether it is on.
+    /// Whether the DHT is enabled.
     #[must_use]
     pub fn is_on(&self) -> bool {
         self.lookup.client.is_on()
@@ -130,21 +128,20 @@ impl Rendezvous {
         self.lookup.client.joined()
     }
 
-    /// What was asked and told so far.
+    /// Lookup and announcement statistics.
     #[must_use]
     pub fn counts(&self) -> Counts {
         self.lookup.counters.counts()
     }
 
-    /// Nodes of the DHT that answered lately: with them the next run needs nobody's
-    /// well-known server.
+    /// Recently responsive DHT nodes, which let the next run bootstrap without well-known servers.
     pub async fn nodes(&self) -> Vec<SocketAddrV4> {
         self.lookup.client.known().await
     }
 
-    /// Announces that whoever listens at `port` of this machine holds an account's newest
-    /// record, unless enough others do already. For reachable nodes only, for the own feed
-    /// and for mirrors whose owner agreed: it shows this machine's address.
+    /// Announces that the local `port` serves an account's newest record, unless enough other peers
+    /// do. This reveals the machine's address, so use it only on reachable nodes, for the user's
+    /// feed or for mirrors whose owner agreed.
     ///
     /// # Errors
     /// [`RendezvousError`].
@@ -192,7 +189,7 @@ impl Rendezvous {
         Ok(announced(made, others))
     }
 
-    /// Looks for holders of an account's feed. Needs a runtime of tokio.
+    /// Looks for providers of an account's feed. Needs a tokio runtime.
     #[must_use]
     pub fn find(&self, account: Account, now: Millis) -> Peers {
         let weeks = keys::weeks(now).into_iter();
@@ -200,8 +197,8 @@ impl Rendezvous {
         self.lookup.clone().begin(keys.collect())
     }
 
-    /// Announces that a node of the network listens at `port` of this machine, with the
-    /// probability that suits a network of about `nodes`.
+    /// Announces an OurSpace node at the local `port`, with a probability suited to a network of
+    /// about `nodes` nodes.
     ///
     /// # Errors
     /// [`RendezvousError`].
@@ -220,9 +217,9 @@ impl Rendezvous {
         Ok(announced(made, 0))
     }
 
-    /// Announces that a node of the network listens at `port` of this machine, without assuming
-    /// how large the network is: in shard 0 while that has room, so that the first search in a
-    /// small network finds everybody; else in another one, less often the fuller that is.
+    /// Announces an OurSpace node at the local `port`, without assuming a network size. Uses shard
+    /// 0 until it is full, so that the first search in a small network finds every node; then a
+    /// random shard, with a probability that falls as it fills.
     ///
     /// # Errors
     /// [`RendezvousError`].
@@ -263,9 +260,8 @@ impl Rendezvous {
         Ok(self.lookup.client.dht().await?)
     }
 
-    /// How many others are there: rather too few than too many, as nodes name a part of
-    /// those that they know, and neighbours count as one, or a single stranger could keep
-    /// all holders from announcing.
+    /// Counts the other peers under `key`, erring low: DHT nodes return only a sample, and each
+    /// subnet counts once so that one attacker cannot stop all providers from announcing.
     async fn count(&self, dht: &AsyncDht, key: Key) -> u64 {
         let mut sieve = Sieve::new(self.lookup.private);
         let counted = async {

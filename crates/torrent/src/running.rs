@@ -1,9 +1,8 @@
-//! The client of the DHT: it runs while it is used and a little longer.
+//! On-demand DHT client that stops when idle.
 //!
-//! It costs a thread that wakes up twenty times a second, and after a quarter of an hour
-//! it would begin to answer others, in a way that much of the DHT does not understand
-//! (transaction ids of four bytes only). A rendezvous is needed now and then, so it ends
-//! in between and begins again from the nodes that it knew.
+//! It costs a thread that wakes twenty times a second, and after 15 minutes it would start serving
+//! queries in a way that is incompatible with much of the DHT (four-byte transaction IDs only).
+//! Rendezvous is infrequent, so it stops in between and restarts from its known nodes.
 
 use std::{
     io,
@@ -21,9 +20,9 @@ use tokio::{
     time::{self, Instant},
 };
 
-/// How long the client stays when nothing is asked.
+/// Idle timeout.
 const IDLE: Duration = Duration::from_secs(60);
-/// How long it stays at most: before it would serve.
+/// Maximum lifetime, which ends before the client would start serving queries.
 const LONGEST: Duration = Duration::from_secs(10 * 60);
 /// Timeout for a request to a DHT node.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(1000);
@@ -31,21 +30,21 @@ const REQUEST_TIMEOUT: Duration = Duration::from_millis(1000);
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// First and longest pause before joining is tried again.
 const RETRY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(5 * 60));
-/// Nodes that are remembered for the next time.
+/// Number of nodes saved for the next start.
 const KNOWN: usize = 64;
 
-/// Questions at once. Of sixteen that begin together mainline loses the answers: it takes
-/// in one datagram between two looks at all that it has asked.
+/// Maximum concurrent queries. With sixteen, `mainline` loses responses, because it reads only one
+/// datagram per pass over its pending queries.
 const AT_ONCE: usize = 4;
 
-/// How the client begins.
+/// Client startup settings.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Start {
-    /// Nodes to begin with, `host:port`.
+    /// Bootstrap nodes, as `host:port`.
     pub(crate) bootstrap: Vec<String>,
     /// Nodes that are contacted only when none of the others answers.
     pub(crate) fallback: Vec<String>,
-    /// The address of this machine to use.
+    /// Local address to bind.
     pub(crate) bind: Option<Ipv4Addr>,
 }
 
@@ -57,7 +56,7 @@ struct Running {
     used: Instant,
 }
 
-/// A client that is there when it is needed.
+/// A DHT client that starts on demand.
 pub(crate) struct Client {
     start: Start,
     on: AtomicBool,
@@ -128,13 +127,12 @@ impl Client {
         self.on.load(Ordering::Relaxed)
     }
 
-    /// Waits for its turn, which lasts for as long as this is kept. Turns never end, so
-    /// there is always one.
+    /// Acquires a query permit. Always `Some`, since the semaphore is never closed.
     pub(crate) async fn turn(&self) -> Option<SemaphorePermit<'_>> {
         self.turns.acquire().await.ok()
     }
 
-    /// Switches on or off. What is under way when it is switched off comes to its end.
+    /// Enables or disables the client. Queries in progress run to completion.
     pub(crate) async fn switch(&self, on: bool) {
         self.on.store(on, Ordering::Relaxed);
         if !on {
@@ -142,7 +140,7 @@ impl Client {
         }
     }
 
-    /// Nodes of the DHT that answered lately.
+    /// Recently responsive DHT nodes.
     pub(crate) async fn known(&self) -> Vec<SocketAddrV4> {
         let running = self.running.lock().await;
         if let Some(running) = running.as_ref() {
@@ -164,7 +162,7 @@ impl Client {
         }
     }
 
-    /// The client, begun if it does not run.
+    /// Returns the client, starting it if needed.
     pub(crate) async fn dht(self: &Arc<Self>) -> io::Result<AsyncDht> {
         let mut running = self.running.lock().await;
         let now = Instant::now();
@@ -200,7 +198,7 @@ impl Client {
         Ok(dht)
     }
 
-    /// Ends the client that began at `since` if it is idle or old; says whether it is gone.
+    /// Stops the client started at `since` if it is idle or too old. Returns whether it is stopped.
     async fn end_if_idle(&self, since: Instant) -> bool {
         let mut running = self.running.lock().await;
         let Some(it) = running.as_ref().filter(|it| it.since == since) else {
@@ -216,7 +214,7 @@ impl Client {
     }
 }
 
-/// Looks names up and opens the socket: both may take a moment.
+/// Resolves host names and opens the socket, both of which may block.
 fn begin(start: &Start, known: &[SocketAddrV4]) -> io::Result<AsyncDht> {
     let mut builder = Dht::builder();
     builder.request_timeout(REQUEST_TIMEOUT).no_bootstrap();

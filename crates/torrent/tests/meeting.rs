@@ -1,4 +1,4 @@
-//! Meeting in a Mainline DHT of this machine, by mainline's own nodes.
+//! Rendezvous on a local DHT of `mainline` nodes.
 
 use std::{net::Ipv4Addr, time::Duration};
 
@@ -11,7 +11,7 @@ use tokio::time::{Instant, timeout};
 
 use crate::support::{Net, crowd, record_of, signed};
 
-/// The net ends when the first is dropped.
+/// Starts a DHT that runs until the `Testnet` is dropped.
 fn net(nodes: usize) -> (Testnet, Net) {
     let testnet = Testnet::builder(nodes).build().unwrap();
     let nodes = testnet.bootstrap.iter().map(|node| node.parse().unwrap());
@@ -43,7 +43,7 @@ async fn holders_are_found_across_the_end_of_a_week() {
         assert_eq!(found.unwrap().record.account, account);
         assert!(begun.elapsed() < Duration::from_secs(5));
     }
-    // An hour later nobody looks there any more; of others nobody is there.
+    // An hour later the old key is no longer searched. Other accounts have no providers.
     let late = seeker.find(account, boundary + 3_600_000);
     assert_eq!(late.collect::<Vec<_>>().await, []);
     let other = seeker.find(Account([9; 20]), boundary);
@@ -57,7 +57,7 @@ async fn holders_are_found_across_the_end_of_a_week() {
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_of_the_network_are_found_by_the_hour() {
     let (_testnet, net) = net(20);
-    // A small network: everybody announces. In which shard is left to chance.
+    // In a small network every node announces, in a random shard.
     let port = net.answering(None).await;
     let here = net.rendezvous().announce_here(port, 10, NOW).await.unwrap();
     assert!(here.made);
@@ -75,7 +75,7 @@ async fn nodes_of_the_network_are_found_by_the_hour() {
     let shards: Vec<bool> = looked.collect().await;
     let shards = shards.into_iter().filter(|there| *there).count();
     assert_eq!(shards, 1);
-    // With somebody in each shard, any two of them do.
+    // With a node in every shard, any two shards suffice.
     let mut ports = Vec::new();
     for shard in 0..keys::SHARDS {
         let port = net.answering(None).await;
@@ -88,7 +88,7 @@ async fn nodes_of_the_network_are_found_by_the_hour() {
     // Two shards by chance, and shard 0 unless it is one of them.
     assert!((2..=3).contains(&known.count()), "{found:?}");
     assert!(found.iter().any(|peer| peer.port() == ports[0]));
-    // Of a huge network hardly anybody announces.
+    // In a huge network, almost no node announces.
     let node = net.rendezvous();
     for _ in 0..5 {
         let told = node.announce_here(port, u64::MAX, NOW).await.unwrap();

@@ -1,8 +1,7 @@
-//! Meeting in a Mainline DHT of libtorrent's nodes, which is what most of the open one is
-//! made of.
+//! Rendezvous on a DHT of libtorrent nodes, which make up most of the public Mainline DHT.
 //!
-//! libtorrent runs no DHT on the loopback device, so the test begins itself anew in a
-//! network namespace that has nothing but a pair of virtual devices.
+//! libtorrent does not run a DHT on loopback, so the test re-executes itself in a network namespace
+//! that has only a veth pair.
 
 #![expect(clippy::panic, reason = "a peer that is absent ends the test")]
 
@@ -22,7 +21,7 @@ const NODES: u16 = 16;
 /// Set inside of the namespace.
 const INSIDE: &str = "OURSPACE_TEST_NAMESPACE";
 
-/// Makes the devices, then becomes the test.
+/// Creates the devices, then execs the test.
 const SCRIPT: &str = "ip link set lo up && ip link add v0 type veth peer name v1 \
     && ip addr add 10.9.0.1/24 dev v0 && ip link set v0 up && ip link set v1 up \
     && ip route add default via 10.9.0.2 && exec \"$@\"";

@@ -1,4 +1,4 @@
-//! Honest holders, strangers who waste everybody's time, and somebody who looks.
+//! Test doubles: honest providers, junk peers and a searching client.
 
 use std::{
     net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket},
@@ -31,7 +31,7 @@ use tokio::{
 const DIALS: usize = 32;
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// A DHT of this machine.
+/// A local DHT.
 pub(crate) struct Net {
     pub(crate) nodes: Vec<SocketAddrV4>,
     pub(crate) bind: Ipv4Addr,
@@ -54,7 +54,7 @@ impl Net {
         (listener, port)
     }
 
-    /// Somebody who answers every call with these bytes; nothing at all if none.
+    /// Starts a listener that sends `bytes` on every connection, or stays silent if `None`.
     pub(crate) async fn answering(&self, bytes: Option<Vec<u8>>) -> u16 {
         let (listener, port) = self.listener().await;
         tokio::spawn(async move {
@@ -70,7 +70,7 @@ impl Net {
         port
     }
 
-    /// A port at which nobody is.
+    /// A closed port.
     async fn nobody(&self) -> u16 {
         self.listener().await.1
     }
@@ -92,7 +92,7 @@ impl Net {
     }
 }
 
-/// BEP 5 by hand: asks for a token, then announces each port under an id of its own.
+/// Raw BEP 5: requests a token, then announces each port under a distinct node ID.
 fn announce_at(
     socket: &UdpSocket,
     node: SocketAddrV4,
@@ -108,7 +108,7 @@ fn announce_at(
         socket.send_to(question, node).unwrap();
     };
     let hear = |socket: &UdpSocket| {
-        // A node that heard of us may ask us things, too.
+        // Skip queries from nodes that have learned of us.
         let mut answer = [0; 4096];
         loop {
             let (length, _) = socket.recv_from(&mut answer).unwrap();
@@ -162,14 +162,14 @@ fn token(answer: &[u8]) -> Vec<u8> {
     answer[colon + 1..][..length].to_vec()
 }
 
-/// A record that somebody signed.
+/// The account of test key `name` and a record that it signed.
 pub(crate) fn signed(name: &str) -> (Account, Vec<u8>) {
     let key = TestKey::named(name);
     let signed = sign_record(record(&key), None, &key);
     (key.address(), signed.to_bytes())
 }
 
-/// Dials what is found, some at a time, until somebody gives a valid record of the account.
+/// Dials discovered peers, a few at a time, until one returns a valid record for the account.
 pub(crate) async fn record_of(account: Account, mut peers: Peers) -> Option<SignedRecord> {
     let mut dials = JoinSet::new();
     let mut more = true;
@@ -206,8 +206,8 @@ async fn ask(peer: SocketAddr, account: Account) -> Option<SignedRecord> {
     (verified.record().account == account).then(|| verified.get().clone())
 }
 
-/// Five honest holders among 450 who announce the same and are nobody, silent or liars;
-/// gives how long a newcomer looked for the record.
+/// Announces five honest providers among 450 unreachable, silent or dishonest ones. Returns how
+/// long a new node takes to find the record.
 pub(crate) async fn crowd(net: &Net) -> Duration {
     let (account, bytes) = signed("rendezvous");
     let (_, foreign) = signed("somebody else");
