@@ -1,22 +1,22 @@
-//! Anything under a password, of any size: the container of backups.
+//! The backup container: password-based streaming encryption for data of any size.
 //!
 //! ```text
 //! header  "OurSpace backup\n" (16 bytes) | version 1 (1 byte) | salt (32 bytes)
 //! check   tag (16 bytes): the header sealed with no content, nonce all 0xff
 //! chunks  64 KiB each, the last one 0 to 64 KiB, each followed by its tag (16 bytes)
 //! ```
-//! The key is scrypt (N 2^18, r 8, p 1) of the password and the salt, which is new for
-//! every backup; so nonces may count: three zero bytes, the chunk's number (8 bytes,
-//! big-endian), 1 for the last chunk and 0 for every other. Each chunk is sealed with
-//! ChaCha20-Poly1305 (RFC 8439) and the header as associated data. So a wrong password
-//! is noticed at once, and chunks that were changed, swapped, left out, added or cut off
-//! are noticed where it happened. The last chunk is empty only when there is no content.
+//! The key is scrypt (N 2^18, r 8, p 1) of the password and the salt. Every backup has a fresh
+//! salt, so the nonce can be a counter: three zero bytes, the chunk number (8 bytes, big-endian),
+//! and 1 for the last chunk or 0 otherwise. Each chunk is encrypted with ChaCha20-Poly1305 (RFC
+//! 8439), with the header as associated data. A wrong password is detected immediately, and
+//! modified, reordered, missing, added or truncated chunks are detected where they occur. The last
+//! chunk is empty only if there is no content.
 //!
 //! An automatic backup has the version byte 0x81 and a second salt after the first. Its key is
 //! SHA-256 of the scrypt key and that salt, so a [`BackupKey`] can seal many without the password.
 //!
-//! The parameters belong to the version and are not in the file: nothing that a stranger
-//! writes makes opening more expensive.
+//! The version fixes the scrypt parameters. They are not stored, so a crafted file cannot make
+//! decryption more expensive.
 
 mod stored_key;
 
@@ -32,23 +32,22 @@ use crate::{
 
 pub use stored_key::BackupKey;
 
-/// How a backup begins.
 const MAGIC: &[u8; 16] = b"OurSpace backup\n";
-/// The only version.
+/// Format version.
 const VERSION: u8 = 1;
 
 /// The version byte of a backup that was sealed with a [`BackupKey`].
 const STORED_KEY: u8 = 0x81;
 /// Bytes of magic, version and salt.
 const HEADER_BYTES: usize = 16 + 1 + 32;
-/// Content of a chunk in bytes.
+/// Plaintext bytes per chunk.
 const CHUNK_BYTES: usize = 64 * 1024;
 /// Bytes of a Poly1305 tag.
 const TAG_BYTES: usize = 16;
-/// The nonce of the password check: no chunk's, whose nonces begin with zeros.
+/// Nonce of the password check. Distinct from all chunk nonces, which start with zeros.
 const CHECK_NONCE: [u8; 12] = [0xff; 12];
 
-/// Why a backup could not be made or opened.
+/// An error creating or opening a backup.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     /// The content could not be read.
@@ -57,33 +56,33 @@ pub enum BackupError {
     /// The result could not be written.
     #[error("could not write: {0}")]
     Write(#[source] io::Error),
-    /// It begins with something else.
+    /// The magic bytes do not match.
     #[error("this is not an OurSpace backup")]
     NotABackup,
-    /// A newer program wrote it.
+    /// The format version is newer than supported.
     #[error(
         "the backup uses format version {0}, but this version of OurSpace reads version {VERSION}; update OurSpace"
     )]
     Newer(u8),
-    /// The password does not fit. (An altered header cannot be told from it.)
+    /// The password is wrong or the header was altered; the two are indistinguishable.
     #[error("wrong password (or the start of the backup is damaged)")]
     WrongPassword,
-    /// A chunk was changed, swapped, left out or cut short.
+    /// A chunk is modified, reordered, missing or truncated.
     #[error("the backup is damaged or truncated in the 64 KiB starting at content byte {at}")]
     Damaged {
-        /// Where the damaged chunk's content begins.
+        /// Plaintext offset of the damaged chunk.
         at: u64,
     },
     /// The end is missing.
     #[error("the backup is incomplete: it ends after {at} bytes of content; copy it again")]
     Truncated {
-        /// How much content is there.
+        /// Plaintext bytes present.
         at: u64,
     },
-    /// Something was written after the end.
+    /// Extra data follows the last chunk.
     #[error("the backup has extra data after its end (content byte {at})")]
     Trailing {
-        /// Where the content ends.
+        /// Plaintext length.
         at: u64,
     },
     /// See [`KdfError`].
@@ -94,10 +93,10 @@ pub enum BackupError {
     Random(#[from] RandomError),
 }
 
-/// Seals all of `content` into `sealed`; gives the number of bytes of content.
+/// Encrypts all of `content` into `sealed` and returns the plaintext length.
 ///
-/// Takes 256 MiB and about half a second for the password, then 128 KiB however long the
-/// content is. Making the result durable is the caller's part.
+/// Key derivation takes 256 MiB and about half a second; encryption then uses a constant 128 KiB.
+/// The caller must sync the output.
 ///
 /// # Errors
 /// [`BackupError::Read`], [`BackupError::Write`], [`BackupError::Random`].
@@ -113,14 +112,13 @@ pub fn seal(
     seal_chunks(content, sealed, &Sealer::new(header, password, Kdf::NEW)?)
 }
 
-/// Opens a backup into `content`; gives the number of bytes of content.
+/// Decrypts a backup into `content` and returns the plaintext length.
 ///
-/// What is written is authentic chunk by chunk, but only the end tells whether it is
-/// complete: on an error the caller must throw away what was written.
+/// Each chunk is authenticated before it is written, but truncation is detected only at the end. On
+/// error, the caller must discard the output.
 ///
 /// # Errors
-/// [`BackupError`]. A wrong password is [`BackupError::WrongPassword`], and then nothing
-/// was written.
+/// [`BackupError`]. On [`BackupError::WrongPassword`], nothing was written.
 pub fn open(
     sealed: &mut impl Read,
     content: &mut impl Write,
@@ -205,7 +203,7 @@ fn open_chunks(
     Ok(at)
 }
 
-/// The cipher under the password's key, and the header it vouches for.
+/// The password-keyed cipher and the header that it authenticates.
 struct Sealer {
     cipher: ChaCha20Poly1305,
     header: Vec<u8>,
@@ -220,21 +218,21 @@ impl Sealer {
         })
     }
 
-    /// Seals in place and appends the tag.
+    /// Encrypts in place and appends the tag.
     fn seal(&self, nonce: [u8; 12], bytes: &mut Vec<u8>) -> Result<(), BackupError> {
         self.cipher
             .encrypt_in_place(&Nonce::from(nonce), &self.header, bytes)
             .map_err(|_| BackupError::Write(io::ErrorKind::FileTooLarge.into()))
     }
 
-    /// Opens in place and cuts off the tag; changes nothing when it does not fit.
+    /// Decrypts in place and strips the tag. Leaves `bytes` unchanged if authentication fails.
     fn opens(&self, nonce: [u8; 12], bytes: &mut Vec<u8>) -> bool {
         self.cipher
             .decrypt_in_place(&Nonce::from(nonce), &self.header, bytes)
             .is_ok()
     }
 
-    /// Says what is wrong with a chunk that does not open where it stands.
+    /// Determines why a chunk failed authentication.
     fn diagnose(&self, number: u64, last: bool, at: u64, bytes: &mut Vec<u8>) -> BackupError {
         if bytes.len() < TAG_BYTES {
             return BackupError::Truncated { at };
@@ -258,7 +256,7 @@ fn nonce(number: u64, last: bool) -> [u8; 12] {
     nonce
 }
 
-/// Room for one chunk and its tag, never grown and wiped when dropped.
+/// Buffer for one chunk and its tag, never reallocated and zeroized on drop.
 struct Buffer {
     bytes: Zeroizing<Vec<u8>>,
 }
@@ -270,7 +268,7 @@ impl Buffer {
         }
     }
 
-    /// Reads up to `most` bytes, fewer only at the end; gives how many.
+    /// Reads `most` bytes, or fewer at EOF, and returns the count.
     fn read(&mut self, from: &mut impl Read, most: usize) -> Result<usize, BackupError> {
         self.bytes.resize(most, 0);
         let found = fill(from, &mut self.bytes)?;
@@ -279,7 +277,7 @@ impl Buffer {
     }
 }
 
-/// Fills as much of `bytes` as there is; gives how much.
+/// Reads until `bytes` is full or EOF, and returns the count.
 fn fill(from: &mut impl Read, bytes: &mut [u8]) -> Result<usize, BackupError> {
     let mut found = 0;
     while found < bytes.len() {
@@ -298,7 +296,7 @@ mod tests {
     use super::*;
     use std::sync::LazyLock;
 
-    /// Cheaply derived: these tests are about chunks.
+    /// Uses a cheap KDF, since these tests cover only chunking.
     static SEALER: LazyLock<Sealer> = LazyLock::new(|| {
         let mut header = [7; HEADER_BYTES];
         header[..16].copy_from_slice(MAGIC);
@@ -338,7 +336,7 @@ mod tests {
         let error = open(&mut sealed.as_slice(), &mut back, "password").unwrap_err();
         assert!(matches!(error, BackupError::WrongPassword), "{error}");
         assert!(back.is_empty());
-        // The salt and the check.
+        // Corrupt the salt, then the check tag.
         for at in [17, START - 1] {
             let mut changed = sealed.clone();
             changed[at] ^= 1;

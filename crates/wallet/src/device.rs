@@ -1,8 +1,8 @@
-//! The device key on disk: without a password, readable by its owner only.
+//! The device key file: unencrypted, and readable only by its owner.
 //!
-//! A node must be able to publish after a restart while nobody is there to type. So the
-//! file's permissions are all that guards the key, and a file that others can read is
-//! refused. What a stolen device key can do ends with the account's next epoch.
+//! A node must be able to publish after an unattended restart, so only file permissions protect the
+//! key, and a file that others can read is rejected. A stolen device key becomes useless at the
+//! account's next epoch.
 
 use std::path::{Path, PathBuf};
 
@@ -16,48 +16,48 @@ use crate::{
     key::{KeyError, SecretKey},
 };
 
-/// The only version of the file.
+/// File format version.
 const VERSION: u32 = 1;
-/// Greatest size of a device key file in bytes; it has about 150.
+/// Maximum size of a device key file in bytes; a real one is about 150.
 const DEVICE_BYTES: u64 = 4096;
 
-/// Why a device key could not be made or loaded.
+/// An error creating or loading a device key.
 #[derive(Debug, thiserror::Error)]
 pub enum DeviceError {
-    /// Others than the owner may read or write the file.
+    /// Other users can read or write the file.
     #[error(
         "{path} is accessible to other users (permissions {mode:03o}); run `chmod 600 {path}`, \
          and revoke this device if anyone else may have read the file",
         path = path.display()
     )]
     Permissions {
-        /// The file.
+        /// Path of the key file.
         path: PathBuf,
         /// Its permission bits.
         mode: u32,
     },
-    /// Not a device key, or a changed one.
+    /// The file is not a device key, or is corrupt.
     #[error(
         "{} is damaged ({what}); restore it from a backup, or move it elsewhere and link this \
          device again",
         path.display()
     )]
     Damaged {
-        /// The file.
+        /// Path of the key file.
         path: PathBuf,
-        /// What is wrong; never what was found.
+        /// Description of the problem; never includes file contents.
         what: &'static str,
     },
-    /// A newer program wrote it.
+    /// The format version is newer than supported.
     #[error("{} was written by a newer version of OurSpace; update OurSpace", path.display())]
     Newer {
-        /// The file.
+        /// Path of the key file.
         path: PathBuf,
     },
     /// See [`KeyError`].
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// See [`FileError`]; use [`FileError::is_not_found`] to see whether there is none.
+    /// See [`FileError`]; use [`FileError::is_not_found`] to detect a missing key.
     #[error(transparent)]
     File(#[from] FileError),
 }
@@ -69,10 +69,10 @@ struct Contents {
     secret: Zeroizing<String>,
 }
 
-/// Makes a device key and keeps it in a new file, 0600, never over another file.
+/// Generates a device key and writes it to a new file with mode 0600. Never overwrites a file.
 ///
 /// # Errors
-/// [`DeviceError::Key`] without randomness, [`DeviceError::File`] when it cannot be kept.
+/// [`DeviceError::Key`] if randomness is unavailable; [`DeviceError::File`] if the write fails.
 pub fn create(path: &Path) -> Result<SecretKey, DeviceError> {
     let key = SecretKey::generate()?;
     let secret = Zeroizing::new(HEXLOWER.encode(key.expose()));
@@ -94,7 +94,7 @@ pub fn create(path: &Path) -> Result<SecretKey, DeviceError> {
 /// Loads a device key.
 ///
 /// # Errors
-/// [`DeviceError`], which says what to do.
+/// [`DeviceError`], whose message explains how to recover.
 pub fn load(path: &Path) -> Result<SecretKey, DeviceError> {
     let (json, mode) = files::read(path, DEVICE_BYTES)?;
     if mode & 0o077 != 0 {
@@ -195,7 +195,7 @@ mod tests {
                 DeviceError::Damaged { .. } | DeviceError::Newer { .. }
             ));
         };
-        // The last two bytes are the closing brace and the line's end.
+        // The last two bytes are the closing brace and the newline.
         for end in 0..whole.len() - 1 {
             refused(&whole[..end]);
         }

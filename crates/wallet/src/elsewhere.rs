@@ -1,8 +1,7 @@
-//! Signatures of wallets that are not here (MetaMask, a hardware wallet), in all the
-//! spellings in which they come back.
+//! Parses signatures from external wallets (MetaMask, hardware wallets) in all their encodings.
 //!
-//! On the wire there is one form: 64 bytes, low `s` (EIP-2, EIP-2098). It is made here,
-//! at the edge, out of what a person pastes or a browser sends.
+//! Input that a user pastes or a browser sends is normalized here to the single wire format: 64
+//! bytes with low `s` (EIP-2, EIP-2098).
 
 use data_encoding::HEXLOWER_PERMISSIVE;
 use ourspace_protocol::{
@@ -13,52 +12,51 @@ use ourspace_protocol::{
 };
 use secp256k1::ecdsa;
 
-/// Why a text is not the signature that was asked for.
+/// An external wallet's signature is malformed or not the one requested.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ElsewhereError {
     /// Not hexadecimal.
     #[error("not a signature: expected 0x followed by 128 or 130 hexadecimal digits")]
     NotHex,
-    /// Hexadecimal, but of a length that no key's signature has.
+    /// Valid hexadecimal, but the wrong length for an ECDSA signature.
     #[error(
         "a signature must be 64 or 65 bytes, but this one is {bytes}; contract wallets (such as \
          Safe) are not supported because their signatures cannot be verified offline"
     )]
     Length {
-        /// How many bytes it has.
+        /// Actual length in bytes.
         bytes: usize,
     },
-    /// The last of 65 bytes is none of 0, 1, 27 and 28.
+    /// The last of 65 bytes is not 0, 1, 27 or 28.
     #[error("not a message signature: its last byte is {v}, but must be 0, 1, 27 or 28")]
     RecoveryByte {
-        /// The byte.
+        /// The recovery byte.
         v: u8,
     },
     /// `r` or `s` is zero or not below the order of the group.
     #[error("the signature's values are out of range; copy it again")]
     OutOfRange,
-    /// A good signature of somebody else, or of another text.
+    /// A valid signature by another account, or over another message.
     #[error(
         "signed by {signer} instead of {expected}; select that account in your wallet and sign \
          again"
     )]
     OtherSigner {
-        /// Who signed, if what was signed is the typed data.
+        /// The recovered signer, assuming that the typed data was signed.
         signer: Account,
-        /// Who should have.
+        /// The expected signer.
         expected: Account,
     },
 }
 
-/// Reads a signature in any of the usual forms: 65 bytes `r`, `s`, `v` with `v` 0, 1, 27
-/// or 28, or 64 bytes of EIP-2098; hexadecimal in any case, with or without `0x`, with
-/// quotation marks and white space around it.
+/// Parses a 65-byte signature (`r`, `s`, `v`, with `v` 0, 1, 27 or 28) or a 64-byte EIP-2098 one.
+/// Accepts hexadecimal in any case, an optional `0x`, and surrounding quotes and whitespace.
 ///
-/// A high `s`, which Ethereum no longer accepts (EIP-2), is replaced by its low
-/// counterpart: with the parity turned round it is the same signature.
+/// A high `s`, which Ethereum no longer accepts (EIP-2), is normalized to the equivalent low `s`
+/// with the parity flipped.
 ///
 /// # Errors
-/// [`ElsewhereError`], save for [`ElsewhereError::OtherSigner`].
+/// Any [`ElsewhereError`] except [`ElsewhereError::OtherSigner`].
 pub fn parse_signature(text: &str) -> Result<Signature, ElsewhereError> {
     let text = text.trim_matches(|c: char| c.is_whitespace() || c == '"' || c == '\'');
     let digits = text
@@ -79,10 +77,10 @@ pub fn parse_signature(text: &str) -> Result<Signature, ElsewhereError> {
     from_bytes(&bytes)
 }
 
-/// The same from bytes.
+/// Parses and normalizes a signature from raw bytes.
 ///
 /// # Errors
-/// As [`parse_signature`].
+/// See [`parse_signature`].
 pub fn from_bytes(bytes: &[u8]) -> Result<Signature, ElsewhereError> {
     let Some(rs) = bytes.first_chunk::<64>() else {
         return Err(ElsewhereError::Length { bytes: bytes.len() });
@@ -111,11 +109,11 @@ pub fn from_bytes(bytes: &[u8]) -> Result<Signature, ElsewhereError> {
     Ok(Signature(low))
 }
 
-/// Puts a wallet's answer to its grant: whether it signed the typed data or the text for
-/// `personal_sign` is found out by trying both.
+/// Attaches a wallet's signature to a grant. Detects the scheme (typed data or `personal_sign`) by
+/// trying both.
 ///
 /// # Errors
-/// [`ElsewhereError::OtherSigner`] when the account did not sign this grant, and as
+/// [`ElsewhereError::OtherSigner`] if the account did not sign this grant; see also
 /// [`parse_signature`].
 pub fn sign_grant(grant: Grant, text: &str) -> Result<SignedGrant, ElsewhereError> {
     let signature = parse_signature(text)?;
@@ -167,8 +165,7 @@ mod tests {
         (rs, parity)
     }
 
-    /// The other signature of the same key over the same hash: `s` subtracted from the
-    /// order, the parity turned round.
+    /// The high-`s` counterpart of a signature: the group order minus `s`, with the parity flipped.
     fn high(signature: &Signature) -> ([u8; 64], u8) {
         let (mut rs, parity) = parts(signature);
         let mut borrow = 0_i32;
@@ -212,15 +209,15 @@ mod tests {
 
     #[test]
     fn a_high_s_in_64_bytes_is_lowered_too() {
-        // Above half of the order and below 2^255, where the parity bit begins: the only
-        // room that EIP-2098 leaves for a high s. Here r is the generator's x.
+        // EIP-2098 can encode a high s only between half the order and 2^255, the parity bit. Here
+        // r is the generator's x.
         let r = "79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798";
         let mut compact = [0xff; 64];
         compact[..32].copy_from_slice(&HEXLOWER.decode(r.as_bytes()).unwrap());
         compact[32] = 0x7f;
         let low = from_bytes(&compact).unwrap();
         assert_eq!(low.0[..32], compact[..32]);
-        // The order less 2^255 - 1, with the parity turned round.
+        // The order minus (2^255 - 1), with the parity flipped.
         let expected = "fffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364142";
         assert_eq!(HEXLOWER.encode(&low.0[32..]), expected);
 
@@ -323,7 +320,7 @@ mod tests {
     fn no_bytes_are_too_strange() {
         proptest::proptest!(|(bytes in proptest::collection::vec(0_u8.., 60..70))| {
             if let Ok(signature) = from_bytes(&bytes) {
-                // Whatever is let in has one form: reading it again changes nothing.
+                // Normalization is idempotent.
                 proptest::prop_assert_eq!(from_bytes(&signature.0), Ok(signature));
             }
         });
