@@ -1,8 +1,7 @@
-//! Deltas: what changed between a feed and the one before it.
+//! Deltas: the changes between two consecutive versions of a feed.
 //!
-//! A delta travels with its record, and the record holds its hash: so it proves itself
-//! and is shown at once. Applied to the tree it is based on, it gives the new root without
-//! a single block being fetched.
+//! A delta is sent with its record, which contains its hash, so it can be verified and shown
+//! immediately. Applying it to its base tree yields the new root without fetching any blocks.
 
 use crate::{
     cbor::{CborError, Reader, Writer},
@@ -17,17 +16,16 @@ use crate::{
     time::Millis,
 };
 
-/// What changed. Every part is source; files are named by the items and the profile.
+/// Changes to a feed's source data. Items and the profile only reference files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Delta {
-    /// Root of the tree that it changes: that of one of the record's parents. `None` for
-    /// the first version of a feed.
+    /// Root of the base tree, from one of the record's parents. `None` for a feed's first version.
     pub base: Option<Cid>,
-    /// What is changed.
+    /// The changes to apply.
     pub changes: Changes,
 }
 
-/// Why bytes are no delta.
+/// An error encoding or decoding a delta.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DeltaError {
     /// More than [`limits::DELTA_BYTES`].
@@ -39,7 +37,7 @@ pub enum DeltaError {
     /// Not the deterministic encoding.
     #[error("malformed delta: {0}")]
     Malformed(#[from] CborError),
-    /// An item, profile or follow inside is not the canonical JSON of one.
+    /// An item, profile or follow is not valid canonical JSON.
     #[error("the delta contains a malformed {0}")]
     Source(&'static str),
 }
@@ -59,7 +57,7 @@ impl DeltaError {
 }
 
 impl Delta {
-    /// Whether all that it brings obeys the rules of feeds, in a record of the instant `at`.
+    /// Whether all changes are valid in a record with timestamp `at`.
     #[must_use]
     pub fn is_allowed(&self, at: Millis) -> bool {
         let changes = &self.changes;
@@ -74,11 +72,11 @@ impl Delta {
             && check::bounded(changes, at).is_ok()
     }
 
-    /// The encoding: an array of the version (1), base or null, items as canonical JSON,
-    /// tombstones as pairs of date and id, profile and follows as canonical JSON or null.
+    /// Encodes the delta as an array: version (1), base or null, items as canonical JSON,
+    /// tombstones as (date, ID) pairs, then profile and follows as canonical JSON or null.
     ///
     /// # Errors
-    /// [`DeltaError::TooLarge`]: the change then travels as a tree only.
+    /// [`DeltaError::TooLarge`], in which case the change is distributed only as a tree.
     pub fn to_bytes(&self) -> Result<Vec<u8>, DeltaError> {
         let mut writer = Writer::new();
         writer.array(6);
@@ -90,7 +88,7 @@ impl Delta {
         writer.array(self.changes.items.len());
         for item in &self.changes.items {
             writer.text(&canonical(item));
-            // An import may have a hundred thousand.
+            // Fail early: an import may have 100,000 items.
             if writer.size() > limits::DELTA_BYTES {
                 return Err(DeltaError::TooLarge);
             }
@@ -118,13 +116,12 @@ impl Delta {
         }
     }
 
-    /// Decodes the delta whose hash a verified record holds.
+    /// Decodes a delta, checking it against `hash` from a verified record.
     ///
-    /// Items are well-formed but not yet [checked](crate::feed::check) against their
-    /// limits.
+    /// Items are well-formed but not yet [checked](crate::feed::check) against their limits.
     ///
     /// # Errors
-    /// [`DeltaError`] when the bytes are another delta, or none.
+    /// [`DeltaError`] if the bytes are invalid or do not match the hash.
     pub fn from_bytes(bytes: &[u8], hash: &[u8; 32]) -> Result<Self, DeltaError> {
         if bytes.len() > limits::DELTA_BYTES {
             return Err(DeltaError::TooLarge);
@@ -162,7 +159,7 @@ impl Delta {
         } else {
             let follows = source(&mut reader, "follow list")?;
             if follows == Follows::new() {
-                // Null is the one spelling of "none".
+                // An empty list must be encoded as null.
                 return Err(DeltaError::Source("follow list"));
             }
             follows
@@ -180,14 +177,14 @@ impl Delta {
     }
 }
 
-/// Reads a text that must be the canonical JSON of a source value.
+/// Reads a source value from a string of canonical JSON.
 fn source<T: serde::Serialize + serde::de::DeserializeOwned>(
     reader: &mut Reader<'_>,
     what: &'static str,
 ) -> Result<T, DeltaError> {
     let text = reader.text(limits::DELTA_BYTES)?;
     let value: T = serde_json::from_str(text).map_err(|_| DeltaError::Source(what))?;
-    // One value, one spelling: else two deltas with different hashes would be the same.
+    // Require the canonical form, or equal deltas could have different hashes.
     if canonical(&value) == text {
         Ok(value)
     } else {

@@ -1,8 +1,7 @@
-//! EIP-712 typed data: how the fields of a grant, a record or a succession become the 32
-//! bytes that are signed, and the JSON that a wallet is shown.
+//! EIP-712 typed data: signing hashes and wallet requests for grants, records and successions.
 //!
-//! The domain is only `{name: "OurSpace", version: "1"}`. A chain id would make wallets
-//! on other chains refuse, and a verifying contract means nothing here.
+//! The domain is only `{name: "OurSpace", version: "1"}`. A chain ID would make wallets on other
+//! chains reject the request, and there is no verifying contract.
 
 use std::{borrow::Cow, fmt::Write as _, sync::LazyLock};
 
@@ -14,7 +13,7 @@ use crate::{
     signature::{Scheme, Signature, SignatureError},
 };
 
-/// A field's value. The types are the only ones the protocol signs.
+/// A field value, limited to the types that the protocol signs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value<'a> {
     /// `address`
@@ -25,7 +24,7 @@ pub enum Value<'a> {
     Uint64(u64),
     /// `string`
     Text(Cow<'a, str>),
-    /// `string`, one that is met so often that its Keccak-256 is kept.
+    /// A frequently used `string` with its cached Keccak-256.
     KnownText(&'static str, &'static [u8; 32]),
     /// `bytes32[]`
     Bytes32List(&'a [[u8; 32]]),
@@ -33,7 +32,7 @@ pub enum Value<'a> {
     TextList(&'a [String]),
 }
 
-/// Something that is signed: a primary type and its fields, in order.
+/// A signable value: a primary type and its ordered fields.
 pub trait TypedData {
     /// The name of the primary type.
     const PRIMARY_TYPE: &'static str;
@@ -45,12 +44,11 @@ pub trait TypedData {
     /// Names and values of the fields in the order of the type.
     fn fields(&self) -> Vec<(&'static str, Value<'_>)>;
 
-    /// Keccak-256 of [`TypedData::TYPE`]; a constant, kept because it is asked for with
-    /// every signature.
+    /// Keccak-256 of [`TypedData::TYPE`], cached because every signature needs it.
     fn type_hash() -> &'static [u8; 32];
 
-    /// The EIP-712 hash: what is signed under [`Scheme::TypedData`], and the identity of
-    /// the value under either scheme.
+    /// The EIP-712 hash. It is signed under [`Scheme::TypedData`] and identifies the value under
+    /// either scheme.
     fn digest(&self) -> [u8; 32] {
         let mut data = Keccak::new();
         data.update(Self::type_hash());
@@ -64,11 +62,11 @@ pub trait TypedData {
         keccak256(&whole)
     }
 
-    /// The text for wallets that only know `personal_sign`: a title, an empty line, and a
-    /// line for each field: its name, a colon, and a space before each of its values.
+    /// The message for wallets that only support `personal_sign`: a title, a blank line, then one
+    /// line per field with its name, a colon, and a space before each value.
     ///
-    /// No value may hold a space or the end of a line, save for a scope of known words:
-    /// [`verify`](crate::verify) refuses others, so no two values share a text.
+    /// To keep the text unambiguous, [`verify`](crate::verify) rejects values that contain spaces
+    /// or line breaks, except for a scope made of known words.
     fn personal_text(&self) -> String {
         let mut text = format!("OurSpace, version 1: {}\n", Self::TITLE);
         for (name, value) in self.fields() {
@@ -88,10 +86,10 @@ pub trait TypedData {
         }
     }
 
-    /// Who signed this value.
+    /// Recovers the signer.
     ///
     /// # Errors
-    /// [`SignatureError`] when nobody can have.
+    /// [`SignatureError`] if no signer can be recovered.
     fn signer(&self, scheme: Scheme, signature: &Signature) -> Result<Account, SignatureError> {
         signature.signer(&self.signing_hash(scheme))
     }
@@ -138,7 +136,7 @@ static DOMAIN: LazyLock<[u8; 32]> = LazyLock::new(|| {
     keccak256(&data)
 });
 
-/// Keccak-256 of no bytes: what stands for an empty list.
+/// Keccak-256 of empty input, which encodes an empty list.
 static NOTHING: LazyLock<[u8; 32]> = LazyLock::new(|| keccak256(&[]));
 
 impl Value<'_> {
@@ -155,7 +153,7 @@ impl Value<'_> {
         }
     }
 
-    /// The 32 bytes that stand for the value in `encodeData`.
+    /// The value's 32-byte word in `encodeData`.
     fn encode(&self) -> [u8; 32] {
         let mut word = [0; 32];
         match self {
@@ -181,7 +179,7 @@ impl Value<'_> {
         match self {
             Self::Address(account) => json!(account),
             Self::Bytes32(bytes) => json!(hex(bytes)),
-            // A text, because some wallets read JSON numbers as 64-bit floats.
+            // A string, because some wallets read JSON numbers as 64-bit floats.
             Self::Uint64(number) => json!(number.to_string()),
             Self::Text(text) => json!(text),
             Self::KnownText(text, _) => json!(text),
@@ -190,8 +188,8 @@ impl Value<'_> {
         }
     }
 
-    /// Appends a space and the value, or nothing for an empty list: a line that ended in
-    /// a space would not survive being copied.
+    /// Appends a space and the value. Appends nothing for an empty list, because a trailing space
+    /// would not survive copy and paste.
     fn write_words(&self, text: &mut String) {
         let mut put = |word: &dyn std::fmt::Display| {
             // Writing to a `String` cannot fail.

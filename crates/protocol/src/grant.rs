@@ -1,6 +1,6 @@
-//! Grants: a wallet's signed permission for a device key to sign records.
+//! Grants: a wallet's signed authorization for a device key to sign records.
 //!
-//! One wallet signature, then a year of publishing without asking. A device cannot grant.
+//! One wallet signature allows a year of publishing without prompts. Devices cannot issue grants.
 
 use std::sync::LazyLock;
 
@@ -14,13 +14,13 @@ use crate::{
     time::Millis,
 };
 
-/// The only scope of version 1, in the words that the wallet shows.
+/// The only scope in version 1, as displayed by the wallet.
 pub const PUBLISH: &str = "publish posts; cannot move money";
 
-/// What a wallet allows a device key to do.
+/// A wallet's authorization of a device key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Grant {
-    /// The account that allows it, and whose wallet signs.
+    /// The authorizing account, whose wallet signs the grant.
     pub account: Account,
     /// The device key's address.
     pub device: Account,
@@ -28,13 +28,13 @@ pub struct Grant {
     pub encryption_key_hash: [u8; 32],
     /// Keccak-256 of the successor's address and a salt; zero when there is none.
     pub successor_hash: [u8; 32],
-    /// What is allowed, in words; [`PUBLISH`] is the only one known.
+    /// The human-readable scope. Only [`PUBLISH`] is defined.
     pub scope: String,
     /// First instant at which records may be signed.
     pub issued_at: Millis,
     /// Last instant at which records may be signed.
     pub expires_at: Millis,
-    /// The account's epoch; a revocation raises it.
+    /// The account's epoch, which each revocation increments.
     pub epoch: u64,
 }
 
@@ -77,19 +77,19 @@ impl TypedData for Grant {
     }
 }
 
-/// A grant with the wallet's signature, as received: nothing about it is checked yet.
+/// An unverified grant with the wallet's signature.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedGrant {
-    /// What is claimed to be allowed.
+    /// The grant's fields.
     pub grant: Grant,
-    /// What the wallet signed: typed data, or a text.
+    /// Whether the wallet signed typed data or text.
     pub scheme: Scheme,
     /// The signature.
     pub signature: Signature,
 }
 
 impl SignedGrant {
-    /// The encoding: an array of the version (1), the fields in order, scheme, signature.
+    /// Encodes the grant as an array: version (1), the fields in order, scheme, signature.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut writer = Writer::new();
@@ -108,10 +108,10 @@ impl SignedGrant {
         writer.finish()
     }
 
-    /// Decodes a grant that travels alone.
+    /// Decodes a standalone grant.
     ///
     /// # Errors
-    /// [`CborError`] when the bytes are not the deterministic encoding of a grant.
+    /// [`CborError`] if the bytes are not the deterministic encoding of a grant.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CborError> {
         let mut reader = Reader::new(bytes);
         let grant = Self::read(&mut reader)?;
@@ -119,7 +119,7 @@ impl SignedGrant {
         Ok(grant)
     }
 
-    /// Reads a grant out of a larger value.
+    /// Decodes a grant embedded in a larger value.
     ///
     /// # Errors
     /// As [`SignedGrant::from_bytes`].

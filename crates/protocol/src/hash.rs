@@ -3,7 +3,7 @@
 use aws_lc_rs::digest::{Context, SHA1_FOR_LEGACY_USE_ONLY, SHA256};
 use sha3::Digest as _;
 
-/// SHA-256 (FIPS 180-4): CIDs, deltas, everything that is content.
+/// SHA-256 (FIPS 180-4), used for CIDs, deltas and all other content.
 #[must_use]
 pub fn sha256(bytes: &[u8]) -> [u8; 32] {
     Sha256::of(bytes)
@@ -68,23 +68,23 @@ pub fn keccak256(bytes: &[u8]) -> [u8; 32] {
     sha3::Keccak256::digest(bytes).into()
 }
 
-/// Keccak-256 of bytes that come one after the other.
+/// An incremental Keccak-256 hasher.
 #[derive(Clone, Debug, Default)]
 pub struct Keccak(sha3::Keccak256);
 
 impl Keccak {
-    /// Of nothing yet.
+    /// Creates a hasher.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Goes on with `bytes`.
+    /// Appends `bytes` to the input.
     pub fn update(&mut self, bytes: &[u8]) {
         self.0.update(bytes);
     }
 
-    /// The hash of everything given.
+    /// Returns the digest.
     #[must_use]
     pub fn finish(self) -> [u8; 32] {
         self.0.finalize().into()

@@ -1,7 +1,7 @@
-//! Heads: the newest record of each signer of an account, which together are its feed.
+//! Heads: the newest record from each of an account's signers.
 //!
-//! Several devices publish without asking one another. Nobody's record is lost: a reader
-//! shows the union of the heads. The result is the same in whatever order records come.
+//! Devices publish without coordinating. Readers show the union of the heads, so no device's record
+//! is lost. The result is independent of arrival order.
 
 use std::collections::BTreeMap;
 
@@ -13,29 +13,29 @@ pub struct Heads {
     by_signer: BTreeMap<Account, Verified<SignedRecord>>,
 }
 
-/// What a record was to the heads.
+/// The result of inserting a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Insert {
-    /// It is a head now.
+    /// The record became a head.
     New,
-    /// It was one already.
+    /// The record was already a head.
     Known,
     /// A newer record of the same signer, or a higher epoch, is known.
     Older,
     /// Eight other signers have newer records.
     Crowded,
-    /// It is of another account than the heads: nothing was changed.
+    /// The record belongs to another account and was ignored.
     AnotherAccount,
 }
 
 impl Heads {
-    /// None yet.
+    /// Creates an empty set.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Whether there are none.
+    /// Whether there are no heads.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.by_signer.is_empty()
@@ -51,9 +51,9 @@ impl Heads {
             .unwrap_or(0)
     }
 
-    /// Takes a record into account; the first one says whose heads these are.
+    /// Inserts a record. The first one determines the account.
     ///
-    /// A higher epoch removes every head below it: those are revoked.
+    /// A higher epoch revokes and removes all heads of lower epochs.
     pub fn insert(&mut self, record: Verified<SignedRecord>) -> Insert {
         let account = record.record().account;
         if self
@@ -92,7 +92,7 @@ impl Heads {
         if kept { Insert::New } else { Insert::Crowded }
     }
 
-    /// Every head, by signer.
+    /// Iterates over the heads, ordered by signer.
     pub fn iter(&self) -> impl Iterator<Item = &Verified<SignedRecord>> {
         self.by_signer.values()
     }
@@ -103,8 +103,8 @@ impl Heads {
         self.by_signer.values().max_by_key(|head| head.order())
     }
 
-    /// The heads that no other head names as its parent, newest first: the feeds whose
-    /// union is shown. A merge leaves one.
+    /// The heads that no other head lists as a parent, newest first. Readers show the union of
+    /// their feeds. A merge leaves one.
     #[must_use]
     pub fn frontier(&self) -> Vec<&Verified<SignedRecord>> {
         let merged = |digest: [u8; 32]| {
@@ -121,9 +121,9 @@ impl Heads {
         heads
     }
 
-    /// Whether the feed of `signer` would go on being shown beside `other`, which holds all of it, because no
-    /// head names it: then the two have to be merged by a record. One that names as many parents as it may left
-    /// it out for that, and would do so again.
+    /// Whether a merge record is needed because `signer`'s head is still in the frontier, although
+    /// `other` includes all its content. False if `other` has the maximum number of parents: the
+    /// head was omitted for that reason and would be again.
     #[must_use]
     pub fn stands_beside(&self, signer: Account, other: &Verified<SignedRecord>) -> bool {
         let full = other.record().parents.len() >= limits::PARENTS;
@@ -131,12 +131,11 @@ impl Heads {
         !full && other.signer() != signer && frontier.any(|head| head.signer() == signer)
     }
 
-    /// What the next record of `signer` names as its parents, when its feed holds all that
-    /// is in the feeds of the heads with the digests `included`: the signer's own head and
-    /// those, at most [`limits::PARENTS`] of them (the newest), ascending.
+    /// The parents for `signer`'s next record, in ascending order: its own head and the `included`
+    /// heads, whose content its feed contains. Keeps the newest [`limits::PARENTS`].
     ///
-    /// A head stays a parent of every further record as long as it is a head: else the
-    /// feed that was merged once would be shown beside the merge again.
+    /// A merged head remains a parent of later records for as long as it is a head. Otherwise it
+    /// would reenter the frontier.
     #[must_use]
     pub fn parents(&self, signer: Account, included: &[[u8; 32]]) -> Vec<[u8; 32]> {
         let mut heads: Vec<_> = self

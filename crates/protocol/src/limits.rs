@@ -1,129 +1,126 @@
-//! Every size, count and interval of the protocol in one place.
+//! The protocol's size, count and time limits.
 //!
-//! A limit here is a rule of the format: the chapters in `spec/` cite it, and a test
-//! vector sits on each side of it.
+//! These are normative: the chapters in `spec/` cite them, and test vectors cover both sides of
+//! each.
 
 use crate::time::Millis;
 
-/// Bytes of a record with its grant on the wire: fits a BEP 44 item (1,000 bytes
-/// bencoded) and any datagram.
+/// Maximum encoded size of a record with its grant. Fits a BEP 44 item (1,000 bytes bencoded) and
+/// any datagram.
 pub const RECORD_BYTES: usize = 996;
-/// Records that a record may follow directly.
+/// Maximum parents per record.
 pub const PARENTS: usize = 4;
-/// Locations in a record.
+/// Maximum locations per record.
 pub const LOCATIONS: usize = 6;
-/// Bytes of one location.
+/// Maximum size of a location.
 pub const LOCATION_BYTES: usize = 128;
-/// Bytes of a grant's scope.
+/// Maximum size of a grant's scope.
 pub const SCOPE_BYTES: usize = 64;
-/// Longest life of a grant: two years of 366 days.
+/// Maximum grant lifetime: two years of 366 days.
 pub const GRANT_LIFE: Millis = 2 * 366 * 24 * 60 * 60 * 1000;
 /// How far ahead of the reader's clock a record may be: five minutes.
 pub const CLOCK_SKEW: Millis = 5 * 60 * 1000;
-/// Signers of one account that a resolver keeps.
+/// Maximum signers that a resolver tracks per account.
 pub const SIGNERS: usize = 8;
-/// Bytes of a delta; a larger change travels as a tree only.
+/// Maximum size of a delta. Larger changes are distributed only as a tree.
 pub const DELTA_BYTES: usize = 16 * 1024;
-/// Bytes of a rendered page that a follower recomputes; above it fetches.
+/// Maximum size of a page that a follower renders instead of fetching.
 pub const PAGE_BYTES: usize = 512 * 1024;
-/// Pages that a follower recomputes for one delta; above it fetches.
+/// Maximum pages per delta that a follower renders instead of fetching.
 pub const PAGES_TOUCHED: usize = 64;
 
-/// Bytes of an item's text (Markdown).
+/// Maximum size of an item's Markdown text.
 pub const TEXT_BYTES: usize = 128 * 1024;
-/// Bytes of a title, a content warning, a name, a label.
+/// Maximum size of a title, content warning, name or label.
 pub const LINE_BYTES: usize = 512;
-/// Bytes of an attachment's description.
+/// Maximum size of an attachment's alt text.
 pub const ALT_BYTES: usize = 4 * 1024;
-/// Bytes of a URL.
+/// Maximum size of a URL.
 pub const URL_BYTES: usize = 2 * 1024;
-/// Tags of an item.
+/// Maximum tags per item.
 pub const TAGS: usize = 64;
-/// Bytes of a tag.
+/// Maximum size of a tag.
 pub const TAG_BYTES: usize = 128;
-/// Accounts that an item mentions.
+/// Maximum mentions per item.
 pub const MENTIONS: usize = 64;
-/// Attachments of an item.
+/// Maximum attachments per item.
 pub const ATTACHMENTS: usize = 32;
-/// Other sizes of one attachment.
+/// Maximum size variants per attachment.
 pub const VARIANTS: usize = 8;
-/// Older versions of an item that are kept beside it.
+/// Maximum older versions retained per item.
 pub const OLDER_VERSIONS: usize = 7;
-/// Accounts and web feeds that a feed follows publicly; of more, the rows written last
-/// are kept.
+/// Maximum public follows (accounts and web feeds). The most recently written entries are kept.
 pub const FOLLOWS: usize = 10_000;
-/// Entries in each list of a profile (links, payments, names).
+/// Maximum entries in each profile list (links, payments, names).
 pub const PROFILE_LIST: usize = 32;
-/// Named texts that an item or a profile carries for programs that know the name.
+/// Maximum extension fields per item or profile.
 pub const MORE_ENTRIES: usize = 16;
-/// Bytes of the name of such a text.
+/// Maximum size of an extension field's name.
 pub const MORE_NAME_BYTES: usize = 64;
-/// Bytes of such a text.
+/// Maximum size of an extension field's value.
 pub const MORE_BYTES: usize = 4 * 1024;
-/// Bytes of the profile's biography (Markdown).
+/// Maximum size of a profile's Markdown bio.
 pub const BIO_BYTES: usize = 8 * 1024;
-/// The newest items: `feed.json` never has fewer while there are more.
+/// Minimum items in `feed.json`, if the feed has that many.
 pub const LIVE_ITEMS: usize = 50;
-/// Items of a page: a page without a natural end is closed here.
+/// Maximum items per page. A full page closes even without a content-defined boundary.
 pub const PAGE_ITEMS: usize = 256;
-/// Weight of a page (256 for an item and for each attachment, and the bytes of its text,
-/// title, warning, tags and named texts and of each attachment's description and title): a
-/// page is closed before an item that would exceed it.
+/// Maximum page weight; a page closes before an item that would exceed it. An item weighs 256 plus
+/// the bytes of its text, title, warning, tags and extension fields. Each attachment adds 256 plus
+/// the bytes of its alt text and title.
 pub const PAGE_WEIGHT: usize = 192 * 1024;
 
-/// Bytes of a block; what bitswap and gateways carry.
+/// Maximum block size, as supported by Bitswap and gateways.
 pub const BLOCK_BYTES: usize = 2 * 1024 * 1024;
-/// Links of a block.
+/// Maximum links per block.
 pub const BLOCK_LINKS: usize = 16_384;
-/// Cumulative size of a DAG that a link may claim: 2^53 - 1, what a JavaScript number
-/// holds exactly.
+/// Maximum cumulative size in a link: 2^53 - 1, JavaScript's largest safe integer.
 pub const TSIZE: u64 = (1 << 53) - 1;
-/// Bytes of a file's piece (profile `unixfs-v1-2025`).
+/// File chunk size (profile `unixfs-v1-2025`).
 pub const CHUNK_BYTES: usize = 1024 * 1024;
-/// Links of a file's inner node (profile `unixfs-v1-2025`).
+/// Maximum links per inner file node (profile `unixfs-v1-2025`).
 pub const FILE_LINKS: usize = 1024;
-/// Bytes of a directory's block; a larger directory is sharded (profile
-/// `unixfs-v1-2025`).
+/// Block size above which a directory is sharded (profile `unixfs-v1-2025`).
 pub const DIRECTORY_BYTES: usize = 256 * 1024;
-/// Bytes of a name in a directory.
+/// Maximum size of a directory entry's name.
 pub const NAME_BYTES: usize = 255;
-/// Names in a path.
+/// Maximum components per path.
 pub const PATH_DEPTH: usize = 16;
-/// Entries of a directory.
+/// Maximum entries per directory.
 pub const DIRECTORY_ENTRIES: usize = 8_000_000;
 
-/// Bytes of the value of a like or vote: an emoji, a choice.
+/// Maximum size of a like's emoji or a vote's choice.
 pub const VALUE_BYTES: usize = 256;
-/// Width and height of a picture or video in pixels.
+/// Maximum width or height of an image or video.
 pub const PIXELS: u32 = 1_000_000;
-/// The greatest whole number that every JSON reader holds exactly: 2^53 - 1.
+/// The largest integer that every JSON parser represents exactly: 2^53 - 1.
 pub const EXACT_NUMBER: u64 = (1 << 53) - 1;
-/// Bytes of a JSON file of a feed that is read at all. What the other limits allow is
+/// Maximum size of a feed's JSON file, checked before parsing. Files within the other limits are
 /// smaller.
 pub const JSON_BYTES: usize = 32 * 1024 * 1024;
 
-/// Bytes of one message between nodes (`/ourspace/peer/1`): a record, a delta and room.
+/// Maximum size of a `/ourspace/peer/1` message: a record, a delta and headroom.
 pub const FRAME_BYTES: usize = 32 * 1024;
-/// Topics in one message.
+/// Maximum topics per message.
 pub const TOPICS_AT_ONCE: usize = 1024;
-/// Accounts in one question.
+/// Maximum accounts per request.
 pub const ACCOUNTS_AT_ONCE: usize = 256;
-/// Bytes of the name and version of a node's program.
+/// Maximum size of a node's agent string (program name and version).
 pub const AGENT_BYTES: usize = 64;
-/// Records of one account in the DHT: one for each signer.
+/// Maximum size of an account's DHT entry, which has one record per signer.
 pub const ROW_BYTES: usize = SIGNERS * (RECORD_BYTES + 8) + 8;
 
-/// Notices that wait for one account.
+/// Maximum notices per mailbox.
 pub const MAILBOX: usize = 2_000;
-/// Those of them that strangers share: an eighth.
+/// Mailbox capacity shared by senders outside the account's network: one eighth.
 pub const MAILBOX_STRANGERS: usize = MAILBOX / 8;
-/// Notices of a home to one account that give way to nobody else's there.
+/// Number of a node's own notices per mailbox that other senders cannot evict.
 pub const MAILBOX_OWN: usize = 256;
-/// Bytes of all notices that wait at a home for others than its own account.
+/// Maximum total size of the notices that a node holds for other accounts.
 pub const MAILBOXES_BYTES: u64 = 256 * 1024 * 1024;
-/// So long after it was signed, a notice waits: 30 days.
+/// Lifetime of a notice from signing: 30 days.
 pub const NOTICE_LIFE: Millis = 30 * 24 * 60 * 60 * 1000;
-/// Parts into which a mailbox is divided where two are compared.
+/// Number of hash buckets for mailbox reconciliation.
 pub const MAILBOX_PARTS: usize = 16;
-/// Mailboxes in one message.
+/// Maximum mailboxes per message.
 pub const MAILBOXES_AT_ONCE: usize = 512;

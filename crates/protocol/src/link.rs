@@ -1,18 +1,17 @@
-//! Links to accounts, as they stand in messages, on pages and in QR codes: whom to follow, and
-//! nodes to begin with.
+//! Invite links for messages, pages and QR codes: an account to follow, plus bootstrap peers.
 //!
-//! `ourspace:0xADDRESS`, and after `?peer=`, with `&peer=` between them, up to four addresses
-//! of nodes, then optionally `onion=HOST` (spec 8.6). Links are untrusted and parsed strictly, so
-//! that they lead only to IP addresses with a port and a peer id, or to an onion service.
+//! The format is `ourspace:0xADDRESS`, up to four peer addresses as `?peer=…&peer=…`, then
+//! optionally `onion=HOST` (spec 8.6). Links are untrusted and parsed strictly, so they lead only
+//! to an IP address with a port and peer ID, or to an onion service.
 
 use core::net::IpAddr;
 use std::{fmt, str::FromStr};
 
 use crate::{account::Account, onion::Onion};
 
-/// Nodes in a link, at most.
+/// Maximum peers per link.
 pub const PEERS: usize = 4;
-/// Bytes of a link, at most: a QR code holds them.
+/// Maximum size of a link, so that it fits in a QR code.
 pub const BYTES: usize = 1_024;
 
 const SCHEME: &str = "ourspace:";
@@ -20,35 +19,34 @@ const SCHEME: &str = "ourspace:";
 /// A link to an account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
-    /// Whose.
+    /// The account to follow.
     pub account: Account,
     peers: Vec<Address>,
     onion: Option<Onion>,
 }
 
-/// Why a text is no link.
+/// An error parsing an invite link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LinkError {
-    /// Not of the form.
+    /// The link is malformed.
     #[error("not an invite link: expected ourspace:0x…?peer=/ip4/…/tcp/4011/p2p/12D3…")]
     Form,
-    /// The account.
+    /// The account address is invalid.
     #[error("the link's account address is invalid; it may be mistyped or incomplete")]
     Account,
-    /// One of the nodes.
+    /// A peer address is invalid.
     #[error(
         "a peer address in the link is invalid: expected /ip4/…/tcp/…/p2p/…, \
          /ip4/…/udp/…/quic-v1/p2p/… or an onion address of 56 characters"
     )]
     Peer,
-    /// Too much of it.
+    /// The link is too long or has too many peers.
     #[error("the link is too long or lists more than {PEERS} peers")]
     Long,
 }
 
-/// Where a node is reached: a multiaddr of one of the forms `/ip4/IP/tcp/PORT/p2p/ID`,
-/// `/ip4/IP/udp/PORT/quic-v1/p2p/ID`, the same with `ip6`, and any of them followed by
-/// `/p2p-circuit/p2p/ID` for a node behind the first one.
+/// A peer's multiaddr: `/ip4/IP/tcp/PORT/p2p/ID`, `/ip4/IP/udp/PORT/quic-v1/p2p/ID` or the `ip6`
+/// equivalents, optionally followed by `/p2p-circuit/p2p/ID` for a relayed peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
     text: String,
@@ -56,7 +54,7 @@ pub struct Address {
 }
 
 impl Address {
-    /// The IP address that is dialled.
+    /// The IP address to dial.
     #[must_use]
     pub fn ip(&self) -> IpAddr {
         self.ip
@@ -103,16 +101,14 @@ impl FromStr for Address {
     }
 }
 
-/// Whether it looks like a peer id in base58: those of Ed25519 keys have 52 characters, those
-/// of hashed keys 46.
+/// Whether `text` looks like a base58 peer ID: 52 characters for Ed25519 keys, 46 for hashed keys.
 fn is_peer(text: &str) -> bool {
     let base58 = |byte: u8| byte.is_ascii_alphanumeric() && !b"0OIl".contains(&byte);
     (46..=52).contains(&text.len()) && text.bytes().all(base58)
 }
 
 impl Link {
-    /// A link with the first four of these nodes that fit; addresses of other forms are left
-    /// out.
+    /// Creates a link with the first four peers that fit, skipping unsupported addresses.
     #[must_use]
     pub fn new<'a>(account: Account, peers: impl IntoIterator<Item = &'a str>) -> Self {
         let mut link = Self {
@@ -146,13 +142,13 @@ impl Link {
         self.onion
     }
 
-    /// The nodes.
+    /// The peer addresses.
     #[must_use]
     pub fn peers(&self) -> &[Address] {
         &self.peers
     }
 
-    /// Whether a text is meant as a link.
+    /// Whether `text` starts with the link scheme.
     #[must_use]
     pub fn is_meant(text: &str) -> bool {
         text.trim().starts_with(SCHEME)
@@ -239,7 +235,7 @@ mod tests {
             assert_eq!(link.peers().len(), peers.len());
             assert_eq!(link.to_string().parse(), Ok(link));
         }
-        // Others' forms and too many are left out.
+        // Unsupported and excess addresses are skipped.
         let many = [
             one.as_str(),
             "/memory/1",

@@ -1,9 +1,9 @@
-//! Notices: telling somebody that something in another feed is about them.
+//! Notices, which tell an account that another feed refers to it.
 //!
-//! A notice is the record and the delta with which its sender published the item, so it
-//! proves itself, whoever hands it over. Nothing is fetched for one: what is shown of it
-//! stands in the delta. Which items of a delta concern whom is decided here and nowhere
-//! else; where notices wait is [`machine::mailbox`](crate::machine::mailbox).
+//! A notice is the record and delta that published the item, so it can be verified regardless of
+//! which peer delivers it. The delta holds everything that is displayed, so nothing is fetched.
+//! This module alone decides which accounts an item notifies;
+//! [`machine::mailbox`](crate::machine::mailbox) manages pending notices.
 
 use std::collections::BTreeSet;
 
@@ -22,31 +22,31 @@ use crate::{
     verify::{Context, KnownGrants},
 };
 
-/// In place of an item: that somebody follows, or no longer does.
+/// The placeholder item ID for a follow or unfollow.
 pub const FOLLOW: ItemId = ItemId([0; 10]);
 
-/// Why bytes are no notice.
+/// An error validating a notice.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoticeError {
-    /// The record or the delta is not believed.
+    /// The record or delta failed verification.
     #[error(transparent)]
     Announcement(#[from] AnnouncementError),
-    /// The delta is not there, or larger than [`limits::DELTA_BYTES`].
+    /// The delta is missing or exceeds [`limits::DELTA_BYTES`].
     #[error(
         "a notification must contain a delta of at most {} bytes",
         limits::DELTA_BYTES
     )]
     Size,
-    /// The delta is not the encoding of one.
+    /// The delta is malformed.
     #[error(transparent)]
     Delta(#[from] DeltaError),
-    /// The delta breaks the rules of feeds.
+    /// The delta fails feed validation.
     #[error("a notification contains invalid items")]
     Rules,
 }
 
 impl NoticeError {
-    /// The name in traces and counts.
+    /// The error's name in traces and counters.
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
@@ -57,7 +57,7 @@ impl NoticeError {
         }
     }
 
-    /// Whether whoever handed it over should have known better.
+    /// Whether the delivering peer violated the protocol.
     #[must_use]
     pub fn is_fault(&self) -> bool {
         match self {
@@ -67,29 +67,29 @@ impl NoticeError {
     }
 }
 
-/// Why an item concerns somebody; the first one that fits.
+/// The reason an account is notified. The first matching variant applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reason {
-    /// It answers an item of theirs.
+    /// A reply to one of the account's items.
     Reply,
-    /// It quotes an item of theirs.
+    /// A quote of one of the account's items.
     Quote,
-    /// It passes an item of theirs on.
+    /// A repost of one of the account's items.
     Repost,
-    /// It likes an item of theirs.
+    /// A like of one of the account's items.
     Like,
-    /// It votes in a poll of theirs.
+    /// A vote in one of the account's polls.
     Vote,
-    /// It stands in a thread that they began.
+    /// An item in a thread that the account started.
     Thread,
-    /// It mentions them.
+    /// A mention of the account.
     Mention,
-    /// Its sender follows them.
+    /// A follow of the account.
     Follow,
 }
 
 impl Reason {
-    /// All of them, with their names in JSON.
+    /// Each variant's name in JSON.
     const NAMES: [(Self, &'static str); 8] = [
         (Self::Reply, "reply"),
         (Self::Quote, "quote"),
@@ -108,7 +108,7 @@ impl Reason {
         found.map_or("mention", |(_, name)| name)
     }
 
-    /// By its name.
+    /// Parses a JSON name.
     #[must_use]
     pub fn by_name(name: &str) -> Option<Self> {
         let found = Self::NAMES.iter().find(|(_, known)| *known == name);
@@ -116,35 +116,34 @@ impl Reason {
     }
 }
 
-/// What a notice says of one item of its sender.
+/// A notice's update for one of its sender's items.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Matter {
     /// The item, or [`FOLLOW`].
     pub item: ItemId,
     /// When this was written.
     pub written: Millis,
-    /// What became of the item.
+    /// The item's new state.
     pub state: State,
 }
 
-/// What became of an item that concerns somebody.
+/// An item's state with respect to the notified account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// It is there, for this reason; `about` is the item of theirs that it is about, for a
-    /// [`Reason::Thread`] the first one of the thread.
+    /// The item exists and refers to the account.
     There {
-        /// Why it concerns them.
+        /// The reason for the notification.
         reason: Reason,
-        /// Which item of theirs.
+        /// The account's item that it refers to; the thread's root for [`Reason::Thread`].
         about: Option<ItemId>,
     },
-    /// A new version of it no longer concerns them.
+    /// The item's new version no longer refers to the account.
     Withdrawn,
     /// It was deleted.
     Gone,
 }
 
-/// A notice that was checked.
+/// A verified notice.
 #[derive(Clone, Debug)]
 pub struct Notice {
     announcement: Announcement,
@@ -152,7 +151,7 @@ pub struct Notice {
 }
 
 impl Notice {
-    /// Checks what a stranger handed over.
+    /// Verifies an untrusted record and delta.
     ///
     /// # Errors
     /// [`NoticeError`].
@@ -168,10 +167,10 @@ impl Notice {
         Self::of(Announcement::check(record, Some(delta), context, known)?)
     }
 
-    /// A notice out of an announcement.
+    /// Creates a notice from a verified announcement.
     ///
     /// # Errors
-    /// [`NoticeError`] but for [`NoticeError::Announcement`].
+    /// Any [`NoticeError`] except [`NoticeError::Announcement`].
     pub fn of(announcement: Announcement) -> Result<Self, NoticeError> {
         let record = announcement.record().record();
         let bytes = announcement.delta().ok_or(NoticeError::Size)?;
@@ -188,13 +187,13 @@ impl Notice {
         }
     }
 
-    /// What proves it.
+    /// The announcement that authenticates the notice.
     #[must_use]
     pub fn announcement(&self) -> &Announcement {
         &self.announcement
     }
 
-    /// Whose item it speaks of.
+    /// The author's account.
     #[must_use]
     pub fn sender(&self) -> Account {
         self.announcement.record().record().account
@@ -206,13 +205,13 @@ impl Notice {
         self.announcement.record().record().timestamp
     }
 
-    /// An item that it brings.
+    /// Finds an item in the delta.
     #[must_use]
     pub fn item(&self, id: ItemId) -> Option<&Item> {
         self.delta.changes.items.iter().find(|item| item.id == id)
     }
 
-    /// What its sender calls themselves, where it says so.
+    /// The sender's display name, if included.
     #[must_use]
     pub fn name(&self) -> Option<&Stamped<String>> {
         let profile = self.delta.changes.profile.as_ref();
@@ -220,7 +219,8 @@ impl Notice {
         name.filter(|name| name.written > 0)
     }
 
-    /// Whom it concerns, without its sender. Whom its deleted items concerned is not in it.
+    /// The accounts to notify, excluding the sender. Omits the targets of deleted items, which the
+    /// delta does not name.
     #[must_use]
     pub fn targets(&self) -> BTreeSet<Account> {
         let mut targets = targets(&self.delta.changes);
@@ -228,7 +228,7 @@ impl Notice {
         targets
     }
 
-    /// What it says to an account: of each item that it brings or deletes.
+    /// The updates for `target`, one per added or deleted item.
     #[must_use]
     pub fn matters(&self, target: Account) -> Vec<Matter> {
         let changes = &self.delta.changes;
@@ -257,7 +257,7 @@ impl Notice {
         items.chain(dead).chain(follow).collect()
     }
 
-    /// What stands for what it says of one item, where notices are compared.
+    /// The notice ID for `item`, used in mailbox reconciliation.
     #[must_use]
     pub fn mark(&self, item: ItemId) -> Short {
         let digest = self.announcement.record().digest();
@@ -265,7 +265,7 @@ impl Notice {
     }
 }
 
-/// Whom the items and follows of a change concern.
+/// The accounts to notify about the changed items and follows.
 #[must_use]
 pub fn targets(changes: &Changes) -> BTreeSet<Account> {
     let items = changes.items.iter().flat_map(concerned);
@@ -279,7 +279,7 @@ pub fn targets(changes: &Changes) -> BTreeSet<Account> {
     items.chain(follows).collect()
 }
 
-/// Whom an item concerns.
+/// The accounts to notify about an item.
 #[must_use]
 pub fn concerned(item: &Item) -> BTreeSet<Account> {
     let mut concerned: BTreeSet<Account> = item.labels.mentions.iter().copied().collect();

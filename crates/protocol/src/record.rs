@@ -1,7 +1,7 @@
-//! Records: the signed row that says what an account's newest feed is.
+//! Records: signed pointers to the newest version of an account's feed.
 //!
-//! [`Record`] is a draft, [`SignedRecord`] is what was received, and only
-//! [`verify`](crate::verify::verify) makes a `Verified<Record>` of it.
+//! [`Record`] is unsigned and [`SignedRecord`] is unverified. Only
+//! [`verify`](crate::verify::verify) produces a `Verified<SignedRecord>`.
 
 use std::sync::LazyLock;
 
@@ -17,25 +17,24 @@ use crate::{
     time::Millis,
 };
 
-/// What an account says of its feed at one instant.
+/// A pointer to one version of an account's feed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// Whose feed it is.
+    /// The feed's account.
     pub account: Account,
-    /// Raised by a revocation; records of lower epochs no longer count.
+    /// Incremented by a revocation, which invalidates records of lower epochs.
     pub epoch: u64,
     /// When it was signed; strictly increasing for each signer.
     pub timestamp: Millis,
     /// Root of the feed tree (a UnixFS directory).
     pub root: Cid,
-    /// Digests of the records that it follows, ascending, no two alike.
+    /// Digests of the parent records, strictly ascending.
     pub parents: Vec<[u8; 32]>,
-    /// SHA-256 of the delta from a feed before it, which the delta names; zero when there
-    /// is none.
+    /// SHA-256 of the delta, which names its own base; zero if there is none.
     pub delta: [u8; 32],
-    /// Where the feed can be had, besides the networks it is found on.
+    /// Additional addresses from which the feed can be downloaded.
     pub locations: Vec<String>,
-    /// Digest of the grant of the device that signs; zero when the wallet signs itself.
+    /// Digest of the signing device's grant; zero if the wallet signs directly.
     pub grant: [u8; 32],
 }
 
@@ -64,12 +63,12 @@ impl TypedData for Record {
     }
 }
 
-/// A record with its signature and grant, as received: nothing about it is checked yet.
+/// An unverified record with its signature and grant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedRecord {
-    /// What is claimed.
+    /// The record's fields.
     pub record: Record,
-    /// What was signed: typed data, or a text.
+    /// Whether typed data or text was signed.
     pub scheme: Scheme,
     /// The signature of the device, or of the wallet when there is no grant.
     pub signature: Signature,
@@ -78,10 +77,10 @@ pub struct SignedRecord {
 }
 
 impl SignedRecord {
-    /// The encoding: an array of the version (1), account, epoch, timestamp, root,
-    /// parents, delta, locations, scheme, signature, grant or null.
+    /// Encodes the record as an array: version (1), account, epoch, timestamp, root, parents,
+    /// delta, locations, scheme, signature, grant or null.
     ///
-    /// The grant's digest is not written: it follows from the grant itself.
+    /// The grant's digest is omitted, since it is derived from the grant.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let record = &self.record;
@@ -123,8 +122,8 @@ impl SignedRecord {
         Self::decode(bytes, |_, signed| signed.grant.digest())
     }
 
-    /// Decodes a record; `digest` gives the digest of the grant that it is shown, as bytes
-    /// and decoded, because whoever has seen the grant before need not compute it again.
+    /// Decodes a record. `digest` receives the encoded and decoded grant and returns its digest,
+    /// which lets callers cache it.
     pub(crate) fn decode(
         bytes: &[u8],
         digest: impl FnOnce(&[u8], &SignedGrant) -> [u8; 32],
@@ -181,7 +180,7 @@ fn list<T>(
     (0..len).map(|_| read(reader)).collect()
 }
 
-/// Null stands for "no delta"; thirty-two zero bytes would be a second spelling of it.
+/// Reads the delta hash. "No delta" must be encoded as null, not as 32 zero bytes.
 fn read_delta_hash(reader: &mut Reader<'_>) -> Result<[u8; 32], CborError> {
     if reader.null() {
         return Ok([0; 32]);

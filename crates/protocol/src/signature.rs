@@ -1,8 +1,7 @@
-//! Ethereum signatures: 64 bytes, checked by recovering the signer's address.
+//! Ethereum signatures: 64 bytes, verified by recovering the signer's address.
 //!
-//! One form only (EIP-2098: `r`, then `s` whose top bit is the parity), low `s` only
-//! (EIP-2), so that nobody can make a second signature out of one. Other forms are
-//! converted where they come in, never here.
+//! To prevent malleability, only the compact form (EIP-2098: `r`, then `s` with the parity in its
+//! top bit) with a low `s` (EIP-2) is accepted. Callers convert other forms on input.
 
 use std::fmt;
 
@@ -14,10 +13,10 @@ use secp256k1::{
 
 use crate::account::Account;
 
-/// How the 32 bytes that were signed came about.
+/// The method used to derive the signing hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Scheme {
-    /// EIP-712 typed data: what wallets show field by field.
+    /// EIP-712 typed data, which wallets display field by field.
     TypedData,
     /// EIP-191 `personal_sign` over a text with the same fields, for wallets without
     /// EIP-712.
@@ -62,19 +61,19 @@ const HALF_ORDER: [u8; 32] = [
 ];
 
 impl Signature {
-    /// The address whose key signed `hash`. This is the whole check: compare it with the
-    /// address that should have signed.
+    /// Recovers the address that signed `hash`. To verify the signature, compare it with the
+    /// expected signer.
     ///
     /// # Errors
-    /// [`SignatureError`] when no key can have made it.
+    /// [`SignatureError`] if no key can be recovered.
     pub fn signer(&self, hash: &[u8; 32]) -> Result<Account, SignatureError> {
         self.public_key(hash).map(|xy| Account::of_public_key(&xy))
     }
 
-    /// The public key that signed `hash`, as its two coordinates.
+    /// Recovers the public key that signed `hash`, as its x and y coordinates.
     ///
     /// # Errors
-    /// [`SignatureError`] when no key can have made it.
+    /// [`SignatureError`] if no key can be recovered.
     pub fn public_key(&self, hash: &[u8; 32]) -> Result<[u8; 64], SignatureError> {
         let mut rs = self.0;
         let odd = rs[32] & 0x80 != 0;

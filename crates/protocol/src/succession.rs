@@ -1,9 +1,8 @@
-//! Succession: how an account whose wallet is lost goes on under another address.
+//! Succession: moving an account with a lost wallet to a new address.
 //!
-//! Every grant commits to a successor by `keccak256(address ‖ salt)`. Revealing the two,
-//! signed by the successor, moves the followers. Whoever has seen the commitment can
-//! check it, by [`verify_succession`](crate::verify::verify_succession); newcomers cannot,
-//! and are told so.
+//! Every grant commits to a successor with `keccak256(address ‖ salt)`. The successor reveals and
+//! signs both to take over the followers. Nodes that have seen the commitment can check this with
+//! [`verify_succession`](crate::verify::verify_succession); new followers cannot, and are warned.
 
 use std::sync::LazyLock;
 
@@ -17,12 +16,12 @@ use crate::{
     time::Millis,
 };
 
-/// The statement that one account is continued by another.
+/// A statement that one account succeeds another.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Succession {
-    /// The account that is continued.
+    /// The old account.
     pub account: Account,
-    /// The account that continues it, and that signs this.
+    /// The new account, which signs the statement.
     pub successor: Account,
     /// The salt of the commitment.
     pub salt: [u8; 32],
@@ -60,19 +59,19 @@ pub fn successor_hash(successor: &Account, salt: &[u8; 32]) -> [u8; 32] {
     keccak256(&whole)
 }
 
-/// A succession with its signature, as received.
+/// An unverified succession with its signature.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedSuccession {
-    /// What is claimed.
+    /// The statement.
     pub succession: Succession,
-    /// What was signed: typed data, or a text.
+    /// Whether typed data or text was signed.
     pub scheme: Scheme,
     /// The successor's signature.
     pub signature: Signature,
 }
 
 impl SignedSuccession {
-    /// The encoding: an array of the version (1), the fields in order, scheme, signature.
+    /// Encodes the succession as an array: version (1), the fields in order, scheme, signature.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut writer = Writer::new();

@@ -1,8 +1,8 @@
-//! Instants as the protocol writes them. It never asks what time it is: callers say.
+//! Timestamp formats. The protocol never reads the clock; callers supply the time.
 
 use jiff::{Timestamp, civil, tz};
 
-/// The last instant the protocol can name, 9998-12-31T23:59:59.999Z.
+/// The maximum timestamp, 9998-12-31T23:59:59.999Z.
 pub const MAX_MILLIS: u64 = 253_370_764_799_999;
 
 /// An instant as whole milliseconds since 1970-01-01T00:00:00Z, at most [`MAX_MILLIS`].
@@ -18,7 +18,7 @@ pub fn rfc3339(at: Millis) -> String {
     civil_utc(at).strftime("%Y-%m-%dT%H:%M:%S.%3fZ").to_string()
 }
 
-/// Writes an instant as RFC 822 with a four-digit year, as RSS 2.0 wants it.
+/// Writes an instant as RFC 822 with a four-digit year, for RSS 2.0.
 #[must_use]
 pub fn rfc822(at: Millis) -> String {
     civil_utc(at)
@@ -26,7 +26,7 @@ pub fn rfc822(at: Millis) -> String {
         .to_string()
 }
 
-/// Reads an RFC 3339 instant; `None` when it is none or outside of 1970 to 9999.
+/// Parses an RFC 3339 timestamp. Returns `None` if it is invalid or outside 1970 through 9998.
 #[must_use]
 pub fn parse_rfc3339(text: &str) -> Option<Millis> {
     let at: Timestamp = text.parse().ok()?;

@@ -44,7 +44,7 @@ impl ToxId {
         (sum == 0).then_some(id).ok_or(ToxError::Checksum)
     }
 
-    /// Its bytes.
+    /// The raw bytes.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8; 38] {
         &self.0

@@ -1,8 +1,8 @@
-//! The one door from strangers' bytes to things that may be stored, shown and passed on.
+//! The validation boundary that untrusted bytes must pass before being stored, shown or forwarded.
 //!
-//! [`verify`] decides; nothing else makes a [`Verified`]. The reader's clock matters only
-//! for records from the future: a dead author's feed stays valid for ever. The checks run
-//! in a fixed order, cheap ones first, so every implementation gives the same refusal.
+//! Only [`verify`] and its siblings create a [`Verified`]. The local clock is used only to reject
+//! future-dated records, so an abandoned feed stays valid forever. Checks run in a fixed order,
+//! cheapest first, so every implementation reports the same error.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -19,21 +19,21 @@ use crate::{
     time::{MAX_MILLIS, Millis},
 };
 
-/// Why a record, grant or succession is not believed. The names are part of the protocol,
-/// and so is their order: of several reasons, the one that stands first here is given.
+/// The reason a record, grant or succession was rejected. The names and their order are part of the
+/// protocol: if several apply, the first is reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// More than [`limits::RECORD_BYTES`].
     #[error("the record is larger than {} bytes", limits::RECORD_BYTES)]
     TooLarge,
-    /// Not the deterministic encoding, or a field of another type or size.
+    /// Not the deterministic encoding, or a field has the wrong type or size.
     #[error("malformed data: {0}")]
     Malformed(CborError),
-    /// Of a later version of the protocol: hold or ignore it.
+    /// From a later protocol version. Defer or ignore it.
     #[error("written for protocol version {0}; a newer version of OurSpace may be able to read it")]
     UnknownVersion(u64),
-    /// A timestamp after [`MAX_MILLIS`], or an epoch above the instant of its record or grant:
-    /// so nobody can raise an epoch so high that it can never be raised again.
+    /// A timestamp exceeds [`MAX_MILLIS`], or an epoch exceeds the timestamp of its record or
+    /// grant. This bound ensures that an epoch can always be raised again.
     #[error("a timestamp or epoch is out of range")]
     NumberTooLarge,
     /// The root is not a directory (dag-pb).
@@ -72,20 +72,19 @@ pub enum Refusal {
     /// No address can be recovered from the grant's signature.
     #[error("the device authorization's signature is malformed")]
     GrantSignatureMalformed,
-    /// Somebody else than the account signed the grant.
+    /// The grant was not signed by the account.
     #[error("the device authorization is not signed by the account")]
     GrantNotSignedByAccount,
     /// No address can be recovered from the signature.
     #[error("the signature is malformed")]
     SignatureMalformed,
-    /// Somebody else signed than the device (a record with a grant), the account (without)
-    /// or the successor.
+    /// The signer is not the expected device (with a grant), account (without one) or successor.
     #[error("the signature does not match the stated signer")]
     NotSignedBySigner,
-    /// A higher epoch of the account is known: the signer's permission was revoked.
+    /// A higher epoch of the account is known, so the signer's authorization was revoked.
     #[error("the device's authorization was revoked")]
     EpochSuperseded,
-    /// More than [`limits::CLOCK_SKEW`] ahead of the reader's clock: hold or ignore it.
+    /// More than [`limits::CLOCK_SKEW`] ahead of the local clock. Defer or ignore it.
     #[error("dated more than five minutes ahead of this computer's clock")]
     FromTheFuture,
 }
@@ -129,12 +128,12 @@ impl Refusal {
     }
 }
 
-/// What the reader knows when it judges.
+/// Local state that verification depends on.
 #[derive(Debug, Clone, Copy)]
 pub struct Context {
-    /// The reader's clock.
+    /// The current time.
     pub now: Millis,
-    /// The highest epoch of the account that the reader has seen; 0 when none.
+    /// The highest epoch seen for the account, or 0 if none.
     pub highest_epoch: u64,
 }
 
@@ -167,7 +166,7 @@ impl<T> Verified<T> {
         &self.value
     }
 
-    /// Its EIP-712 digest: what parents name, and the message id.
+    /// The EIP-712 digest, used in parent references and as the message ID.
     #[must_use]
     pub fn digest(&self) -> [u8; 32] {
         self.digest
@@ -198,10 +197,9 @@ impl Verified<SignedRecord> {
     }
 }
 
-/// Checks a record and its grant.
+/// Verifies a record and its grant.
 ///
-/// `known` remembers grants whose signature was checked before, which halves the cost of
-/// every further record of the same device.
+/// `known` caches verified grants, which halves the cost of later records from the same device.
 ///
 /// # Errors
 /// The first [`Refusal`] in the order of the enum.
@@ -242,9 +240,9 @@ pub fn verify(
     })
 }
 
-/// Checks a grant that travels alone, as a joining device receives it.
+/// Verifies a standalone grant, as received by a device being linked.
 ///
-/// Whether a higher epoch has ended it, the caller knows.
+/// The caller must check whether a higher epoch has revoked it.
 ///
 /// # Errors
 /// The first [`Refusal`] in the order of the enum.
@@ -265,9 +263,8 @@ pub fn verify_grant(
     })
 }
 
-/// Checks that a succession continues `account` and reveals the successor that
-/// `commitment`, the [`successor_hash`](Grant::successor_hash) of a verified grant of the
-/// account, speaks of.
+/// Verifies that a succession is for `account` and matches `commitment`, the
+/// [`successor_hash`](Grant::successor_hash) from one of the account's verified grants.
 ///
 /// # Errors
 /// The first [`Refusal`] in the order of the enum.
@@ -416,15 +413,15 @@ fn check_not_ahead(timestamp: Millis, now: Millis) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Grants whose signature was found good, the newest 4,096 of them.
+/// A cache of the last 4,096 grants with verified signatures.
 #[derive(Debug, Default)]
 pub struct KnownGrants {
-    /// SHA-256 of the grant's encoding, which holds its signature, and its digest.
+    /// Maps the SHA-256 of an encoded grant, including its signature, to its digest.
     good: HashMap<[u8; 32], [u8; 32]>,
     order: VecDeque<[u8; 32]>,
 }
 
-/// What is remembered about a grant.
+/// The result of a grant cache lookup.
 #[derive(Clone, Copy, Debug)]
 struct Recalled {
     key: [u8; 32],
@@ -432,11 +429,11 @@ struct Recalled {
     good: bool,
 }
 
-/// How many grants are remembered: about 100 bytes each.
+/// Capacity of the grant cache, at about 100 bytes per entry.
 const KNOWN_GRANTS: usize = 4096;
 
 impl KnownGrants {
-    /// None yet.
+    /// Creates an empty cache.
     #[must_use]
     pub fn new() -> Self {
         Self::default()

@@ -1,5 +1,4 @@
-//! The reader of many Rust programs, feed-rs, finds in the feed what is in it: in RSS and
-//! in JSON, live and archived.
+//! Checks that the widely used feed-rs parser reads live and archived pages, as RSS and JSON.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +9,7 @@ use feed_rs::{
 use ourspace_protocol::feed::model::Item;
 use ourspace_testkit::sample::{self, MediaSet, Sample};
 
-/// Reads a file as one that was served: its addresses are relative.
+/// Parses a file with a base URI, since its URLs are relative.
 fn parse(bytes: &[u8]) -> Feed {
     let reader = Builder::new()
         .base_uri(Some("https://example.org/ada/"))
@@ -29,7 +28,7 @@ fn posts(sample: &Sample) -> impl Iterator<Item = (String, &Item)> {
     posts.map(|item| (format!("ourspace:{}/{}", sample.account, item.id), item))
 }
 
-/// Every entry of these files is a post of the sample, and every post is an entry.
+/// Asserts that the entries in files with this extension match the sample's posts.
 fn compare(ending: &str, form: &FeedType) {
     let (sample, files) = made();
     let posts: BTreeMap<String, &Item> = posts(&sample).collect();
@@ -51,7 +50,7 @@ fn compare(ending: &str, form: &FeedType) {
                 "{path}"
             );
             let title = entry.title.as_ref().map(|title| title.content.as_str());
-            // Where a post has none, this reader takes one of an attachment.
+            // For an untitled post, feed-rs falls back to an attachment's title.
             if item.title.is_some() {
                 assert_eq!(title, item.title.as_deref(), "{path}");
             }

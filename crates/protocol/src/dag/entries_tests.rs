@@ -1,4 +1,4 @@
-//! Directories that strangers could give.
+//! Tests for reading untrusted directories.
 
 use std::collections::HashMap;
 
@@ -37,7 +37,7 @@ fn shard(blocks: &mut Blocks, links: &[(&str, Link)], taken: &[u8]) -> Link {
     put(blocks, links, &UnixFs::Shard(slots))
 }
 
-/// Reads a directory in every way that there is; all must agree whether it can be read.
+/// Lists and walks a directory, and asserts that both agree on its validity.
 fn read(blocks: &Blocks, root: Link) -> Result<Vec<String>, DagError> {
     let mut names = Vec::new();
     let mut only_files = true;
@@ -49,7 +49,7 @@ fn read(blocks: &Blocks, root: Link) -> Result<Vec<String>, DagError> {
     let walked = walk(blocks, root, WalkLimits::default(), &mut |_| {
         ControlFlow::Continue(())
     });
-    // A walk goes on into what is listed: damage can make another kind of a link.
+    // A walk also descends into entries, and corruption can change a link's codec.
     if only_files {
         assert_eq!(listed.is_ok(), walked.is_ok());
     }
@@ -103,7 +103,7 @@ fn shards_that_lie_are_refused() {
 fn shards_below_shards_are_held_to_their_place() {
     let mut blocks = Blocks::new();
     let hash = murmur64(b"hello").to_be_bytes();
-    // At the last level an entry is the only thing that can be; walk up from there.
+    // The last level can only hold entries; build upward from there.
     let mut link = shard(
         &mut blocks,
         &[(&format!("{:02X}hello", hash[7]), raw(1))],
@@ -205,7 +205,7 @@ fn a_bomb_of_directories_is_stopped() {
     ));
 }
 
-/// Two names whose whole 64-bit hashes are equal; anybody can make such pairs.
+/// Two names with the same 64-bit hash. Such collisions are easy to construct.
 const TWINS: [&str; 2] = [
     "first-name-of-two-with-same-hash",
     "other-sg7xx9r_ss({%[z~8!(AS-*KN9",

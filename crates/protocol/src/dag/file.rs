@@ -1,6 +1,6 @@
-//! Files to DAGs, by the profile `unixfs-v1-2025` (IPIP-499): pieces of 1 MiB as raw
-//! blocks, balanced above them with at most 1,024 links a node, all pieces at one depth.
-//! A file of one piece is just that raw block.
+//! File chunking with the `unixfs-v1-2025` profile (IPIP-499): raw 1 MiB chunks at the same depth
+//! of a balanced tree, with at most 1,024 links per node. A single-chunk file is just that raw
+//! block.
 
 use super::block::Block;
 use super::cid::{Cid, Codec};
@@ -8,7 +8,7 @@ use super::pb::{data_size, link_size, put_data, put_link};
 use super::unixfs::{FileData, UnixFs, file_block_size, file_head_size};
 use crate::limits::{CHUNK_BYTES, FILE_LINKS};
 
-/// How a file is cut and layered.
+/// Chunk size and fanout of a file's DAG.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Layout {
     chunk: usize,
@@ -16,14 +16,14 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// The profile's, which every file of a feed has.
+    /// The layout of every file in a feed.
     pub const UNIXFS_V1_2025: Self = Self {
         chunk: CHUNK_BYTES,
         links: FILE_LINKS,
     };
 
-    /// Another one, so that tests need no gigabytes to see several layers: `chunk` bytes
-    /// (1 to 1 MiB) and `links` (2 to 1,024); values outside are moved to the nearest.
+    /// A custom layout, so tests can build several layers from small files. Clamps `chunk` (1 byte
+    /// to 1 MiB) and `links` (2 to 1,024).
     #[must_use]
     pub fn other(chunk: usize, links: usize) -> Self {
         Self {
@@ -32,7 +32,7 @@ impl Layout {
         }
     }
 
-    /// Bytes of each piece but the last.
+    /// Size of every chunk but the last.
     #[must_use]
     pub const fn chunk_bytes(&self) -> usize {
         self.chunk
@@ -45,52 +45,50 @@ impl Default for Layout {
     }
 }
 
-/// A finished file.
+/// The root and sizes of a file's DAG.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileDag {
     /// The root block.
     pub cid: Cid,
-    /// Bytes of the file.
+    /// File size in bytes.
     pub size: u64,
-    /// Bytes of all its blocks.
+    /// Total size of all blocks in bytes.
     pub tsize: u64,
 }
 
-/// A piece of a file, as it goes by.
+/// A borrowed chunk of a file.
 #[derive(Clone, Copy, Debug)]
 pub struct Leaf<'a> {
-    /// Its name.
+    /// The chunk's CID.
     pub cid: Cid,
-    /// Where in the file it begins.
+    /// Byte offset in the file.
     pub offset: u64,
-    /// Its bytes.
+    /// The chunk's content.
     pub bytes: &'a [u8],
 }
 
-/// What takes a file's blocks as they are made, pieces in order, each inner node after
-/// what it links.
+/// Receives a file's blocks as they are built: chunks in order, inner nodes after their children.
 pub trait BlockSink {
-    /// Why a block could not be taken.
+    /// The error returned when the sink fails.
     type Error;
 
-    /// Takes a piece: to copy it, or to remember only where in the file it is.
+    /// Receives a chunk. The sink may copy it or record only its offset.
     ///
     /// # Errors
-    /// The sink's own; the file is then given up.
+    /// Any error aborts the build.
     fn leaf(&mut self, leaf: Leaf<'_>) -> Result<(), Self::Error>;
 
-    /// Takes an inner node.
+    /// Receives an inner node.
     ///
     /// # Errors
-    /// The sink's own; the file is then given up.
+    /// Any error aborts the build.
     fn node(&mut self, block: Block) -> Result<(), Self::Error>;
 }
 
-/// Cuts a stream of bytes into pieces and makes the file's DAG. Holds at most one piece
-/// and one unfinished node for each layer.
+/// Chunks a byte stream and builds its DAG. Buffers at most one chunk, plus one unfinished node per
+/// layer.
 ///
-/// Pieces that arrive whole (pushes that begin at a multiple of the piece size) are
-/// hashed where they are; others are gathered first.
+/// Whole chunks in a chunk-aligned push are hashed in place; others are buffered first.
 #[derive(Debug, Default)]
 pub struct FileBuilder {
     layout: Layout,
@@ -100,13 +98,13 @@ pub struct FileBuilder {
 }
 
 impl FileBuilder {
-    /// For a file by the profile.
+    /// Creates a builder with the default layout.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// For a file by another layout.
+    /// Creates a builder with a custom layout.
     #[must_use]
     pub fn with_layout(layout: Layout) -> Self {
         Self {
@@ -116,10 +114,10 @@ impl FileBuilder {
         }
     }
 
-    /// The next bytes of the file, as many as there are.
+    /// Appends any number of bytes to the file.
     ///
     /// # Errors
-    /// The sink's.
+    /// Any error from the sink.
     pub fn push<S: BlockSink>(&mut self, mut bytes: &[u8], sink: &mut S) -> Result<(), S::Error> {
         let chunk = self.layout.chunk;
         if !self.gathered.is_empty() {
@@ -145,10 +143,10 @@ impl FileBuilder {
         Ok(())
     }
 
-    /// The end of the file.
+    /// Flushes the remaining blocks and returns the root.
     ///
     /// # Errors
-    /// The sink's.
+    /// Any error from the sink.
     pub fn finish<S: BlockSink>(mut self, sink: &mut S) -> Result<FileDag, S::Error> {
         if !self.gathered.is_empty() || self.offset == 0 {
             let last = core::mem::take(&mut self.gathered);
@@ -173,7 +171,7 @@ impl FileBuilder {
     }
 }
 
-/// A part of a file: one piece, or a node over many.
+/// A chunk or an inner node.
 #[derive(Clone, Copy, Debug)]
 struct Part {
     cid: Cid,
@@ -181,8 +179,8 @@ struct Part {
     tsize: u64,
 }
 
-/// The layers above a file's pieces, for callers that hash the pieces themselves (in
-/// several threads, say). Pieces come in order; all but the last have the layout's size.
+/// Builds a file's inner nodes for callers that hash the chunks themselves, e.g. in parallel.
+/// Chunks must arrive in order, and all but the last must have the layout's size.
 #[derive(Debug, Default)]
 pub struct Assembler {
     layout: Layout,
@@ -194,12 +192,12 @@ pub struct Assembler {
 pub struct Assembled {
     /// The root block.
     pub cid: Cid,
-    /// Bytes of all blocks, the pieces included.
+    /// Total size of all blocks in bytes, including the chunks.
     pub tsize: u64,
 }
 
 impl Assembler {
-    /// For a file by `layout`.
+    /// Creates an assembler for `layout`.
     #[must_use]
     pub const fn new(layout: Layout) -> Self {
         Self {
@@ -208,10 +206,10 @@ impl Assembler {
         }
     }
 
-    /// The next piece: its CID (codec raw) and its length.
+    /// Appends a chunk, given its raw CID and length.
     ///
     /// # Errors
-    /// The caller's own, from `node`, which takes every inner node that is full.
+    /// Any error from `node`, which receives each full inner node.
     pub fn push<E>(
         &mut self,
         cid: Cid,
@@ -226,10 +224,10 @@ impl Assembler {
         self.add(0, part, node)
     }
 
-    /// The root over all pieces. Without any piece it is that of the empty file.
+    /// Returns the root, which is that of the empty file if no chunk was pushed.
     ///
     /// # Errors
-    /// The caller's own, from `node`, which takes the remaining inner nodes.
+    /// Any error from `node`, which receives the remaining inner nodes.
     pub fn finish<E>(
         mut self,
         node: &mut dyn FnMut(Block) -> Result<(), E>,
@@ -268,8 +266,8 @@ impl Assembler {
         if layer == self.layers.len() {
             self.layers.push(Vec::new());
         }
-        // A full node is only sealed when another part needs a place beside it: a root
-        // that is just full must not get a parent.
+        // Seal a full node only when another part arrives: an exactly full root must not get a
+        // parent.
         if self.layers[layer].len() == self.layout.links {
             let parent = seal(&self.layers[layer], node)?;
             self.layers[layer].clear();
@@ -280,7 +278,7 @@ impl Assembler {
     }
 }
 
-/// Makes the node over `parts`.
+/// Builds the parent node of `parts`.
 fn seal<E>(parts: &[Part], node: &mut dyn FnMut(Block) -> Result<(), E>) -> Result<Part, E> {
     let size = parts.iter().map(|part| part.size).sum();
     let message = UnixFs::File(FileData {
@@ -302,14 +300,14 @@ fn seal<E>(parts: &[Part], node: &mut dyn FnMut(Block) -> Result<(), E>) -> Resu
     Ok(Part { cid, size, tsize })
 }
 
-/// Cumulative size of a file of `size` bytes by the profile: what its link in a
-/// directory must say, known without its bytes.
+/// Computes the cumulative size for a directory link to a file of `size` bytes in the default
+/// layout, without reading the file.
 #[must_use]
 pub fn tsize_of(size: u64) -> u64 {
     tsize_by(Layout::UNIXFS_V1_2025, size)
 }
 
-/// As [`tsize_of`], by another layout.
+/// Like [`tsize_of`], with a custom layout.
 #[must_use]
 pub fn tsize_by(layout: Layout, size: u64) -> u64 {
     let (chunk, links) = (layout.chunk as u64, layout.links as u64);
@@ -330,7 +328,7 @@ pub fn tsize_by(layout: Layout, size: u64) -> u64 {
     if full == 1 { part.1 } else { last.1 }
 }
 
-/// (size, tsize) of the node over `count` equal parts and, unless empty, a last one.
+/// Returns (size, tsize) of the parent of `count` equal parts and `last`, if nonempty.
 fn node_over((count, part): (u64, (u64, u64)), last: (u64, u64)) -> (u64, u64) {
     let size = count.saturating_mul(part.0).saturating_add(last.0);
     let mut links = count * link_size(0, part.1) as u64;
@@ -350,7 +348,7 @@ mod tests {
     use core::convert::Infallible;
     use proptest::prelude::*;
 
-    /// Counts bytes of blocks and keeps nothing.
+    /// A sink that only counts bytes.
     #[derive(Default)]
     struct Count {
         total: u64,
@@ -408,8 +406,8 @@ mod tests {
 
     #[test]
     fn sizes_of_files_that_no_test_can_hold() {
-        // 1 TiB: 2^20 pieces, 1,024 nodes, one root. A full lower node has 1,024 links of
-        // 46 bytes and a message of 2 + 6 + 1,024 x 4 bytes.
+        // 1 TiB: 2^20 chunks, 1,024 nodes, one root. A full lower node has 1,024 links of 46 bytes
+        // and a message of 2 + 6 + 1,024 x 4 bytes.
         let lower = 1024 * 46 + data_size(2 + 6 + 1024 * 4) as u64;
         let upper = 1024 * 48 + data_size(2 + 7 + 1024 * 6) as u64;
         assert_eq!(tsize_of(1 << 40), (1 << 40) + 1024 * lower + upper);

@@ -1,8 +1,8 @@
-//! Sharded directories: a trie over the hashes of the names, 256 wide.
+//! Sharded directories: a HAMT keyed by name hash, with a fanout of 256.
 //!
-//! The form is canonical: a shard below the root exists only where two or more names
-//! share the slot above it, so it is a function of the set of entries alone. Building
-//! and updating keep it so; an update reads and writes only the shards that it touches.
+//! The form is canonical: a child shard exists only where two or more names share a slot, so the
+//! shape depends only on the set of entries. Builds and updates preserve this. An update reads and
+//! writes only the affected shards.
 
 use super::block::{Block, BlockSource, DagError, Link, add_tsize};
 use super::cid::{Cid, Codec};
@@ -11,7 +11,7 @@ use super::murmur::murmur64;
 use super::pb::{put_data, put_link};
 use super::unixfs::{Slots, UnixFs};
 
-/// An entry that is to be placed.
+/// An entry to insert.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Named<'a> {
     hash: u64,
@@ -26,12 +26,12 @@ impl<'a> Named<'a> {
     }
 }
 
-/// A name whose entry is to be decided when its old one has been found.
+/// A name whose new entry is resolved once its old entry has been looked up.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Pending<'a> {
     hash: u64,
     name: &'a str,
-    /// What the host knows it by.
+    /// The host's index for this operation.
     op: usize,
 }
 
@@ -42,15 +42,15 @@ impl<'a> Pending<'a> {
     }
 }
 
-/// Whoever updates a directory: has the old shards, takes the new ones, decides entries.
+/// Callbacks for a directory update: loads old shards, receives new ones, resolves entries.
 pub(super) trait Host {
     fn source(&self) -> &dyn BlockSource;
     fn emit(&mut self, block: Block);
-    /// The new entry of a name that had `old`.
+    /// Returns the entry that replaces `old`.
     fn resolve(&mut self, op: usize, old: Option<Link>) -> Result<Option<Link>, DagError>;
 }
 
-/// What has become of a slot, or of a whole directory.
+/// The state of a slot or directory after an update.
 #[derive(Debug)]
 pub(super) enum Outcome {
     Empty,
@@ -58,7 +58,7 @@ pub(super) enum Outcome {
     Shard(Link),
 }
 
-/// Builds the directory of `entries`, of which no two have the same name.
+/// Builds a directory from `entries`, whose names must be unique.
 pub(super) fn build(
     mut entries: Vec<Named<'_>>,
     emit: &mut dyn FnMut(Block),
@@ -169,7 +169,7 @@ fn update_slot(
     }
 }
 
-/// All slot numbers one after the other, as links spell them.
+/// The two-digit link name prefixes of all slots, concatenated.
 const HEX: &str = {
     const DIGITS: &[u8; 16] = b"0123456789ABCDEF";
     const TABLE: [u8; 512] = {
@@ -194,13 +194,13 @@ struct Writer {
     bytes: Vec<u8>,
     slots: Slots,
     below: u64,
-    /// The only slot's entry, as long as there is only one.
+    /// The entry, while the shard has exactly one.
     single: Option<(String, Link)>,
     count: usize,
 }
 
 impl Writer {
-    /// Appends an entry, or without a name a shard below.
+    /// Appends an entry, or a child shard if `name` is empty.
     fn put(&mut self, index: u8, name: &str, link: Link) -> Result<(), DagError> {
         let at = usize::from(index) * 2;
         put_link(
@@ -227,8 +227,8 @@ impl Writer {
         Ok((block, link))
     }
 
-    /// Ends an update: a shard of one entry is no shard but that entry, one of none is
-    /// nothing, and one that has not changed is not written again.
+    /// Finishes an update. A single-entry shard collapses into its entry, an empty one is removed,
+    /// and an unchanged one is not rewritten.
     fn settle(mut self, host: &mut dyn Host, old: Cid) -> Result<Outcome, DagError> {
         if self.count == 0 {
             return Ok(Outcome::Empty);

@@ -1,7 +1,7 @@
-//! The hash that places a name in a sharded directory: the first 64 bits of
-//! MurmurHash3 (x64, 128-bit variant, seed 0; public domain algorithm by Austin Appleby).
+//! The name hash for sharded directories: the first 64 bits of MurmurHash3 (x64, 128-bit variant,
+//! seed 0; public domain algorithm by Austin Appleby).
 //!
-//! Not for anything where an adversary must not find collisions.
+//! Not collision resistant.
 
 const C1: u64 = 0x87c3_7b91_1142_53d5;
 const C2: u64 = 0x4cf5_ad43_2745_937f;

@@ -1,8 +1,7 @@
-//! dag-pb: the one byte form of a node with links (IPLD dag-pb specification).
+//! Canonical encoding of dag-pb nodes (IPLD dag-pb specification).
 //!
-//! Reading is strict: links before data, fields in order, shortest numbers, nothing
-//! unknown, links sorted by name. So whatever decodes encodes to the same bytes again,
-//! and a block with a second spelling of the same node does not exist for us.
+//! Decoding is strict: links before data, fields in order, minimal varints, no unknown fields,
+//! links sorted by name. Every accepted block therefore re-encodes to the same bytes.
 
 use super::cid::{CID_BYTES, Cid};
 use super::wire::{
@@ -13,18 +12,18 @@ use crate::limits::{BLOCK_BYTES, BLOCK_LINKS, TSIZE};
 /// One link of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PbLink<'a> {
-    /// The block that is linked.
+    /// The target block.
     pub cid: Cid,
-    /// Its name; empty in files.
+    /// The link's name; empty in file nodes.
     pub name: &'a str,
-    /// Cumulative size: bytes of that block and of all that it links, as often as linked.
+    /// Cumulative size in bytes of the target and its descendants, counted once per link.
     pub tsize: u64,
 }
 
 /// A node: links and data, borrowed from the block's bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PbNode<'a> {
-    /// Sorted by the bytes of the names; equal names keep their order.
+    /// Stably sorted by name, bytewise.
     pub links: Vec<PbLink<'a>>,
     /// The UnixFS message.
     pub data: &'a [u8],
@@ -37,11 +36,11 @@ const NAME_KEY: u8 = key(2, BYTES);
 const TSIZE_KEY: u8 = key(3, NUMBER);
 
 impl<'a> PbNode<'a> {
-    /// Reads a block.
+    /// Decodes a block.
     ///
     /// # Errors
-    /// Anything that [`encode`](Self::encode) would not have written, and anything above
-    /// the limits of a block.
+    /// If [`encode`](Self::encode) could not have produced the bytes, or they exceed the block
+    /// limits.
     pub fn decode(bytes: &'a [u8]) -> Result<Self, PbError> {
         if bytes.len() > BLOCK_BYTES {
             return Err(PbError::TooLarge(bytes.len()));
@@ -73,7 +72,7 @@ impl<'a> PbNode<'a> {
         }
     }
 
-    /// The node's block. Links are written in the order in which they are.
+    /// Encodes the node without sorting its links.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let links: usize = self
@@ -113,7 +112,7 @@ fn decode_link(bytes: &[u8]) -> Result<PbLink<'_>, PbError> {
     }
 }
 
-/// Bytes of a field of `len` bytes, key and length included.
+/// Encoded size of a `len`-byte field, including its key and length prefix.
 const fn bytes_field_size(len: usize) -> usize {
     1 + varint_len(len as u64) + len
 }
@@ -122,19 +121,19 @@ const fn link_body_size(name_len: usize, tsize: u64) -> usize {
     bytes_field_size(CID_BYTES) + bytes_field_size(name_len) + 1 + varint_len(tsize)
 }
 
-/// Bytes that one link adds to its node's block.
+/// Encoded size of a link in bytes.
 #[must_use]
 pub const fn link_size(name_len: usize, tsize: u64) -> usize {
     bytes_field_size(link_body_size(name_len, tsize))
 }
 
-/// Bytes that the data adds to its node's block.
+/// Encoded size of the data field in bytes.
 #[must_use]
 pub const fn data_size(len: usize) -> usize {
     bytes_field_size(len)
 }
 
-/// Appends one link; the name comes in two pieces (a shard's slot and the entry's name).
+/// Appends a link. `name` is the shard slot prefix followed by the entry name.
 pub(super) fn put_link(out: &mut Vec<u8>, cid: Cid, name: [&str; 2], tsize: u64) {
     let [prefix, rest] = name;
     let name_len = prefix.len() + rest.len();

@@ -1,6 +1,5 @@
-//! Reading files out of blocks that nobody is believed about: every block is checked
-//! against its CID, every size against what the block above said, and depth, blocks and
-//! bytes are bounded before anything is allocated.
+//! Reads files from untrusted blocks. Each block is checked against its CID and the size declared
+//! by its parent. Depth, block count and size are bounded before allocating.
 
 use core::ops::Range;
 
@@ -10,23 +9,22 @@ use super::pb::PbNode;
 use super::unixfs::UnixFs;
 use super::wire::PbError;
 
-/// What reading one file may cost.
+/// Resource limits for reading one file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReadLimits {
-    /// Bytes of the file.
+    /// Maximum file size in bytes.
     pub bytes: u64,
-    /// Blocks loaded.
+    /// Maximum number of blocks loaded.
     pub blocks: u64,
-    /// Layers of nodes above the pieces.
+    /// Maximum layers of inner nodes.
     pub depth: usize,
 }
 
-/// Layers of nodes above a file's pieces: three make more than a tebibyte by the profile.
+/// Maximum layers of inner nodes. Three hold more than 1 TiB in the default layout.
 pub(super) const FILE_DEPTH: usize = 6;
 
 impl Default for ReadLimits {
-    /// 16 GiB in 131,072 blocks, six layers: far above what a feed's media need, far
-    /// below what hurts.
+    /// 16 GiB, 131,072 blocks and six layers: ample for a feed's media, yet safe to process.
     fn default() -> Self {
         Self {
             bytes: 16 << 30,
@@ -45,12 +43,11 @@ pub struct FileReader {
 }
 
 impl FileReader {
-    /// Reads the root block: the file's size is known from here on, its other blocks are
-    /// loaded as they are needed.
+    /// Reads the root block to learn the file's size. Other blocks are loaded on demand.
     ///
     /// # Errors
-    /// [`DagError::Kind`] when `root` is not a file; [`DagError::Limit`] when it says that
-    /// it is larger than allowed; whatever is wrong with the block.
+    /// [`DagError::Kind`] if `root` is not a file, [`DagError::Limit`] if its declared size exceeds
+    /// the limit, or any error from reading the block.
     pub fn open(source: &dyn BlockSource, root: Cid, limits: ReadLimits) -> Result<Self, DagError> {
         let part = Part::load(source, root)?;
         let size = part.size();
@@ -60,15 +57,14 @@ impl FileReader {
         Ok(Self { root, size, limits })
     }
 
-    /// Bytes of the file.
+    /// File size in bytes.
     #[must_use]
     pub const fn size(&self) -> u64 {
         self.size
     }
 
-    /// The bytes of `range`, piece by piece, at most one block's worth at a time. What
-    /// lies beyond the end is left out; blocks outside of the range are not loaded. After
-    /// an error the iteration ends.
+    /// Iterates over the bytes in `range`, at most one block at a time. Clamps the range to the
+    /// file and loads no blocks outside it. Stops after an error.
     #[must_use]
     pub fn chunks<'s>(&self, source: &'s dyn BlockSource, range: Range<u64>) -> Chunks<'s> {
         let end = range.end.min(self.size);
@@ -92,11 +88,10 @@ impl FileReader {
     }
 }
 
-/// The whole of a small file.
+/// Reads a small file into memory.
 ///
 /// # Errors
-/// [`DagError::Limit`] when it is larger than `most` bytes; whatever
-/// [`FileReader`] finds.
+/// [`DagError::Limit`] if it exceeds `most` bytes, or any error from [`FileReader`].
 pub fn read_file(source: &dyn BlockSource, root: Cid, most: u64) -> Result<Vec<u8>, DagError> {
     let limits = ReadLimits {
         bytes: most,
@@ -110,7 +105,7 @@ pub fn read_file(source: &dyn BlockSource, root: Cid, most: u64) -> Result<Vec<u
     Ok(bytes)
 }
 
-/// A block that is to be read: where in the file it begins and what its parent said.
+/// A pending block, with its file offset and the size declared by its parent.
 #[derive(Debug)]
 struct Want {
     cid: Cid,
@@ -122,7 +117,7 @@ struct Want {
 /// The bytes of a file, in order; see [`FileReader::chunks`].
 pub struct Chunks<'s> {
     source: &'s dyn BlockSource,
-    /// A stack: the next block is the last.
+    /// Stack of pending blocks.
     wants: Vec<Want>,
     range: Range<u64>,
     blocks: u64,
@@ -157,7 +152,7 @@ impl Iterator for Chunks<'_> {
 }
 
 impl Chunks<'_> {
-    /// Reads one block: gives its bytes, or puts what it links on the stack.
+    /// Reads one block. Returns a leaf's bytes, or pushes an inner node's children.
     fn step(&mut self, want: &Want) -> Result<Option<Vec<u8>>, DagError> {
         self.blocks = self
             .blocks
@@ -199,7 +194,7 @@ impl Chunks<'_> {
         }
     }
 
-    /// Leaves of `bytes`, which begin at `start`, what is in the range.
+    /// Trims `bytes`, which begin at offset `start`, to the range.
     fn cut(&self, start: u64, mut bytes: Vec<u8>) -> Vec<u8> {
         let end = start + bytes.len() as u64;
         if end > self.range.end {
@@ -212,7 +207,7 @@ impl Chunks<'_> {
     }
 }
 
-/// A block of a file, read.
+/// A decoded block of a file.
 pub(super) enum Part {
     Leaf(Vec<u8>),
     Node { size: u64, parts: Vec<(Cid, u64)> },
@@ -304,7 +299,7 @@ mod tests {
         (0..len).map(|at| (at * 7 % 253) as u8).collect()
     }
 
-    /// A node over `parts`, put into `blocks`.
+    /// Inserts a parent node of `parts` into `blocks`.
     fn node(blocks: &mut HashMap<Cid, Vec<u8>>, parts: &[(Cid, u64)]) -> Cid {
         let message = UnixFs::File(FileData {
             raw: false,

@@ -1,8 +1,7 @@
-//! UnixFS: what the data of a dag-pb node says (UnixFS specification, `Data` message).
+//! The data field of a dag-pb node (UnixFS specification, `Data` message).
 //!
-//! Three things exist for us: files, directories and shards of directories. Symbolic
-//! links, modes and times are refused: a feed has none, and they would give the same
-//! files a second root.
+//! Supports files, directories and directory shards. Symlinks, modes and timestamps are rejected:
+//! feeds do not use them, and they would give the same files a second root.
 
 use super::wire::{BYTES, NUMBER, PbError, Reader, key, put_bytes, put_number, varint_len};
 use crate::limits::BLOCK_LINKS;
@@ -19,45 +18,44 @@ const DIRECTORY: u64 = 1;
 const FILE: u64 = 2;
 const SHARD: u64 = 5;
 
-/// Multihash number of murmur3-x64-64, the hash that places names in shards.
+/// Multihash code of murmur3-x64-64, which maps names to shard slots.
 const MURMUR3: u64 = 0x22;
-/// Slots of a shard.
+/// Slots per shard.
 const FANOUT: u64 = 256;
 
-/// The message of a directory that is one block.
+/// The encoded message of an unsharded directory.
 pub(super) const DIRECTORY_DATA: [u8; 2] = [TYPE_KEY, 1];
 
-/// The message of a node.
+/// A decoded UnixFS message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UnixFs<'a> {
-    /// A file or a piece of one.
+    /// A file or part of one.
     File(FileData<'a>),
     /// A directory in one block; its links are the entries.
     Directory,
-    /// A directory, or a part of one, spread by the hashes of its names. The links'
-    /// names begin with the slot's number, two hexadecimal digits.
+    /// A shard of a HAMT directory. Each link name starts with its slot number as two hex digits.
     Shard(Slots),
 }
 
-/// What a file's node says.
+/// The fields of a file node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FileData<'a> {
-    /// Whether the node calls itself a raw leaf (old tools) instead of a file.
+    /// Whether the node's type is raw instead of file, as written by older tools.
     pub raw: bool,
-    /// Bytes of the file inside of the node (old tools; ours are raw blocks).
+    /// Inline content, as written by older tools. OurSpace uses raw blocks instead.
     pub inline: &'a [u8],
-    /// Bytes of the file below this node, those inside of it included.
+    /// Content size in bytes of this subtree, including inline content.
     pub size: u64,
-    /// Bytes of the file below each link.
+    /// Content size in bytes under each link.
     pub blocks: Vec<u64>,
 }
 
 impl<'a> UnixFs<'a> {
-    /// Reads the message.
+    /// Decodes the message.
     ///
     /// # Errors
-    /// Any other kind of node, fields that are unknown or out of order, sizes that do
-    /// not add up, a shard that is not 256 wide over murmur3.
+    /// On an unsupported node type, unknown or misordered fields, inconsistent sizes, or a shard
+    /// that does not use murmur3 with a fanout of 256.
     pub fn decode(bytes: &'a [u8]) -> Result<Self, PbError> {
         let mut reader = Reader::new(bytes);
         if !reader.take_key(TYPE_KEY) {
@@ -77,7 +75,7 @@ impl<'a> UnixFs<'a> {
         }
     }
 
-    /// The message's bytes.
+    /// Encodes the message.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         match self {
@@ -143,12 +141,12 @@ impl<'a> FileData<'a> {
     }
 }
 
-/// Bytes of the message of an inner node of a file, without its list of blocks.
+/// Encoded size of an inner file node's message, excluding its block sizes.
 pub(super) const fn file_head_size(size: u64) -> usize {
     2 + 1 + varint_len(size)
 }
 
-/// Bytes that one block adds to that message.
+/// Encoded size of one block size in a file node's message.
 pub(super) const fn file_block_size(block: u64) -> usize {
     1 + varint_len(block)
 }
@@ -178,23 +176,23 @@ fn encode_shard(slots: &Slots) -> Vec<u8> {
     out
 }
 
-/// Which of the 256 slots of a shard are taken.
+/// Occupancy bitmap of a shard's 256 slots.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Slots([u64; 4]);
 
 impl Slots {
-    /// Marks a slot as taken.
+    /// Marks a slot as occupied.
     pub fn set(&mut self, slot: u8) {
         self.0[usize::from(slot >> 6)] |= 1 << (slot & 63);
     }
 
-    /// Whether a slot is taken.
+    /// Whether a slot is occupied.
     #[must_use]
     pub fn has(&self, slot: u8) -> bool {
         self.0[usize::from(slot >> 6)] & (1 << (slot & 63)) != 0
     }
 
-    /// How many slots are taken.
+    /// Number of occupied slots.
     #[must_use]
     pub fn count(&self) -> usize {
         self.0.iter().map(|word| word.count_ones() as usize).sum()

@@ -1,4 +1,4 @@
-//! Everything that a tree consists of, for whoever exports, mirrors, counts or drops it.
+//! Tree traversal, used to export, mirror, measure or delete a tree.
 
 use core::ops::ControlFlow;
 
@@ -8,17 +8,17 @@ use super::entries::{Directory, Place, load_node};
 use super::read::{FILE_DEPTH, Part};
 use crate::limits::PATH_DEPTH;
 
-/// What walking one tree may cost.
+/// Resource limits for walking one tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WalkLimits {
-    /// Files and directories.
+    /// Maximum number of files and directories.
     pub entries: u64,
-    /// Blocks loaded: directories, shards, inner nodes of files.
+    /// Maximum number of blocks loaded: directories, shards and inner file nodes.
     pub nodes: u64,
 }
 
 impl Default for WalkLimits {
-    /// 16 million of each: a feed of millions of posts.
+    /// 16 million of each, enough for a feed with millions of posts.
     fn default() -> Self {
         Self {
             entries: 1 << 24,
@@ -27,36 +27,35 @@ impl Default for WalkLimits {
     }
 }
 
-/// What a walk comes by. The pieces of a file come right after the file.
+/// A traversal event. A file's chunks immediately follow the file.
 #[derive(Clone, Copy, Debug)]
 pub enum Visit<'a> {
-    /// A file. Of one that is a raw block, `size` is what its link claims.
+    /// A file. For a raw block, `size` is the unverified size from its link.
     File {
-        /// Where in the tree; empty when the root itself is a file.
+        /// Path in the tree; empty if the root itself is a file.
         path: &'a str,
         /// Its root block.
         link: Link,
-        /// Bytes of the file.
+        /// File size in bytes.
         size: u64,
     },
-    /// A checked dag-pb block: a directory, a shard, an inner node of a file.
+    /// A verified dag-pb block: a directory, shard or inner file node.
     Node(&'a Block),
-    /// A raw block, which is not loaded: a file or a piece of one.
+    /// A raw block (a file or chunk), which is not loaded.
     Leaf {
-        /// Its name.
+        /// The block's CID.
         cid: Cid,
-        /// Its bytes, as what links it claims.
+        /// Size in bytes, as declared by its parent.
         size: u64,
     },
 }
 
-/// Visits all of a tree, each block as often as it is linked, directories in the order of
-/// their links; [`ControlFlow::Break`] ends it early. Loads every dag-pb block and no
-/// raw one.
+/// Visits every block of a tree once per link, in link order, until `visit` returns
+/// [`ControlFlow::Break`]. Loads all dag-pb blocks but no raw blocks.
 ///
 /// # Errors
-/// [`DagError::Limit`] at the limits, or below 16 directories; whatever is wrong with a
-/// block.
+/// [`DagError::Limit`] if a limit is exceeded or directories nest more than 16 deep, or any error
+/// from reading a block.
 pub fn walk(
     source: &dyn BlockSource,
     root: Link,
@@ -75,7 +74,7 @@ pub fn walk(
     }
 }
 
-/// Why a walk ends before the end.
+/// The reason a walk stopped early.
 enum Halt {
     Stopped,
     Failed(DagError),

@@ -1,30 +1,30 @@
-//! Protocol Buffers' number and field forms, read strictly: one value, one spelling.
+//! Protocol Buffers varints and fields. Only canonical encodings are accepted.
 
 use super::cid::CidError;
 use crate::limits::{BLOCK_BYTES, BLOCK_LINKS};
 
-/// Why bytes are not a node of ours.
+/// An error decoding a dag-pb node.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PbError {
-    /// More bytes than a block may have.
+    /// The block exceeds the size limit.
     #[error("a block of {0} bytes is larger than {BLOCK_BYTES}")]
     TooLarge(usize),
-    /// More links than a block may have.
+    /// The block exceeds the link limit.
     #[error("more than {BLOCK_LINKS} links in one block")]
     TooManyLinks,
-    /// The bytes end inside of a field.
+    /// The input ends inside a field.
     #[error("the block ends in the middle of a field")]
     Truncated,
-    /// A number not in its shortest form, or larger than 64 bits.
+    /// A varint is not minimal or exceeds 64 bits.
     #[error("a number is not in its shortest form")]
     Number,
-    /// A field that is unknown, out of order, twice, or of the wrong type.
+    /// A field is unknown, out of order, duplicated or of the wrong type.
     #[error("unexpected field key {0:#04x}")]
     Field(u8),
-    /// A field that must be there is not.
+    /// A required field is missing.
     #[error("the {0} is missing")]
     Missing(&'static str),
-    /// A link's hash is not a CID of ours.
+    /// A link's hash is not a supported CID.
     #[error("a link has an invalid CID: {0}")]
     Cid(#[from] CidError),
     /// A link's name is not UTF-8.
@@ -33,32 +33,30 @@ pub enum PbError {
     /// Links are not sorted by the bytes of their names.
     #[error("links are not sorted by name")]
     Order,
-    /// A cumulative size beyond what every implementation can hold.
+    /// A cumulative size is too large for some implementations to represent.
     #[error("a size is larger than 2^53 - 1")]
     Tsize,
-    /// The UnixFS message says something impossible.
+    /// The UnixFS message is invalid.
     #[error("{0}")]
     UnixFs(&'static str),
 }
 
-/// Wire type of a number.
+/// Wire type of a varint.
 pub(super) const NUMBER: u8 = 0;
-/// Wire type of bytes with their length before them.
+/// Wire type of a length-delimited field.
 pub(super) const BYTES: u8 = 2;
 
-/// The key byte of a field below 16.
+/// The key byte for a field number below 16.
 pub(super) const fn key(field: u8, wire: u8) -> u8 {
     (field << 3) | wire
 }
 
-/// Bytes that `value` takes.
 #[must_use]
 pub(super) const fn varint_len(value: u64) -> usize {
     let bits = 64 - (value | 1).leading_zeros() as usize;
     bits.div_ceil(7)
 }
 
-/// Appends `value`.
 pub(super) fn put_varint(out: &mut Vec<u8>, mut value: u64) {
     while value >= 0x80 {
         out.push((value & 0x7f) as u8 | 0x80);
@@ -67,20 +65,20 @@ pub(super) fn put_varint(out: &mut Vec<u8>, mut value: u64) {
     out.push((value & 0x7f) as u8);
 }
 
-/// Appends a number field.
+/// Appends a varint field.
 pub(super) fn put_number(out: &mut Vec<u8>, field: u8, value: u64) {
     out.push(key(field, NUMBER));
     put_varint(out, value);
 }
 
-/// Appends a field of bytes.
+/// Appends a length-delimited field.
 pub(super) fn put_bytes(out: &mut Vec<u8>, field: u8, bytes: &[u8]) {
     out.push(key(field, BYTES));
     put_varint(out, bytes.len() as u64);
     out.extend_from_slice(bytes);
 }
 
-/// What is left to read of a message.
+/// A cursor over an encoded message.
 pub(super) struct Reader<'a> {
     rest: &'a [u8],
 }
@@ -90,12 +88,12 @@ impl<'a> Reader<'a> {
         Self { rest: bytes }
     }
 
-    /// The next key byte, which stays where it is.
+    /// Returns the next key byte without consuming it.
     pub(super) fn peek(&self) -> Option<u8> {
         self.rest.first().copied()
     }
 
-    /// Takes the field with this key if it comes next.
+    /// Consumes the next key byte if it equals `wanted`.
     pub(super) fn take_key(&mut self, wanted: u8) -> bool {
         match self.rest.split_first() {
             Some((&found, rest)) if found == wanted => {
@@ -106,7 +104,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A number in its shortest form.
+    /// Reads a minimally encoded varint.
     pub(super) fn varint(&mut self) -> Result<u64, PbError> {
         let mut value = 0u64;
         for (at, &byte) in self.rest.iter().enumerate() {
@@ -126,7 +124,7 @@ impl<'a> Reader<'a> {
         Err(PbError::Truncated)
     }
 
-    /// Bytes with their length before them.
+    /// Reads length-prefixed bytes.
     pub(super) fn bytes(&mut self) -> Result<&'a [u8], PbError> {
         let len = usize::try_from(self.varint()?).map_err(|_| PbError::Truncated)?;
         let (bytes, rest) = self.rest.split_at_checked(len).ok_or(PbError::Truncated)?;

@@ -1,7 +1,7 @@
-//! The whole tree's rendered files in one pass, for whoever writes them out.
+//! Renders a whole tree in one streaming pass.
 //!
-//! Every item is rendered once and held no longer than its page, so a feed of any length
-//! takes the memory of its largest page.
+//! Each item is rendered once and dropped with its page, so memory use is bounded by the largest
+//! page.
 
 use super::{
     error::TreeError,
@@ -16,12 +16,11 @@ use super::{
 };
 use crate::account::Account;
 
-/// Calls `visit` with all rendered files of the tree below its folders: those of one post
-/// together, then those of its page, and so on through every list. What stands at the
-/// top of the tree, [`live`] gives.
+/// Calls `visit` with the rendered files in the tree's subdirectories: each post's files, then
+/// those of its page, for every list. See [`live`] for the top-level files.
 ///
 /// # Errors
-/// [`TreeError`] of the state or of an unknown renderer, or what `visit` fails with.
+/// [`TreeError`] on a state error or unknown renderer, or any error from `visit`.
 pub fn each_file<E: From<TreeError>>(
     state: &dyn FeedState,
     account: Account,
@@ -46,10 +45,10 @@ pub fn each_file<E: From<TreeError>>(
     Ok(())
 }
 
-/// The files at the top of the tree: the live feed, profile, follows, style and script.
+/// Renders the top-level files: live feed, profile, follows, stylesheet and script.
 ///
 /// # Errors
-/// [`TreeError`] of the state or of an unknown renderer.
+/// [`TreeError`] on a state error or unknown renderer.
 pub fn live(state: &dyn FeedState, account: Account) -> Result<Files, TreeError> {
     let follows = state.follows()?;
     with_head(state, account, |version, head| {
@@ -57,18 +56,18 @@ pub fn live(state: &dyn FeedState, account: Account) -> Result<Files, TreeError>
     })
 }
 
-/// `feed.xml` with absolute addresses; see [`rss::absolute`]. It is not a part of the tree.
+/// Renders `feed.xml` with absolute URLs; see [`rss::absolute`]. Not part of the tree.
 ///
 /// # Errors
-/// [`TreeError`] of the state or of an unknown renderer.
+/// [`TreeError`] on a state error or unknown renderer.
 pub fn absolute(state: &dyn FeedState, account: Account, base: &str) -> Result<Vec<u8>, TreeError> {
     with_head(state, account, |_, head| Ok(rss::absolute(head, base)))
 }
 
-/// Like [`absolute`], with those of `more` (newest first) that are older than the live feed.
+/// Like [`absolute`], but appends the items of `more` (newest first) that predate the live feed.
 ///
 /// # Errors
-/// [`TreeError`] of the state or of an unknown renderer.
+/// [`TreeError`] on a state error or unknown renderer.
 pub fn absolute_with(
     state: &dyn FeedState,
     account: Account,
@@ -86,7 +85,7 @@ pub fn absolute_with(
     })
 }
 
-/// A page among its neighbours.
+/// A page's key and those of its neighbors.
 struct Place {
     list: List,
     key: ItemKey,

@@ -3,7 +3,7 @@
 //! They are part of the renderer version, so they never change within one. A later version's assets
 //! replace them at the same paths and must also style the pages of earlier versions.
 
-/// The files of renderer 1 by their path from the root of the tree.
+/// The assets of renderer 1, by path relative to the tree root.
 pub const V1: [(&str, &[u8]); 3] = [
     ("feed.css", include_bytes!("assets/v1/feed.css")),
     ("feed.js", include_bytes!("assets/v1/feed.js")),

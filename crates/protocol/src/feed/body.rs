@@ -1,9 +1,8 @@
-//! An item as one piece of HTML for other people's readers: what the `content_html` of
-//! JSON Feed and the `content:encoded` of RSS hold.
+//! Renders an item as an HTML fragment for third-party feed readers: `content_html` in JSON Feed
+//! and `content:encoded` in RSS.
 //!
-//! Many readers show nothing of an item but this, so it has everything in it: the content
-//! warning, what is answered, the text, pictures, sound and video. It uses only elements
-//! that readers keep, and no attribute that a page's style needs.
+//! Many readers show nothing else, so it includes the content warning, reply target, text and
+//! media. It uses only elements that readers preserve, and no styling attributes.
 
 use super::{
     clean::push_size,
@@ -13,7 +12,7 @@ use super::{
     text::{push_escaped, push_number},
 };
 
-/// The HTML of an item; `prefix` leads from where it stands to the root of the tree.
+/// Renders an item. `prefix` is the path from the containing file to the tree root.
 pub(super) fn body(entry: &Entry<'_>, account: &str, prefix: &str) -> String {
     let item = entry.item;
     if item.about.is_none() && item.attachments.is_empty() && item.labels.warning.is_none() {
@@ -93,7 +92,7 @@ fn push_caption(out: &mut String, attachment: &Attachment) {
     }
 }
 
-/// What a file that cannot be shown is called.
+/// The label for an attachment that cannot be shown inline.
 pub(super) fn file_label(attachment: &Attachment) -> &str {
     let name = attachment.file.path.rsplit('/').next().unwrap_or_default();
     match (&attachment.title, attachment.alt.as_str()) {
@@ -103,13 +102,13 @@ pub(super) fn file_label(attachment: &Attachment) -> &str {
     }
 }
 
-/// Appends a path of the tree as an attribute's value.
+/// Appends a tree path, escaped as an attribute value.
 pub(super) fn push_path(out: &mut String, prefix: &str, path: &str) {
     push_escaped(out, prefix);
     push_escaped(out, path);
 }
 
-/// Appends width and height as further attributes, leaving the last quote to be closed.
+/// Appends `width` and `height` attributes. The caller writes the closing quote.
 pub(super) fn push_pixels(out: &mut String, pixels: Option<(u32, u32)>) {
     if let Some((width, height)) = pixels {
         out.push_str("\" width=\"");

@@ -59,7 +59,7 @@ pub fn item(item: &Item) -> Checked {
     })
 }
 
-/// A named text.
+/// Checks an extension field.
 fn more(name: &str, text: &str) -> Checked {
     forms::more_name(name)?;
     forms::text("more", text, limits::MORE_BYTES)
@@ -93,7 +93,7 @@ pub fn profile(profile: &Profile) -> Checked {
     forms::text("bio", &profile.bio.value, limits::BIO_BYTES)?;
     picture("avatar", profile.avatar.value.as_ref())?;
     picture("banner", profile.banner.value.as_ref())?;
-    // Not of both together: each is written and merged by itself.
+    // Check each separately, because they are written and merged independently.
     for picture in [&profile.avatar.value, &profile.banner.value] {
         one_description(picture.iter().flat_map(Attachment::files))?;
     }
@@ -142,7 +142,7 @@ pub fn follows(follows: &Follows) -> Checked {
         .try_for_each(|(followee, row)| follow(followee, row))
 }
 
-/// Checks one follow: a delta carries them one by one.
+/// Checks a single follow, as carried in a delta.
 ///
 /// # Errors
 /// The first rule that it breaks.
@@ -164,10 +164,9 @@ pub fn tombstone(tombstone: &Tombstone) -> Checked {
     date("date", tombstone.date)
 }
 
-/// Checks that nothing of a change is after the record that it comes with.
+/// Checks that no timestamp in `changes` is later than its record's, `at`.
 ///
-/// What is dated ahead would win every later merge and stand on top of the feed until its
-/// day comes, so a record that is believed bounds all that it brings.
+/// A future-dated value would win every merge and stay at the top of the feed until that date.
 ///
 /// # Errors
 /// [`ItemError::AheadOfRecord`].
@@ -231,7 +230,7 @@ fn about(kind: Kind, about: Option<&About>) -> Checked {
     }
 }
 
-/// A repost is without a word; a like and a vote are nothing but what they are about.
+/// Checks that reposts, likes and votes have no content of their own.
 fn content(item: &Item) -> Checked {
     let refuse = |present: bool, field| match present {
         true => Err(ItemError::Content {
@@ -252,7 +251,7 @@ fn content(item: &Item) -> Checked {
     refuse(!item.labels.is_empty(), "labels")
 }
 
-/// The name of a kind, as it is in the source.
+/// The kind's name in the source JSON.
 #[must_use]
 pub fn kind_name(kind: Kind) -> &'static str {
     match kind {
@@ -330,7 +329,7 @@ fn file(file: &File) -> Checked {
     Ok(())
 }
 
-/// A path is a content: it has one size and one type.
+/// Checks that each path has one size and type, since paths are content-addressed.
 fn one_description<'a>(files: impl Iterator<Item = &'a File>) -> Checked {
     let mut files: Vec<&File> = files.collect();
     if files.len() < 2 {

@@ -1,15 +1,14 @@
-//! Making what people and other programs write fit for a feed.
+//! Sanitizes user and imported input for use in a feed.
 //!
-//! [`check`](super::check) refuses; this mends where mending is harmless, for those who
-//! write items: a composer, an import. What cannot be mended is `None`.
+//! Where [`check`](super::check) rejects a value, these functions repair it if that is harmless,
+//! and return `None` otherwise. Used when composing or importing items.
 
 use super::{
     check::forms::{self, is_text_char, is_turning, is_url_byte, is_visible},
     text::push_number,
 };
 
-/// A text without what no feed can hold: line ends become line feeds, forbidden
-/// characters go.
+/// Normalizes line endings to line feeds and removes forbidden characters.
 #[must_use]
 pub fn text(value: &str) -> String {
     let mut out = String::with_capacity(value.len());
@@ -27,8 +26,8 @@ pub fn text(value: &str) -> String {
     out
 }
 
-/// A text as one line of at most `limit` bytes, white space run together, without what
-/// turns the direction of writing; `None` when nothing that can be seen is left.
+/// Converts text to one line of at most `limit` bytes, collapsing whitespace and removing bidi
+/// controls. Returns `None` if nothing visible remains.
 #[must_use]
 pub fn line(value: &str, limit: usize) -> Option<String> {
     let mut out = String::new();
@@ -50,7 +49,7 @@ fn is_line_char(c: char) -> bool {
     is_text_char(c) && !is_turning(c)
 }
 
-/// Cuts a text to at most `limit` bytes at the border of a character.
+/// Truncates to at most `limit` bytes at a character boundary.
 pub fn shorten(value: &mut String, limit: usize) {
     if value.len() > limit {
         let end = (0..=limit)
@@ -62,8 +61,8 @@ pub fn shorten(value: &mut String, limit: usize) {
     }
 }
 
-/// A tag without its `#`, white space replaced by `-`; `None` when nothing is left or it
-/// is too long.
+/// Strips `#` from a tag and replaces whitespace with `-`. Returns `None` if the result is empty or
+/// too long.
 #[must_use]
 pub fn tag(value: &str) -> Option<String> {
     let mut out = String::with_capacity(value.len());
@@ -79,8 +78,8 @@ pub fn tag(value: &str) -> Option<String> {
     forms::tag(&out).is_ok().then_some(out)
 }
 
-/// A web address whose forbidden characters are percent-encoded and whose scheme is in
-/// lower case; `None` when it is none, or when a name stands before the host.
+/// Lowercases a URL's scheme and percent-encodes forbidden characters. Returns `None` if the URL is
+/// invalid or has userinfo.
 #[must_use]
 pub fn url(value: &str) -> Option<String> {
     const HEX: &[u8; 16] = b"0123456789ABCDEF";
@@ -101,7 +100,7 @@ pub fn url(value: &str) -> Option<String> {
     forms::url("url", &out).is_ok().then_some(out)
 }
 
-/// A file size for people: `1.2 MB`.
+/// Appends a human-readable file size, such as `1.2 MB`.
 pub fn push_size(out: &mut String, bytes: u64) {
     const UNITS: [&str; 4] = [" kB", " MB", " GB", " TB"];
     if bytes < 1_000 {
@@ -109,7 +108,7 @@ pub fn push_size(out: &mut String, bytes: u64) {
         out.push_str(" bytes");
         return;
     }
-    // Tenths of the unit: whole numbers, so that every machine rounds alike.
+    // Count integer tenths of the unit, so rounding is the same on every platform.
     let mut tenths = bytes.div_ceil(100);
     let mut unit = 0;
     while tenths >= 10_000 && unit + 1 < UNITS.len() {

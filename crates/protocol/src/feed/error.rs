@@ -1,48 +1,48 @@
-//! Why a change cannot be taken in, and how much of one may be.
+//! Errors and rendering limits for applying changes to a feed.
 
 use super::{render::UnknownRenderer, state::StateError};
 use crate::{dag::cid::CidError, limits};
 
-/// How much rendering a change may cause.
+/// Limits on the rendering work for one change.
 #[derive(Debug, Clone, Copy)]
 pub struct Budget {
-    /// Pages.
+    /// Maximum number of pages.
     pub pages: usize,
-    /// Bytes of one page in one format.
+    /// Maximum size in bytes of one page in one format.
     pub page_bytes: usize,
 }
 
 impl Budget {
-    /// No limit: for one's own feed.
+    /// Unlimited, for the local account's feed.
     pub const OWN: Self = Self {
         pages: usize::MAX,
         page_bytes: usize::MAX,
     };
-    /// For the feeds of others; above it a follower fetches instead.
+    /// Limits for followed feeds. Larger changes are fetched instead of rendered.
     pub const FOLLOWED: Self = Self {
         pages: limits::PAGES_TOUCHED,
         page_bytes: limits::PAGE_BYTES,
     };
 }
 
-/// A change could not be taken in. The state may be changed in part: roll it back.
+/// An error applying a change. The state may be partially modified and must be rolled back.
 #[derive(Debug, thiserror::Error)]
 pub enum TreeError {
-    /// The keeper of the feed failed.
+    /// The feed's storage failed.
     #[error(transparent)]
     State(#[from] StateError),
-    /// An item was written for a renderer that this program does not have: fetch instead.
+    /// An item needs an unknown renderer. Fetch the tree instead.
     #[error(transparent)]
     Renderer(#[from] UnknownRenderer),
-    /// More pages or bytes than the budget: fetch instead.
+    /// The change exceeds the budget. Fetch the tree instead.
     #[error("the change touches more than {} pages of {} bytes", .0.pages, .0.page_bytes)]
     Budget(Budget),
-    /// A kept file's path does not hold a CID.
+    /// A media path does not contain a CID.
     #[error("the path {path} does not contain a CID")]
     Path {
         /// The path.
         path: String,
-        /// What is wrong with it.
+        /// The parse error.
         source: CidError,
     },
 }

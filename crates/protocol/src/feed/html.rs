@@ -22,12 +22,12 @@ use super::{
 };
 use crate::account::Account;
 
-/// Where a page stands and whose it is.
+/// A page's account and location in the tree.
 struct Place<'a> {
     account: &'a Account,
-    /// The account as text (EIP-55), made once.
+    /// The account's cached EIP-55 string.
     address: &'a str,
-    /// Leads from the page to the root of the tree.
+    /// Relative path from the page to the tree root.
     prefix: &'a str,
 }
 
@@ -40,7 +40,7 @@ const END: &str = "</div>\n</body>\n</html>\n";
 const EMPTY: &str = "<section class=\"post empty\"><h2>Nothing here yet</h2>\n<p>The first post \
     will stand in this place. Follow now and it comes to you.</p></section>\n";
 
-/// `index.html`.
+/// Renders `index.html`.
 #[must_use]
 pub fn head(head: &Head<'_>) -> Vec<u8> {
     let address = head.account.to_string();
@@ -81,7 +81,7 @@ pub fn head(head: &Head<'_>) -> Vec<u8> {
     out.into_bytes()
 }
 
-/// Everything of `index.html` before its body.
+/// Writes the part of `index.html` before its body.
 fn begin_head(out: &mut String, head: &Head<'_>, address: &str, bio: &str) {
     let name = shown_name(&head.account, head.profile);
     begin(out, &name);
@@ -107,7 +107,7 @@ fn begin_head(out: &mut String, head: &Head<'_>, address: &str, bio: &str) {
     end_of_head(out, "");
 }
 
-/// `archive/KEY.html`.
+/// Renders `archive/KEY.html`.
 #[must_use]
 pub fn archive(archive: &Archive<'_>) -> Vec<u8> {
     let address = archive.account.to_string();
@@ -145,8 +145,8 @@ pub fn archive(archive: &Archive<'_>) -> Vec<u8> {
     out.into_bytes()
 }
 
-/// `posts/ID/index.html`: the permanent address of an item. `older` are its versions
-/// before this one, newest first.
+/// Renders an item's permalink page, `posts/ID/index.html`. `older` holds its previous versions,
+/// newest first.
 #[must_use]
 pub fn item(account: &Account, entry: &Entry<'_>, older: &[Item]) -> Vec<u8> {
     let address = account.to_string();
@@ -199,7 +199,7 @@ pub fn item(account: &Account, entry: &Entry<'_>, older: &[Item]) -> Vec<u8> {
     out.into_bytes()
 }
 
-/// What a page says about itself to those who show a preview of a link.
+/// Page metadata for link previews.
 struct Card<'a> {
     kind: &'a str,
     title: &'a str,
@@ -247,7 +247,7 @@ impl Card<'_> {
     }
 }
 
-/// The words of the page itself are English; what the author wrote says its own language.
+/// Starts a document. The page's language is English; authored content has its own `lang`.
 fn begin(out: &mut String, title: &str) {
     out.push_str(
         "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\

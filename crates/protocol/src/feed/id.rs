@@ -1,6 +1,6 @@
-//! What things are called: items, pages, what is answered, whom one follows.
+//! Identifiers for items, pages, targets and followees.
 //!
-//! Each has one canonical spelling, and its `serde` form accepts no other.
+//! Each has one canonical string form, and deserialization accepts no other.
 
 use std::{fmt, str::FromStr};
 
@@ -9,18 +9,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::{account::Account, hash::sha256, time::Millis};
 
-/// An item's own part of its id: 80 bits, 16 characters of lower-case base32.
+/// An item's ID within its feed: 80 bits, written as 16 characters of lowercase base32.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ItemId(pub [u8; 10]);
 
-/// A text is no item id.
+/// An error parsing an item ID.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not an item ID: expected 16 characters from a-z and 2-7")]
 pub struct ItemIdError;
 
 impl ItemId {
-    /// The id that something imported from elsewhere always gets, so that a second import
-    /// finds it again: the first 80 bits of a hash of where it came from.
+    /// Derives an imported item's ID from the first 80 bits of a hash of its source, so that
+    /// repeated imports produce the same ID.
     #[must_use]
     pub fn of_import(source: &str) -> Self {
         let hash = sha256(format!("ourspace import\n{source}").as_bytes());
@@ -29,8 +29,8 @@ impl ItemId {
         Self(id)
     }
 
-    /// Whether a page ends after the item with this id: six leading zero bits of its
-    /// hash, so about one in 64.
+    /// Whether a page ends after this item. True if the ID's hash has six leading zero bits, about
+    /// one in 64.
     #[must_use]
     pub fn ends_page(&self) -> bool {
         sha256(self.to_string().as_bytes())[0] >> 2 == 0
@@ -64,17 +64,17 @@ impl FromStr for ItemId {
     }
 }
 
-/// The place of an item in its feed: by date, then by id.
+/// An item's sort key: date, then ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ItemKey {
     /// The item's date.
     pub date: Millis,
-    /// The item's id.
+    /// The item's ID.
     pub id: ItemId,
 }
 
 impl ItemKey {
-    /// The greatest key below this one; `None` below the first.
+    /// The immediately preceding key, or `None` for the smallest key.
     #[must_use]
     pub fn before(mut self) -> Option<Self> {
         for byte in self.id.0.iter_mut().rev() {
@@ -89,7 +89,7 @@ impl ItemKey {
     }
 }
 
-/// A text is no page name.
+/// An error parsing a page name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not a valid page name")]
 pub struct ItemKeyError;
@@ -97,7 +97,7 @@ pub struct ItemKeyError;
 impl FromStr for ItemKey {
     type Err = ItemKeyError;
 
-    /// Reads the name of a page.
+    /// Parses a page name.
     fn from_str(text: &str) -> Result<Self, ItemKeyError> {
         let (date, id) = text.split_once('-').ok_or(ItemKeyError)?;
         if date.len() != 19 || !date.is_ascii() {
@@ -137,12 +137,12 @@ impl fmt::Display for ItemKey {
     }
 }
 
-/// An item anywhere: `ourspace:<account>/<id>`, or the address of a page on the web.
+/// A reference to an item (`ourspace:<account>/<id>`) or a web page.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Target {
-    /// An item of a feed.
+    /// An item in an OurSpace feed.
     Item(Account, ItemId),
-    /// Something that is not in a feed of ours (`https:` or `http:`).
+    /// An external `https:` or `http:` URL.
     Url(String),
 }
 
@@ -155,7 +155,7 @@ impl fmt::Display for Target {
     }
 }
 
-/// A text names no item and no web page.
+/// The string is neither an item reference nor a web URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("expected ourspace:<address>/<item id> or a web address")]
 pub struct TargetError;
@@ -176,10 +176,10 @@ impl FromStr for Target {
     }
 }
 
-/// Whom one can follow.
+/// The target of a follow.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Followee {
-    /// An account of ours.
+    /// An OurSpace account.
     Account(Account),
     /// A web feed (`https:` or `http:`).
     Feed(String),
@@ -216,7 +216,7 @@ macro_rules! serde_by_text {
             fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
                 let text = String::deserialize(deserializer)?;
                 let value: Self = text.parse().map_err(serde::de::Error::custom)?;
-                // One value has one spelling, else two texts would be one source.
+                // Require the canonical form, or two encodings would decode to the same value.
                 if value.to_string() != text {
                     return Err(serde::de::Error::custom("not in canonical form"));
                 }

@@ -38,47 +38,47 @@ use crate::account::Account;
 /// The version string of JSON Feed 1.1.
 const VERSION: &str = "https://jsonfeed.org/version/1.1";
 
-/// The renderer that writes and reads as this module does.
+/// The renderer version that this module implements.
 const RENDERER: u32 = 1;
 
-/// Characters of the feed's description.
+/// Maximum length of the feed description, in characters.
 const DESCRIPTION: usize = 300;
 
-/// Why a JSON file of a feed was refused.
+/// An error parsing one of a feed's JSON files.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum JsonError {
-    /// More bytes than any such file has.
+    /// The file exceeds the size limit.
     #[error("the file is too large for a feed file ({0} bytes)")]
     TooLong(usize),
-    /// Not JSON, or not of the file's shape.
+    /// Invalid JSON, or JSON that does not match the schema.
     #[error("not a valid feed file: {0}")]
     Form(String),
-    /// Written by a renderer that this program does not know.
+    /// Written by an unknown renderer version.
     #[error("written by renderer {0}, which this version does not support; update OurSpace")]
     Renderer(u32),
     /// A derived field contradicts the source.
     #[error("`{0}` does not match the item or feed that contains it")]
     Derived(&'static str),
-    /// A date that is not in the one spelling that this program writes.
+    /// A date is not in canonical form.
     #[error("`{0}` is not an RFC 3339 date in UTC with milliseconds")]
     Date(&'static str),
-    /// The entries are not in order, or two are the same.
+    /// Entries are unsorted or duplicated.
     #[error("the entries of {0} are not in order")]
     Order(&'static str),
-    /// Not the canonical spelling (RFC 8785): one content, one file.
+    /// Not canonical JSON (RFC 8785).
     #[error("not canonical JSON: whitespace, keys or escapes differ from the canonical form")]
     Spelling,
-    /// An item, profile or follow breaks a rule.
+    /// An item, profile or follow fails validation.
     #[error("{what}: {error}")]
     Check {
-        /// Which entry.
+        /// The invalid entry.
         what: String,
-        /// The rule.
+        /// The validation error.
         error: ItemError,
     },
 }
 
-/// `feed.json`.
+/// Renders `feed.json`.
 #[must_use]
 pub fn head(head: &Head<'_>) -> Vec<u8> {
     let name = shown_name(&head.account, head.profile);
@@ -120,7 +120,7 @@ pub fn head(head: &Head<'_>) -> Vec<u8> {
     canonical(&feed)
 }
 
-/// `archive/KEY.json`.
+/// Renders `archive/KEY.json`.
 #[must_use]
 pub fn archive(archive: &Archive<'_>) -> Vec<u8> {
     let account = archive.account.to_string();
@@ -158,10 +158,9 @@ fn identity(profile: &Profile) -> Option<Identity<'_>> {
     (identity != Identity::default()).then_some(identity)
 }
 
-/// Serialises a value whose fields are declared in the order of their names, which makes
-/// it canonical.
+/// Serializes a value. The output is canonical if its fields are declared in key order.
 fn canonical<T: serde::Serialize>(value: &T) -> Vec<u8> {
-    // Plain structs of strings, whole numbers and lists: writing them cannot fail.
+    // Serializing structs of strings, integers and lists cannot fail.
     serde_json::to_vec(value).unwrap_or_default()
 }
 

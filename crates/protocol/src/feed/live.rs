@@ -1,4 +1,4 @@
-//! The live feed: what stands at the top of the tree.
+//! The live feed: the tree's top-level files.
 
 use super::{
     error::TreeError,
@@ -10,8 +10,8 @@ use super::{
 };
 use crate::{account::Account, limits};
 
-/// Every file of the tree's top level. Profile and follows have a renderer of their own,
-/// as tombstones do: what a post was written for says nothing about them.
+/// Renders all top-level files. Like tombstones, the profile and follows have a renderer version
+/// that is independent of the posts'.
 pub(super) fn live_files(
     version: u32,
     head: &Head<'_>,
@@ -24,10 +24,10 @@ pub(super) fn live_files(
     Ok(files)
 }
 
-/// Collects what the live feed shows and hands it to `use_head`.
+/// Loads the live feed's contents and passes them to `use_head`.
 ///
 /// # Errors
-/// [`TreeError`] of the state or of `use_head`.
+/// [`TreeError`] from the state or `use_head`.
 pub(super) fn with_head<T>(
     state: &dyn FeedState,
     account: Account,
@@ -64,7 +64,7 @@ pub(super) fn with_head<T>(
     Ok(use_head(version, &head)?)
 }
 
-/// The renderer of a file that shows these items: the highest of all.
+/// The renderer version for a file with these items: the highest among them.
 pub(super) fn renderer(items: &[Item]) -> u32 {
     items.iter().map(|item| item.renderer).max().unwrap_or(1)
 }

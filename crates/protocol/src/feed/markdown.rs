@@ -24,32 +24,32 @@ use super::{
     text::push_escaped,
 };
 
-/// Elements inside each other; deeper text is shown as it was typed.
+/// Maximum element nesting. Deeper text is shown verbatim.
 const MAX_DEPTH: usize = 64;
-/// Quotes inside each other that are given to the parser at all.
+/// Maximum block quote nesting, checked before parsing.
 const MAX_QUOTES: usize = 64;
-/// Bytes of HTML for a byte of text, beside [`OUT_BASE`].
+/// Output bytes allowed per input byte, in addition to [`OUT_BASE`].
 const OUT_FACTOR: usize = 8;
-/// Bytes of HTML that any text may have.
+/// Output bytes allowed regardless of input size.
 const OUT_BASE: usize = 4 * 1024;
-/// Times that the parser may ask whether to go on (every 256 steps): a base and one for
-/// so many bytes of text.
+/// Base parser budget, in cancellation checks (one every 256 steps).
 const STEPS_BASE: usize = 64;
-/// See [`STEPS_BASE`]. Every text that a person wrote takes less than a quarter of it.
+/// Input bytes per check added to [`STEPS_BASE`]. Human-written text uses less than a quarter of
+/// the budget.
 const STEPS_BYTES: usize = 16;
 
-/// The schemes that a link may have, in lower case.
+/// Allowed link schemes, in lowercase.
 const SCHEMES: [&str; 9] = [
     "http", "https", "mailto", "ourspace", "ethereum", "ipfs", "ipns", "magnet", "tox",
 ];
 
-/// An item's text as HTML. Picture paths in it are relative to the root of the tree.
+/// Renders an item's text as HTML. Image paths are relative to the tree root.
 #[must_use]
 pub fn content_html(item: &Item) -> String {
     render(&item.text, &item.attachments)
 }
 
-/// A text without pictures as HTML: a biography.
+/// Renders text without images, such as a bio, as HTML.
 #[must_use]
 pub fn note_html(text: &str) -> String {
     render(text, &[])
@@ -61,7 +61,7 @@ pub fn plain_text(item: &Item) -> String {
     plain_text_of_html(&content_html(item))
 }
 
-/// Whether a link may lead to a URL: a scheme of the list, or a place on the same page.
+/// Whether `url` has an allowed scheme or is a same-page fragment.
 #[must_use]
 pub fn is_safe_link(url: &str) -> bool {
     if let Some(place) = url.strip_prefix('#') {
@@ -84,7 +84,7 @@ fn render(text: &str, attachments: &[Attachment]) -> String {
     marked_up(text, attachments).unwrap_or_else(|| as_typed(text))
 }
 
-/// `None` when the text is too much for the parser or for a reader of the page.
+/// Renders Markdown, or returns `None` if it exceeds the parser or output limits.
 fn marked_up(text: &str, attachments: &[Attachment]) -> Option<String> {
     if text.lines().any(|line| quotes_at_start(line) > MAX_QUOTES) {
         return None;
@@ -94,7 +94,7 @@ fn marked_up(text: &str, attachments: &[Attachment]) -> Option<String> {
     options.extension.strikethrough = true;
     options.extension.autolink = true;
     options.extension.tasklist = true;
-    // Without it, emphasis next to Chinese or Japanese punctuation is not recognised.
+    // Needed to recognize emphasis next to Chinese or Japanese punctuation.
     options.extension.cjk_friendly_emphasis = true;
 
     let arena = Arena::with_capacity(8 + text.len() / 32);
@@ -108,8 +108,8 @@ fn marked_up(text: &str, attachments: &[Attachment]) -> Option<String> {
     Writer::new(attachments, text.len()).document(root)
 }
 
-/// The parser lets link definitions be used for no more bytes than the text has, so a short
-/// text could not use one twice. A blank line before it, which means nothing, gives room.
+/// Prepends a long blank line. The parser caps link reference expansion at the input size, so a
+/// short text could not otherwise use a definition twice.
 fn padded(text: &str) -> Cow<'_, str> {
     if !text.contains("]:") {
         return text.into();
@@ -120,7 +120,7 @@ fn padded(text: &str) -> Cow<'_, str> {
     padded.into()
 }
 
-/// How many quote marks a line begins with, other block marks between them.
+/// Counts a line's leading block quote markers, skipping other block markers.
 fn quotes_at_start(line: &str) -> usize {
     line.bytes()
         .take_while(|byte| {

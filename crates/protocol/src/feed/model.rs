@@ -1,8 +1,8 @@
-//! What a feed holds: items, tombstones, a profile, follows.
+//! The feed data model: items, tombstones, profile and follows.
 //!
-//! These types are the *source*: their canonical JSON ([`canonical`]) is what travels in
-//! a delta, what is hashed to break ties, and what every rendering is a function of.
-//! They are plain data; [`check`](super::check) says which values are allowed.
+//! These types are the *source*: their canonical JSON ([`canonical`]) is sent in deltas, is hashed
+//! to break ties, and determines all rendered output. They are plain data, validated by
+//! [`check`](super::check).
 
 use std::collections::BTreeMap;
 
@@ -11,51 +11,51 @@ use serde::{Deserialize, Serialize};
 pub use super::id::{Followee, ItemId, ItemIdError, ItemKey, ItemKeyError, Target, TargetError};
 use crate::{account::Account, time::Millis};
 
-/// The renderer that this program writes items for.
+/// The renderer version for new items.
 pub const RENDERER: u32 = 1;
 
-/// What an item is.
+/// The type of an item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
-    /// A post of its own.
+    /// A standalone post.
     Post,
-    /// An answer to `target`.
+    /// A reply to `target`.
     Reply,
-    /// `target` passed on without a word.
+    /// A repost of `target` without a comment.
     Repost,
-    /// `target` passed on with a comment.
+    /// A repost of `target` with a comment.
     Quote,
-    /// Approval of `target`; `value` may hold one emoji.
+    /// A like of `target`; `value` may hold one emoji.
     Like,
-    /// A choice in a poll of `target`; `value` holds it.
+    /// A vote in the poll `target`; `value` holds the choice.
     Vote,
 }
 
 impl Kind {
-    /// Whether readers see it among the posts. Likes and votes have files of their own.
+    /// Whether this kind is listed among the posts. Likes and votes are in separate files.
     #[must_use]
     pub fn is_post(self) -> bool {
         !matches!(self, Self::Like | Self::Vote)
     }
 }
 
-/// One version of an item, the unit of the source.
+/// One version of an item.
 ///
-/// Serialised as canonical JSON; absent options and empty lists are left out.
+/// Serialized as canonical JSON, omitting absent options and empty lists.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Item {
     /// Identity within the feed; the same in every version.
     pub id: ItemId,
-    /// What it is.
+    /// The item's type.
     pub kind: Kind,
-    /// When it was published, as its author says (an import keeps the original date).
+    /// Publication time claimed by the author. Imports keep their original date.
     pub date: Millis,
     /// When this version was written, if that is not `date`. See [`Item::written`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub written: Option<Millis>,
-    /// How many times it had been edited when this version was written.
+    /// Number of edits as of this version.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub edits: u32,
     /// A headline; most posts have none.
@@ -67,24 +67,24 @@ pub struct Item {
     /// Language, tags, warning, mentions.
     #[serde(default, skip_serializing_if = "Labels::is_empty")]
     pub labels: Labels,
-    /// What a reply, repost, quote, like or vote is about.
+    /// The target of a reply, repost, quote, like or vote.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub about: Option<About>,
-    /// Pictures, sound, video, other files, in their order.
+    /// Images, audio, video and other files, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<Attachment>,
-    /// Where an imported item came from: its old web address.
+    /// The original URL of an imported item.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<String>,
     /// The renderer version it was written for.
     pub renderer: u32,
-    /// Texts for programs that know their names; no renderer shows them.
+    /// Extension fields, which renderers do not display.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub more: BTreeMap<String, String>,
 }
 
 impl Item {
-    /// A post with nothing but a text.
+    /// Creates a text-only post.
     #[must_use]
     pub fn new(id: ItemId, date: Millis, text: impl Into<String>) -> Self {
         Self {
@@ -104,13 +104,13 @@ impl Item {
         }
     }
 
-    /// When this version was written: what decides between two versions.
+    /// When this version was written. The latest version wins a merge.
     #[must_use]
     pub fn written(&self) -> Millis {
         self.written.unwrap_or(self.date)
     }
 
-    /// Its place in the feed.
+    /// The item's sort key.
     #[must_use]
     pub fn key(&self) -> ItemKey {
         ItemKey {
@@ -119,43 +119,43 @@ impl Item {
         }
     }
 
-    /// Every file that the item names: attachments, their variants and posters.
+    /// All referenced files: attachments, their variants and posters.
     pub fn files(&self) -> impl Iterator<Item = &File> {
         self.attachments.iter().flat_map(Attachment::files)
     }
 }
 
-/// What an item is labelled with.
+/// An item's descriptive metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Labels {
     /// Language of the text (BCP 47).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
-    /// Tags without `#`, in the author's order, no two alike.
+    /// Unique tags without `#`, in the author's order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    /// Content warning: what to expect before opening the item.
+    /// Content warning, shown before the item is opened.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
-    /// Accounts that the item speaks of or to.
+    /// Mentioned accounts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<Account>,
 }
 
 impl Labels {
-    /// Whether there are none.
+    /// Whether no label is set.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 }
 
-/// What an item is about.
+/// An item's reference to another item or a web page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct About {
-    /// The item or page that is answered, passed on, liked, voted on.
+    /// The item or page being replied to, reposted, liked or voted on.
     pub target: Target,
     /// The first item of the thread, if that is not `target`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -165,54 +165,53 @@ pub struct About {
     pub value: Option<String>,
 }
 
-/// A file of the tree that is kept as it is. Its path holds its CID:
-/// `media/YYYY/MM/CID.ext`.
+/// A media file, stored rather than rendered. Its path contains its CID: `media/YYYY/MM/CID.ext`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct File {
     /// Path from the root of the tree.
     pub path: String,
-    /// Bytes.
+    /// Size in bytes.
     pub size: u64,
-    /// Media type (RFC 6838), decided by the content.
+    /// Media type (RFC 6838), detected from the content.
     #[serde(rename = "type")]
     pub mime: String,
-    /// Width and height in pixels of a picture or video.
+    /// Width and height of an image or video, in pixels.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pixels: Option<(u32, u32)>,
 }
 
-/// Something attached to an item.
+/// A file attached to an item, with its metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Attachment {
-    /// What is shown or played: for a picture the one of at most 1600 px.
+    /// The file to display or play. For an image, the version of at most 1600 px.
     pub file: File,
-    /// What it shows or says, for those who cannot see or hear it.
+    /// Alt text.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub alt: String,
-    /// A title (an episode, a piece of music).
+    /// Title, e.g. of an episode or track.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// Milliseconds of sound or video.
+    /// Audio or video duration in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub duration: Option<u64>,
     /// A 20-odd byte preview in base64 (thumbhash).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thumbhash: Option<String>,
-    /// Smaller sizes of the same picture, smallest first.
+    /// Smaller sizes of the image, smallest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub variants: Vec<File>,
-    /// The picture as it was taken, without its metadata; only when its author chose so.
+    /// The original image with its metadata stripped, if the author opted in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub original: Option<File>,
-    /// The still picture of a video.
+    /// A video's poster frame.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub poster: Option<File>,
 }
 
 impl Attachment {
-    /// An attachment with nothing beside its file and description.
+    /// Creates an attachment with only a file and alt text.
     #[must_use]
     pub fn new(file: File, alt: impl Into<String>) -> Self {
         Self {
@@ -227,7 +226,7 @@ impl Attachment {
         }
     }
 
-    /// Every file it names.
+    /// All referenced files.
     pub fn files(&self) -> impl Iterator<Item = &File> {
         let rest = self
             .variants
@@ -238,18 +237,18 @@ impl Attachment {
     }
 }
 
-/// The trace of a deleted item. It beats every version of the item, for ever.
+/// A deletion marker. It permanently overrides every version of the item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Tombstone {
     /// When it was deleted (the earliest, when several devices deleted it).
     pub date: Millis,
-    /// The item.
+    /// The deleted item.
     pub id: ItemId,
 }
 
 impl Tombstone {
-    /// Its place among the tombstones.
+    /// The tombstone's sort key.
     #[must_use]
     pub fn key(&self) -> ItemKey {
         ItemKey {
@@ -259,54 +258,54 @@ impl Tombstone {
     }
 }
 
-/// A value and when it was written: the last writer wins, a tie goes to the greater hash.
+/// A last-writer-wins register. Ties go to the greater hash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Stamped<T> {
     /// The value.
     pub value: T,
-    /// When it was written; 0 when never.
+    /// Time of the last write, or 0 if never written.
     pub written: Millis,
 }
 
-/// Who the author says they are. Each field is written and merged by itself.
+/// An author's self-declared profile. Each field is written and merged independently.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Profile {
-    /// The name that is shown; a plain claim.
+    /// Unverified display name.
     pub display_name: Stamped<String>,
-    /// A short text about the person (Markdown).
+    /// A short bio in Markdown.
     pub bio: Stamped<String>,
-    /// A small square picture.
+    /// A small square image.
     pub avatar: Stamped<Option<Attachment>>,
-    /// A wide picture for the top of the page.
+    /// A wide header image.
     pub banner: Stamped<Option<Attachment>>,
-    /// The person's other places.
+    /// Links to the author's other sites.
     pub links: Stamped<Vec<Link>>,
     /// Tox ID, 76 hex digits.
     pub tox: Stamped<Option<String>>,
-    /// E-mail address.
+    /// Email address.
     pub email: Stamped<Option<String>>,
-    /// Payment addresses other than the account itself: plain claims.
+    /// Unverified payment addresses other than the account itself.
     pub payments: Stamped<Vec<Payment>>,
     /// Domain and ENS names that the feed claims for its account.
     pub names: Stamped<Vec<String>>,
-    /// The language the person mostly writes in (BCP 47).
+    /// The author's main language (BCP 47).
     pub language: Stamped<Option<String>>,
-    /// Texts for programs that know their names; no renderer shows them. Each is written
-    /// and merged by itself, and an empty one stands for one that was removed.
+    /// Extension fields, which renderers do not display. Each is written and merged independently;
+    /// an empty value marks a removal.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub more: BTreeMap<String, Stamped<String>>,
 }
 
 impl Profile {
-    /// Every file that the profile names.
+    /// All referenced files.
     pub fn files(&self) -> impl Iterator<Item = &File> {
         let pictures = self.avatar.value.iter().chain(&self.banner.value);
         pictures.flat_map(Attachment::files)
     }
 
-    /// When any of it was last written; 0 for an empty profile.
+    /// Time of the last write to any field, or 0 for an empty profile.
     #[must_use]
     pub fn written(&self) -> Millis {
         [
@@ -328,13 +327,13 @@ impl Profile {
     }
 }
 
-/// A labelled link.
+/// A labeled link.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Link {
-    /// What it is called.
+    /// The link text.
     pub label: String,
-    /// Where it leads.
+    /// The target URL.
     pub url: String,
 }
 
@@ -344,18 +343,17 @@ pub struct Link {
 pub struct Payment {
     /// The currency or network, in lower case: `bitcoin`, `monero`, `lightning`.
     pub kind: String,
-    /// The address in that network's own spelling.
+    /// The address in that network's format.
     pub address: String,
 }
 
-/// Whether somebody is followed, publicly. A row stays when the follow ends, so that
-/// two devices agree.
+/// A public follow list entry. It remains after an unfollow so that devices converge.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Follow {
-    /// Followed, or no longer.
+    /// `false` after an unfollow.
     pub following: bool,
-    /// What the follower calls them; for readers of the list.
+    /// The follower's label for the followee, shown to readers of the list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
 }
@@ -367,10 +365,10 @@ fn is_zero(n: &u32) -> bool {
     *n == 0
 }
 
-/// Canonical JSON (RFC 8785) of a source value: object keys in order, no spaces.
+/// Canonical JSON (RFC 8785) of a source value: sorted keys, no whitespace.
 ///
-/// Source values hold no fractions and no key outside of ASCII, so sorting by bytes is
-/// the order that the RFC asks for.
+/// Source values have no fractional numbers or non-ASCII keys, so bytewise sorting satisfies the
+/// RFC.
 #[must_use]
 pub fn canonical<T: Serialize>(value: &T) -> String {
     // Going through `Value` sorts the keys: its maps are ordered.

@@ -6,8 +6,8 @@ use super::{
 };
 use crate::account::Account;
 
-/// `follows.opml`: everybody who is followed now. Accounts have an `ourspace:` address
-/// and their DID; web feeds have theirs.
+/// Renders the current follows as `follows.opml`. Accounts are listed by `ourspace:` URI and DID,
+/// web feeds by URL.
 #[must_use]
 pub fn follows(account: &Account, follows: &Follows) -> Vec<u8> {
     let mut out = String::with_capacity(512 + 160 * follows.len());

@@ -1,45 +1,43 @@
-//! What the renderers are given: the contents of one file, complete and in order.
+//! Renderer inputs: the complete, ordered contents of one file.
 //!
-//! Everything that may appear on a page is in these types; a renderer that needs more
-//! than they hold would make a page depend on something that the set of items does not
-//! determine.
+//! Renderers must use nothing else, so that pages are fully determined by the feed's contents.
 
 use super::model::{Item, ItemKey, Profile};
 use crate::account::Account;
 
-/// An item and its text as HTML, made once and used by every format.
+/// An item with its HTML, rendered once and shared by all formats.
 #[derive(Debug, Clone)]
 pub struct Entry<'a> {
     /// The newest version of the item.
     pub item: &'a Item,
-    /// Its text, rendered and harmless.
+    /// The item's text as safe HTML.
     pub html: String,
 }
 
-/// A closed page: what `archive/KEY.{json,xml,html}` are functions of.
+/// A closed page: the input for `archive/KEY.{json,xml,html}`.
 ///
-/// It holds nothing that changes later: no profile, no counters, no link to newer pages
-/// but the live feed.
+/// Holds nothing that changes later: no profile, counters or links to newer pages other than the
+/// live feed.
 #[derive(Debug, Clone)]
 pub struct Archive<'a> {
-    /// Whose feed it is.
+    /// The feed's account.
     pub account: Account,
-    /// Its own name: the key of its oldest item.
+    /// The page's name, which is the key of its oldest item.
     pub key: ItemKey,
-    /// The page before it, if there is one.
+    /// The previous page, if any.
     pub previous: Option<ItemKey>,
     /// Its items, newest first.
     pub entries: &'a [Entry<'a>],
 }
 
-/// The live feed: what `feed.json`, `feed.xml` and `index.html` are functions of.
+/// The live feed: the input for `feed.json`, `feed.xml` and `index.html`.
 #[derive(Debug, Clone)]
 pub struct Head<'a> {
-    /// Whose feed it is.
+    /// The feed's account.
     pub account: Account,
-    /// Who they say they are.
+    /// The author's profile.
     pub profile: &'a Profile,
-    /// The newest closed page that is not shown here in whole.
+    /// The newest closed page that is not fully included here.
     pub previous: Option<ItemKey>,
     /// The newest items, newest first.
     pub entries: &'a [Entry<'a>],

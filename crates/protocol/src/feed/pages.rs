@@ -1,18 +1,18 @@
-//! Pages: where the sorted list of entries is cut.
+//! Content-defined pagination of sorted entries.
 //!
-//! A page ends after an entry whose id says so ([`ItemId::ends_page`]), which makes the
-//! cuts a property of the entries and not of the order in which they came. A *run* is
-//! what lies between two such ends; a run that is too long or too heavy is cut further,
-//! from its beginning. A page is named by the key of its first entry.
+//! Entry IDs determine page boundaries ([`ItemId::ends_page`]), so the boundaries do not depend on
+//! insertion order. A *run* is the entries between two such boundaries. A run that exceeds the
+//! count or weight limit is split further, from its start. A page is named by the key of its first
+//! entry.
 
 use super::model::{Item, ItemId, ItemKey, Tombstone};
 use crate::limits;
 
-/// Something that stands in a list and is cut into pages.
+/// An entry in a paginated list.
 pub trait Entry {
-    /// Its place.
+    /// The sort key.
     fn key(&self) -> ItemKey;
-    /// How much of a page it fills, in [`limits::PAGE_WEIGHT`] units (about bytes).
+    /// Approximate size in bytes, counted against [`limits::PAGE_WEIGHT`].
     fn weight(&self) -> usize;
 }
 
@@ -46,7 +46,7 @@ impl Entry for Tombstone {
     }
 }
 
-/// Cuts a run, in ascending order, into pages: the index at which each page begins.
+/// Splits an ascending run into pages and returns the start index of each.
 pub fn cut<E: Entry>(run: &[E]) -> Vec<usize> {
     let mut starts = Vec::new();
     let (mut count, mut weight) = (0, 0);
@@ -64,7 +64,7 @@ pub fn cut<E: Entry>(run: &[E]) -> Vec<usize> {
     starts
 }
 
-/// The lists of a feed that are cut into pages.
+/// A feed's paginated lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum List {
     /// Posts, replies, reposts, quotes: `archive/`.
@@ -79,7 +79,7 @@ impl List {
     /// Every list.
     pub const ALL: [Self; 3] = [Self::Posts, Self::Reactions, Self::Tombstones];
 
-    /// The folder of its pages.
+    /// The directory that holds the list's pages.
     #[must_use]
     pub fn folder(self) -> &'static str {
         match self {
@@ -89,7 +89,7 @@ impl List {
         }
     }
 
-    /// The list that an item stands in.
+    /// The list that an item belongs to.
     #[must_use]
     pub fn of(item: &Item) -> Self {
         if item.kind.is_post() {
@@ -100,7 +100,7 @@ impl List {
     }
 }
 
-/// The key before every other with the same or a later date.
+/// The smallest possible key.
 #[must_use]
 pub fn first_key() -> ItemKey {
     ItemKey {
@@ -129,7 +129,7 @@ mod tests {
             "{} pages",
             starts.len()
         );
-        // Without its first item the list has the same cuts behind the first page.
+        // Removing the first item leaves the later page boundaries unchanged.
         let shorter: Vec<usize> = cut(&run[1..]).iter().map(|at| at + 1).collect();
         assert_eq!(starts[1..], shorter[1..]);
     }

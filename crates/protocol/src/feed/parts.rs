@@ -1,4 +1,4 @@
-//! Small decisions that several formats share, so that they never differ between them.
+//! Presentation helpers that keep the output formats consistent.
 
 use super::{
     check::forms::is_picture,
@@ -9,7 +9,7 @@ use super::{
 };
 use crate::account::Account;
 
-/// The name a feed is shown by: the one its author chose, else the short address.
+/// The display name, or the short address if there is none.
 pub(super) fn shown_name(account: &Account, profile: &Profile) -> String {
     match profile.display_name.value.as_str() {
         "" => account.short(),
@@ -17,7 +17,7 @@ pub(super) fn shown_name(account: &Account, profile: &Profile) -> String {
     }
 }
 
-/// What a closed page is called: `0x1234…abcd, from 24 November 2026`.
+/// A closed page's title: `0x1234…abcd, from 24 November 2026`.
 pub(super) fn archive_title(account: &Account, key: &ItemKey) -> String {
     let mut title = account.short();
     title.push_str(", from ");
@@ -25,7 +25,7 @@ pub(super) fn archive_title(account: &Account, key: &ItemKey) -> String {
     title
 }
 
-/// Whole seconds of a duration in milliseconds, never zero.
+/// Rounds milliseconds to whole seconds, with a minimum of 1.
 pub(super) fn seconds(ms: u64) -> u64 {
     (ms / 1_000 + u64::from(ms % 1_000 >= 500)).max(1)
 }
@@ -39,7 +39,7 @@ pub(super) enum Shown {
     File,
 }
 
-/// How an attachment is shown, by its media type.
+/// Classifies an attachment by media type.
 pub(super) fn shown(attachment: &Attachment) -> Shown {
     let mime = attachment.file.mime.as_str();
     if is_picture(mime) {
@@ -53,7 +53,7 @@ pub(super) fn shown(attachment: &Attachment) -> Shown {
     }
 }
 
-/// The attachments that the text does not show itself.
+/// The attachments that are not embedded in the text.
 pub(super) fn below<'a>(entry: &'a Entry<'_>) -> impl Iterator<Item = &'a Attachment> {
     let inline = entry.html.contains(IMG);
     entry
@@ -65,7 +65,7 @@ pub(super) fn below<'a>(entry: &'a Entry<'_>) -> impl Iterator<Item = &'a Attach
 
 const IMG: &str = "<img src=\"";
 
-/// Appends an item's text as HTML, its picture paths relative to where `prefix` leads.
+/// Appends an item's HTML, prepending `prefix` to image paths.
 pub(super) fn push_content(out: &mut String, html: &str, prefix: &str) {
     if prefix.is_empty() {
         out.push_str(html);
@@ -80,7 +80,7 @@ pub(super) fn push_content(out: &mut String, html: &str, prefix: &str) {
     }
 }
 
-/// What a person calls the relation of an item to what it is about.
+/// The label for an item's relation to its target.
 pub(super) fn relation(kind: Kind) -> &'static str {
     match kind {
         Kind::Post => "",
@@ -92,8 +92,7 @@ pub(super) fn relation(kind: Kind) -> &'static str {
     }
 }
 
-/// The address of a target for a page of `account`: its own items by their place in the
-/// tree.
+/// A target's URL on a page of `account`. The account's own items link into the tree.
 pub(super) fn target_url(target: &Target, account: &str, prefix: &str) -> String {
     let url = target.to_string();
     let own = url
@@ -106,7 +105,7 @@ pub(super) fn target_url(target: &Target, account: &str, prefix: &str) -> String
     }
 }
 
-/// A target in a few words: whose item, or which place on the web.
+/// A short label for a target: the item's author or a shortened URL.
 pub(super) fn target_label(target: &Target, account: &str) -> String {
     match target {
         Target::Item(owner, _) if owner.to_string() == account => "an earlier post".to_owned(),
@@ -119,8 +118,7 @@ pub(super) fn target_label(target: &Target, account: &str) -> String {
     }
 }
 
-/// What an item is called where it needs a name: its title, its first words, what its
-/// first attachment shows, or nothing.
+/// An item's title, falling back to its first words, then its first attachment's title or alt text.
 pub(super) fn item_title(entry: &Entry<'_>, limit: usize) -> Option<String> {
     if let Some(title) = &entry.item.title {
         return Some(title.clone());

@@ -1,6 +1,6 @@
-//! Reading the tree without having kept it: any rendered file by its path.
+//! Renders any file of the tree on demand, by path.
 //!
-//! Rendered files are pure functions of the state, so nobody needs to store them.
+//! Rendered files are pure functions of the state, so they need not be stored.
 
 use super::{
     all::live,
@@ -14,11 +14,10 @@ use super::{
 };
 use crate::account::Account;
 
-/// The rendered file at `path` of the feed's tree; `None` when there is none, or when the
-/// file is one that is kept and not rendered (`media/…`).
+/// Renders the file at `path`. Returns `None` if it does not exist or is a stored file (`media/…`).
 ///
 /// # Errors
-/// [`TreeError`] when the state fails or a renderer is unknown.
+/// [`TreeError`] on a state error or unknown renderer.
 pub fn rendered(
     state: &dyn FeedState,
     account: Account,
@@ -56,7 +55,7 @@ fn item(state: &dyn FeedState, account: Account, id: &str) -> Result<Files, Tree
     }
 }
 
-/// The page that a file name speaks of, and the span of its entries.
+/// Resolves a file name to a page and the span of its entries.
 fn page(
     state: &dyn FeedState,
     list: List,

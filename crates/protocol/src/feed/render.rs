@@ -1,8 +1,8 @@
-//! The one door to the renderers: from items, profile and follows to files of the tree.
+//! The entry point to the renderers, which turn items, profile and follows into files.
 //!
-//! Every function takes the version that a page is rendered by (the highest among its
-//! items) and gives whole files by their path from the root. A version, once released,
-//! gives the same bytes for ever: the golden files under `tests/golden/` hold that.
+//! Each function takes the page's renderer version (the highest among its items) and returns
+//! complete files by path. The output of a released version never changes; the golden files in
+//! `tests/golden/` enforce this.
 
 use super::{
     assets, body, html, json, markdown,
@@ -13,11 +13,11 @@ use super::{
 };
 use crate::account::Account;
 
-/// Files by their path from the root of the tree.
+/// File contents by path relative to the tree root.
 pub type Files = Vec<(String, Vec<u8>)>;
 
-/// A page was written by a renderer that this program does not know, so it can be
-/// fetched and shown but not computed.
+/// A page uses an unknown renderer version, so it can be fetched and shown but not rendered
+/// locally.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("renderer {0} is not supported by this version; update OurSpace")]
 pub struct UnknownRenderer(pub u32);
@@ -29,7 +29,7 @@ fn known(version: u32) -> Result<(), UnknownRenderer> {
     }
 }
 
-/// An item with its text as HTML, to be made once and used for all its pages.
+/// Renders an item's text once, for reuse on all its pages.
 ///
 /// # Errors
 /// [`UnknownRenderer`].
@@ -41,8 +41,8 @@ pub fn entry(version: u32, item: &Item) -> Result<Entry<'_>, UnknownRenderer> {
     })
 }
 
-/// An item in one piece of HTML, as `content_html` of JSON Feed and `content:encoded` of RSS
-/// have it; `prefix` leads from where it is shown to the root of the tree.
+/// Renders an item as an HTML fragment for JSON Feed's `content_html` and RSS's `content:encoded`.
+/// `prefix` is the path from the containing file to the tree root.
 ///
 /// # Errors
 /// [`UnknownRenderer`].
@@ -83,8 +83,8 @@ pub fn archive_files(version: u32, archive: &Archive<'_>) -> Result<Files, Unkno
     ])
 }
 
-/// The permanent page of an item, `posts/ID/index.html`, and `posts/ID/history.json` when
-/// there are older versions (newest first) of it.
+/// Renders an item's permalink page, `posts/ID/index.html`, plus `posts/ID/history.json` if it has
+/// `older` versions (newest first).
 ///
 /// # Errors
 /// [`UnknownRenderer`].
@@ -109,8 +109,8 @@ pub fn item_files(
     Ok(files)
 }
 
-/// As [`item_files`], by the item's own renderer, whatever the page is made by that the
-/// entry was made for.
+/// Like [`item_files`], but uses the item's own renderer version even if `made` was rendered for a
+/// different `page` version.
 ///
 /// # Errors
 /// [`UnknownRenderer`].

@@ -31,24 +31,23 @@ const NAMESPACES: &str = concat!(
     " xmlns:thr=\"http://purl.org/syndication/thread/1.0\">\n<channel>\n",
 );
 
-/// Bytes of a feed beside its items.
+/// Estimated size in bytes of a feed without its items.
 const CHANNEL_BYTES: usize = 4 * 1024;
 
-/// `feed.xml`.
+/// Renders `feed.xml`.
 #[must_use]
 pub fn head(head: &Head<'_>) -> Vec<u8> {
     live(head, "")
 }
 
-/// `feed.xml` with absolute addresses, for those who need them (podcast apps, validators):
-/// `base` is where the tree lies, with a slash at its end. Such a file is never a part of
-/// the signed tree.
+/// Renders `feed.xml` with absolute URLs, as podcast apps and validators require. `base` is the
+/// tree's URL with a trailing slash. The result is never part of the signed tree.
 #[must_use]
 pub fn absolute(head: &Head<'_>, base: &str) -> Vec<u8> {
     live(head, base)
 }
 
-/// `archive/KEY.xml`.
+/// Renders `archive/KEY.xml`.
 #[must_use]
 pub fn archive(archive: &Archive<'_>) -> Vec<u8> {
     let account = archive.account.to_string();
@@ -154,7 +153,7 @@ fn end(mut out: String, entries: &[Entry<'_>], account: &str, prefix: &str) -> V
     out.into_bytes()
 }
 
-/// The author's other addresses, by the link relations that readers know.
+/// Appends the author's other addresses, using standard link relations.
 fn people(out: &mut String, account: &str, profile: &Profile) {
     atom_link(out, "payment", &format!("ethereum:{account}@1"), "");
     atom_link(out, "me", &format!("did:pkh:eip155:1:{account}"), "");
@@ -173,7 +172,7 @@ fn people(out: &mut String, account: &str, profile: &Profile) {
     }
 }
 
-/// Who the author is, in our own words, for our own page and readers.
+/// Appends the `os:identity` element for OurSpace's own pages and readers.
 fn identity(out: &mut String, account: &str, profile: Option<(&Profile, &str)>) {
     out.push_str("<os:identity address=\"");
     out.push_str(account);

@@ -1,5 +1,4 @@
-//! Values for tests: every kind of item, profile and follow, chosen by proptest, each one
-//! allowed by [`check`](super::check).
+//! Proptest strategies for items, profiles and follows that pass [`check`](super::check).
 
 use proptest::{collection::vec, option::of, prelude::*, sample::select};
 
@@ -11,7 +10,7 @@ use crate::{account::Account, time::MAX_MILLIS};
 
 pub(crate) const CID: &str = "bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy";
 
-/// A media path of its own for every number.
+/// A media path derived from `n`.
 pub(crate) fn path(n: u8, extension: &str) -> String {
     let digit = char::from(b"abcdefghijklmnopqrstuvwxyz234567"[usize::from(n % 32)]);
     format!(
@@ -22,7 +21,7 @@ pub(crate) fn path(n: u8, extension: &str) -> String {
     )
 }
 
-/// The path of a file of more than one piece.
+/// The path of a multi-chunk file.
 pub(crate) fn large(n: u8, extension: &str) -> String {
     path(n, extension).replace("bafkrei", "bafybei")
 }
@@ -31,7 +30,7 @@ pub(crate) fn account() -> impl Strategy<Value = Account> {
     select(vec![1_u8, 2, 3]).prop_map(|n| Account([n; 20]))
 }
 
-/// Printable text of one line.
+/// A single line of printable text.
 fn line() -> impl Strategy<Value = String> {
     "[!-~äé漢ש😀][ -~äé漢ש😀]{0,20}"
 }
@@ -77,7 +76,7 @@ fn text() -> impl Strategy<Value = String> {
 
 fn file(mimes: &'static [(&'static str, &'static str)]) -> impl Strategy<Value = File> {
     (0..32_u8, select(mimes)).prop_map(|(n, (mime, extension))| File {
-        // One path is always described in one way.
+        // The same path always gets the same metadata.
         path: if n == 0 {
             path(n, extension)
         } else {
@@ -134,7 +133,7 @@ prop_compose! {
 }
 
 prop_compose! {
-    /// Any item at all.
+    /// An arbitrary valid item.
     pub(crate) fn item()(
         id in any::<[u8; 10]>(),
         kind in select(vec![Kind::Post, Kind::Post, Kind::Post, Kind::Reply, Kind::Repost, Kind::Quote, Kind::Like, Kind::Vote]),
@@ -188,7 +187,7 @@ fn list<T: Ord + std::fmt::Debug>(
 }
 
 prop_compose! {
-    /// Any profile at all.
+    /// An arbitrary valid profile.
     pub(crate) fn profile()(
         display_name in stamped(prop_oneof![Just(String::new()), line()]),
         bio in stamped(text()),
@@ -206,7 +205,7 @@ prop_compose! {
     }
 }
 
-/// Any public follows.
+/// An arbitrary valid follow list.
 pub(crate) fn follows() -> impl Strategy<Value = Follows> {
     let followee = prop_oneof![
         any::<[u8; 20]>().prop_map(|bytes| Followee::Account(Account(bytes))),

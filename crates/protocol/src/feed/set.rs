@@ -1,8 +1,8 @@
-//! Merging: how any number of histories become one set, whatever order they come in.
+//! Merges any number of histories into one set, independent of order.
 //!
-//! An item is the set of its versions, the newest of which is shown. A tombstone beats
-//! them all. Profile fields and follows go to the last writer. Every rule here is
-//! commutative, associative and idempotent, which is what makes two devices agree.
+//! An item is the set of its versions, and the newest is shown. A tombstone overrides them all.
+//! Profile fields and follows are last-writer-wins. Every rule is commutative, associative and
+//! idempotent, so devices converge.
 
 use std::collections::BTreeMap;
 
@@ -11,17 +11,17 @@ use serde::Serialize;
 use super::model::{Follows, Item, Profile, Stamped, Tombstone, canonical};
 use crate::{hash::sha256, limits, time::Millis};
 
-/// A change to a feed: what an author does, what a delta carries, what another device's
-/// feed adds. Applying it twice changes nothing more.
+/// Changes to a feed, from a local action, a delta or another device's feed. Applying them is
+/// idempotent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
     /// New items and new versions of items.
     pub items: Vec<Item>,
     /// Items deleted.
     pub tombstones: Vec<Tombstone>,
-    /// The profile, whole, if any of it changed; the name alone, in a delta that tells others of something.
+    /// The full profile, if any field changed. A notice's delta carries only the name.
     pub profile: Option<Profile>,
-    /// The rows of the follows that changed.
+    /// The changed follow list entries.
     pub follows: Follows,
 }
 
@@ -32,7 +32,7 @@ impl Changes {
         *self == Self::default()
     }
 
-    /// The newest instant that any of it names; 0 when there is none.
+    /// The latest timestamp in the changes, or 0 if there is none.
     #[must_use]
     pub fn newest(&self) -> Millis {
         let items = self.items.iter().map(|item| item.date.max(item.written()));
@@ -44,14 +44,14 @@ impl Changes {
     }
 }
 
-/// The versions of one item out of any number of them: newest first, without repetitions,
-/// at most the newest and [`limits::OLDER_VERSIONS`] more.
+/// Deduplicates an item's versions and sorts them newest first, keeping the newest plus at most
+/// [`limits::OLDER_VERSIONS`].
 ///
-/// A like or vote has no history, so of those only the newest is kept, and none at all
-/// beside a version that is a post: no device may end with a history that another drops.
+/// Likes and votes have no history, so only the newest is kept, and none if any version is a post.
+/// Otherwise one device could keep a history that another drops.
 #[must_use]
 pub fn merge_versions(versions: Vec<Item>) -> Vec<Item> {
-    // To rank means to serialise and hash.
+    // Skip ranking, which serializes and hashes each version.
     if versions.len() < 2 {
         return versions;
     }
@@ -70,8 +70,7 @@ pub fn merge_versions(versions: Vec<Item>) -> Vec<Item> {
     ranked.into_iter().map(|(_, item)| item).collect()
 }
 
-/// Whether an item of which a feed keeps the versions `known` stays as it is when
-/// `versions` are added.
+/// Whether merging `versions` into `known` leaves it unchanged.
 #[must_use]
 pub fn adds_nothing(known: &[Item], versions: &[Item]) -> bool {
     if versions.iter().all(|version| known.contains(version)) {
@@ -80,14 +79,14 @@ pub fn adds_nothing(known: &[Item], versions: &[Item]) -> bool {
     !known.is_empty() && merge_versions([known, versions].concat()) == known
 }
 
-/// The tombstone of an item that was deleted more than once: the earliest.
+/// Merges two tombstones of the same item, keeping the earlier.
 #[must_use]
 pub fn merge_tombstones(a: Tombstone, b: Tombstone) -> Tombstone {
     if a.date <= b.date { a } else { b }
 }
 
-/// The profile of both: each field by its last writer, and so each named text; of more
-/// than [`limits::MORE_ENTRIES`] of these the ones written last.
+/// Merges two profiles, last-writer-wins per field and extension field. Keeps the newest
+/// [`limits::MORE_ENTRIES`] extension fields.
 #[must_use]
 pub fn merge_profiles(a: Profile, b: Profile) -> Profile {
     Profile {
@@ -105,7 +104,7 @@ pub fn merge_profiles(a: Profile, b: Profile) -> Profile {
     }
 }
 
-/// What is different in a profile, where it was `old` before; the rest is as if never written.
+/// Returns the fields of `new` that differ from `old`, with all others unset.
 #[must_use]
 pub fn changed_fields(new: Profile, old: &Profile) -> Profile {
     fn changed<T: Default + PartialEq>(new: Stamped<T>, old: &Stamped<T>) -> Stamped<T> {
@@ -128,15 +127,14 @@ pub fn changed_fields(new: Profile, old: &Profile) -> Profile {
     }
 }
 
-/// The follows of both: each row by its last writer, and of more than
-/// [`limits::FOLLOWS`] those written last (of rows written together, those with the
-/// greatest hash, then the greatest name).
+/// Merges two follow lists, last-writer-wins per entry. Keeps the newest [`limits::FOLLOWS`]
+/// entries, breaking ties by greatest hash, then greatest followee.
 #[must_use]
 pub fn merge_follows(a: Follows, b: Follows) -> Follows {
     newest(last_writers(a, b), limits::FOLLOWS)
 }
 
-/// The rows of both, each by its last writer.
+/// Merges two maps, last-writer-wins per key.
 fn last_writers<K: Ord, T: Serialize>(mut a: Rows<K, T>, b: Rows<K, T>) -> Rows<K, T> {
     for (key, theirs) in b {
         let merged = match a.remove(&key) {
@@ -148,7 +146,7 @@ fn last_writers<K: Ord, T: Serialize>(mut a: Rows<K, T>, b: Rows<K, T>) -> Rows<
     a
 }
 
-/// At most `limit` rows: those of the greatest rank, then of the greatest key.
+/// Keeps the `limit` greatest entries, by rank and then key.
 fn newest<K: Ord + Clone, T: Serialize>(mut rows: Rows<K, T>, limit: usize) -> Rows<K, T> {
     let excess = rows.len().saturating_sub(limit);
     if excess > 0 {
@@ -166,7 +164,7 @@ fn newest<K: Ord + Clone, T: Serialize>(mut rows: Rows<K, T>, limit: usize) -> R
 
 type Rows<K, T> = BTreeMap<K, Stamped<T>>;
 
-/// When something was written, and the hash of its canonical JSON to break a tie.
+/// Write time, then the hash of the canonical JSON as a tiebreaker.
 type Rank = (Millis, [u8; 32]);
 
 fn rank<T: Serialize>(written: Millis, value: &T) -> Rank {
@@ -273,7 +271,7 @@ mod tests {
         let newest = all(20, most + 20);
         assert_eq!(merge_follows(all(0, most), all(20, most + 20)), newest);
         assert_eq!(merge_follows(all(20, most + 20), all(0, most)), newest);
-        // Of rows written together those with the greatest hash, then the greatest name.
+        // Ties go to the greatest hash, then the greatest followee.
         let at = |n: u8, following| {
             let who = Followee::Account(crate::account::Account([n; 20]));
             Follows::from([(who, row(20, following))])

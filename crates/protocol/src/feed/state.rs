@@ -1,7 +1,7 @@
-//! What a feed's tree is computed from, as its keeper offers it.
+//! The storage interface from which a feed's tree is computed.
 //!
-//! The store keeps it in a database, tests in memory. All methods see one consistent
-//! state, in which earlier writes of the same change are visible.
+//! The store implements it with a database, tests in memory. All methods see one consistent state
+//! that includes earlier writes of the same change.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,12 +13,12 @@ use super::{
     pages::List,
 };
 
-/// The keeper failed; what it says is passed on.
+/// An error from the storage backend.
 #[derive(Debug, thiserror::Error)]
 #[error("feed storage error: {0}")]
 pub struct StateError(#[source] pub Box<dyn std::error::Error + Send + Sync>);
 
-/// Keys from `after` (exclusive) to `until` (inclusive); `None` is open.
+/// Keys from `after` (exclusive) to `until` (inclusive); `None` is unbounded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Span {
     /// The last key before the span.
@@ -27,9 +27,9 @@ pub struct Span {
     pub until: Option<ItemKey>,
 }
 
-/// The feed of one account.
+/// Storage for one account's feed.
 ///
-/// Every method fails with [`StateError`] when the keeper cannot read or write.
+/// Every method returns [`StateError`] if the backend cannot read or write.
 pub trait FeedState {
     /// All versions of an item, newest first; empty when there is none.
     fn versions(&self, id: ItemId) -> Result<Vec<Item>, StateError>;
@@ -40,7 +40,7 @@ pub trait FeedState {
     /// The tombstone of an item.
     fn tombstone(&self, id: ItemId) -> Result<Option<Tombstone>, StateError>;
 
-    /// Writes a tombstone, instead of any other of the same item.
+    /// Inserts or replaces an item's tombstone.
     fn put_tombstone(&mut self, tombstone: Tombstone) -> Result<(), StateError>;
 
     /// The newest versions of the items of a list ([`List::Posts`] or
@@ -56,7 +56,7 @@ pub trait FeedState {
     /// The nearest entry of a list after `key` (exclusive) whose id ends a page.
     fn end_after(&self, list: List, key: ItemKey) -> Result<Option<ItemKey>, StateError>;
 
-    /// The profile; an empty one before it was ever written.
+    /// The profile, which is empty if never written.
     fn profile(&self) -> Result<Profile, StateError>;
 
     /// Replaces the profile.
@@ -68,21 +68,20 @@ pub trait FeedState {
     /// Replaces the public follows.
     fn put_follows(&mut self, follows: &Follows) -> Result<(), StateError>;
 
-    /// The pages of a list by name within `span`, ascending.
+    /// The keys of a list's pages within `span`, ascending.
     fn pages(&self, list: List, span: Span) -> Result<Vec<ItemKey>, StateError>;
 
-    /// The last page of a list before `key` (exclusive), or the last of all.
+    /// The last page of a list before `key` (exclusive), or its final page if `key` is `None`.
     fn page_before(&self, list: List, key: Option<ItemKey>) -> Result<Option<ItemKey>, StateError>;
 
     /// The first page of a list after `key` (exclusive).
     fn page_after(&self, list: List, key: ItemKey) -> Result<Option<ItemKey>, StateError>;
 
-    /// Adds or removes the name of a page.
+    /// Adds or removes a page key.
     fn put_page(&mut self, list: List, page: ItemKey, present: bool) -> Result<(), StateError>;
 
-    /// Counts `by` more (or fewer) uses of a kept file with `size` bytes, and gives the
-    /// greatest size by which the path is in use before and after; `None` when it is not
-    /// in use.
+    /// Adjusts the reference count of a media path and size by `by`. Returns the path's greatest
+    /// referenced size before and after, each `None` if unreferenced.
     fn count_file(
         &mut self,
         path: &str,
@@ -91,8 +90,7 @@ pub trait FeedState {
     ) -> Result<(Option<u64>, Option<u64>), StateError>;
 }
 
-/// A feed in memory: for tests, for small tools, and as the model that every other
-/// keeper is compared with.
+/// An in-memory feed for tests and small tools, and the reference model for other backends.
 #[derive(Debug, Default, Clone)]
 pub struct MemoryState {
     versions: BTreeMap<ItemId, Vec<Item>>,
@@ -123,7 +121,7 @@ fn bounds(span: Span) -> (Bound<ItemKey>, Bound<ItemKey>) {
     )
 }
 
-/// Whether the span holds no key at all (a range over it would panic).
+/// Whether the span is empty. A range query over it would panic.
 fn is_void(span: Span) -> bool {
     matches!((span.after, span.until), (Some(after), Some(until)) if after >= until)
 }

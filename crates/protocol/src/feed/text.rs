@@ -1,7 +1,6 @@
-//! Writing text into the rendered files: escaping, numbers, dates.
+//! Low-level text output for the renderers: escaping, numbers and dates.
 //!
-//! Rendering a feed is mostly this, so everything here appends to a `String` and
-//! allocates nothing. It knows no item and no page.
+//! This dominates rendering, so every function appends to a `String` without temporary allocations.
 
 use crate::time::{MAX_MILLIS, Millis};
 
@@ -21,19 +20,19 @@ const MONTHS: [&str; 12] = [
 ];
 const WEEKDAYS: [&str; 7] = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 
-/// Whether XML 1.0 (and so every format here) may hold the character.
+/// Whether the character is valid in XML 1.0, and therefore in every output format.
 #[must_use]
 pub fn is_xml_char(c: char) -> bool {
     matches!(c, '\t' | '\n' | '\r' | '\u{20}'..='\u{d7ff}' | '\u{e000}'..='\u{fffd}' | '\u{10000}'..)
 }
 
-/// Appends a text so that it is text in XML and HTML, inside double quotes as well.
+/// Appends text escaped for XML and HTML, including double-quoted attributes.
 ///
-/// Characters that XML 1.0 cannot hold are dropped.
+/// Drops characters that are invalid in XML 1.0.
 pub fn push_escaped(out: &mut String, text: &str) {
     let mut from = 0;
     for (at, byte) in text.bytes().enumerate() {
-        // 0xef begins U+FFFE and U+FFFF, the only characters past ASCII that XML refuses.
+        // 0xef starts U+FFFE and U+FFFF, the only non-ASCII characters that XML forbids.
         let (replacement, length) = match byte {
             b'&' => ("&amp;", 1),
             b'<' => ("&lt;", 1),
@@ -58,14 +57,14 @@ fn is_noncharacter(text: &str, at: usize) -> bool {
     )
 }
 
-/// Appends pieces of markup as they are.
+/// Appends markup without escaping it.
 pub fn put(out: &mut String, pieces: &[&str]) {
     for piece in pieces {
         out.push_str(piece);
     }
 }
 
-/// Appends a text as the contents of a CDATA section, cutting it where it holds `]]>`.
+/// Appends text as CDATA, splitting the section at each `]]>`.
 pub fn push_cdata(out: &mut String, text: &str) {
     out.push_str("<![CDATA[");
     let mut parts = text.split("]]>");
@@ -77,8 +76,8 @@ pub fn push_cdata(out: &mut String, text: &str) {
     out.push_str("]]>");
 }
 
-/// Appends a URL as the value of an HTML or XML attribute: what RFC 3986 does not allow
-/// in a URL is percent-encoded, control characters are dropped.
+/// Appends a URL as an HTML or XML attribute value. Drops control characters and percent-encodes
+/// others that RFC 3986 forbids.
 pub fn push_href(out: &mut String, url: &str) {
     const HEX: [char; 16] = [
         '0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'A', 'B', 'C', 'D', 'E', 'F',
@@ -126,8 +125,8 @@ struct Civil {
     ms: u64,
 }
 
-/// The proleptic Gregorian calendar, counted from 1 March of year 0 so that the leap
-/// day is the last of its year (the civil calendar has 146,097 days in 400 years).
+/// Converts to the proleptic Gregorian calendar (146,097 days per 400 years). Counts from March 1
+/// of year 0, so the leap day is the last of its year.
 fn civil(at: Millis) -> Civil {
     let at = at.min(MAX_MILLIS);
     let days = at / 86_400_000;
@@ -160,7 +159,7 @@ fn push_clock(out: &mut String, ms: u64) {
     push_padded(out, ms / 1_000 % 60, 2);
 }
 
-/// Appends an instant as [`crate::time::rfc3339`] writes it.
+/// Appends a timestamp in the format of [`crate::time::rfc3339`].
 pub fn push_rfc3339(out: &mut String, at: Millis) {
     let civil = civil(at);
     push_padded(out, civil.year, 4);
@@ -175,7 +174,7 @@ pub fn push_rfc3339(out: &mut String, at: Millis) {
     out.push('Z');
 }
 
-/// Appends an instant as [`crate::time::rfc822`] writes it.
+/// Appends a timestamp in the format of [`crate::time::rfc822`].
 pub fn push_rfc822(out: &mut String, at: Millis) {
     let civil = civil(at);
     out.push_str(WEEKDAYS[(civil.weekday % 7) as usize]);
@@ -190,7 +189,7 @@ pub fn push_rfc822(out: &mut String, at: Millis) {
     out.push_str(" +0000");
 }
 
-/// Appends the day of an instant as a person writes it: `24 November 2026`.
+/// Appends a human-readable date: `24 November 2026`.
 pub fn push_day(out: &mut String, at: Millis) {
     let civil = civil(at);
     push_number(out, civil.day);

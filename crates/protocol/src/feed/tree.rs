@@ -1,10 +1,9 @@
-//! The tree: which files a change touches, and what they become.
+//! Incremental updates of a feed's file tree.
 //!
-//! [`merge`] takes a change into the state and says which paths of the tree are now
-//! different. It renders only the pages that hold a changed item, their successor (which
-//! links back by name) and the live feed, so publishing costs the same behind a thousand
-//! posts and a million. The result depends on the set of items alone: any history that
-//! ends in the same set gives the same paths, hence the same root.
+//! [`merge`] applies a change to the state and returns the changed paths. It renders only the pages
+//! with a changed item, their successors (which link back by name) and the live feed, so the cost
+//! of publishing is independent of the feed's length. The result depends only on the set of items:
+//! any history that ends in the same set yields the same root.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -30,14 +29,12 @@ use crate::{
     },
 };
 
-/// Paths of the tree that are now different, in order; `None` where there is nothing any
-/// more.
+/// Changed paths in sorted order; `None` marks a deletion.
 pub type PathChanges = BTreeMap<String, Option<Link>>;
 
-/// Takes `changes` into `state` and gives the paths that are different now.
+/// Applies `changes` to `state` and returns the changed paths. Idempotent.
 ///
-/// Items must have passed [`check`](super::check). Applying a change twice gives no
-/// different tree.
+/// Items must have passed [`check`](super::check).
 ///
 /// # Errors
 /// [`TreeError`]; the state must then be rolled back.
@@ -53,8 +50,8 @@ pub fn merge(
     Ok(work.paths)
 }
 
-/// Takes `changes` into `state` as [`merge`] does, and renders nothing: for whoever has the
-/// tree from elsewhere. Gives the kept files that came and went.
+/// Like [`merge`] without rendering, for callers that already have the tree. Returns the added and
+/// removed media files.
 ///
 /// # Errors
 /// [`TreeError`]; the state must then be rolled back.
@@ -70,18 +67,18 @@ pub fn gather(
     Ok(work.paths)
 }
 
-/// A change being taken in.
+/// A merge in progress.
 struct Work {
     account: Account,
     renders: bool,
     budget: Budget,
     pages_left: usize,
     paths: PathChanges,
-    /// Places whose entry is new, gone or different.
+    /// Keys of added, removed or modified entries.
     touched: BTreeMap<List, BTreeSet<ItemKey>>,
-    /// Items whose versions are different, with the older ones.
+    /// The older versions of each changed item.
     changed: BTreeMap<ItemId, Vec<Item>>,
-    /// Kept files that are used more or less often than before.
+    /// Reference count changes of media files.
     files: BTreeMap<(String, u64), i64>,
 }
 
@@ -99,7 +96,7 @@ impl Work {
         }
     }
 
-    /// All but the live feed.
+    /// Applies `changes` to everything except the live feed.
     fn take(&mut self, state: &mut dyn FeedState, changes: &Changes) -> Result<(), TreeError> {
         self.merge_tombstones(state, changes)?;
         self.merge_items(state, changes)?;
@@ -142,7 +139,7 @@ impl Work {
         let mut incoming: Vec<&Item> = changes.items.iter().collect();
         incoming.sort_by_key(|item| item.id);
         let mut groups: Vec<&[&Item]> = incoming.chunk_by(|a, b| a.id == b.id).collect();
-        // In the order of the list, which is how a keeper takes them in best.
+        // List order is the most efficient insertion order for the store.
         groups.sort_by_key(|versions| versions.first().map(|item| item.key()));
         for versions in groups {
             let Some(id) = versions.first().map(|item| item.id) else {
@@ -169,7 +166,7 @@ impl Work {
         Ok(())
     }
 
-    /// An item, or this version of it, is no longer shown.
+    /// Records that this version of an item is no longer shown.
     fn leave(&mut self, item: &Item) {
         self.touched
             .entry(List::of(item))
@@ -182,7 +179,7 @@ impl Work {
         self.use_files(item.files(), -1);
     }
 
-    /// An item, or this version of it, is shown now.
+    /// Records that this version of an item is now shown.
     fn enter(&mut self, item: &Item) {
         self.touched
             .entry(List::of(item))
@@ -200,7 +197,7 @@ impl Work {
         }
     }
 
-    /// Profile and follows.
+    /// Merges the profile and follows.
     fn merge_about(
         &mut self,
         state: &mut dyn FeedState,
@@ -223,9 +220,8 @@ impl Work {
         Ok(())
     }
 
-    /// Files come into the tree with their first use and leave it with their last. Where
-    /// items give one path several sizes, the greatest stands in the tree: some rule must
-    /// decide, and it may not be who came first.
+    /// Adds media files on their first reference and removes them with their last. If items
+    /// disagree on a path's size, the greatest wins, so the result is independent of order.
     fn count_files(&mut self, state: &mut dyn FeedState) -> Result<(), TreeError> {
         for ((path, size), by) in std::mem::take(&mut self.files) {
             if by == 0 {
@@ -247,14 +243,14 @@ impl Work {
         Ok(())
     }
 
-    /// Cuts and renders what lies around the touched places of a list.
+    /// Repaginates and renders the runs around a list's changed keys.
     fn rewrite(&mut self, state: &mut dyn FeedState, list: List) -> Result<(), TreeError> {
         let keys = self.touched.remove(&list).unwrap_or_default();
         let mut done: Option<Span> = None;
         let mut successors = BTreeSet::new();
         let mut written = BTreeSet::new();
         for key in keys {
-            // A touched end of a run changes the run behind it as well.
+            // A change to a run's last entry also affects the next run.
             if done.is_some_and(|span| span.until.is_none_or(|until| key < until)) {
                 continue;
             }
@@ -272,14 +268,14 @@ impl Work {
             }
         }
         if list == List::Posts && self.renders {
-            // What was written after the page before it has its new name already.
+            // Skip pages rendered after their predecessor: they already use its new name.
             successors.retain(|until| !written.contains(until));
             self.rewrite_successors(state, &successors)?;
         }
         Ok(())
     }
 
-    /// Renders the pages within `span`; says whether its last page has another name now.
+    /// Renders the pages within `span`. Returns whether the last page's name changed.
     fn rewrite_span(
         &mut self,
         state: &mut dyn FeedState,
@@ -308,7 +304,7 @@ impl Work {
         Ok(renamed)
     }
 
-    /// Makes `new` the pages within `span`; says whether the last one has another name.
+    /// Replaces the page keys within `span` with `new`. Returns whether the last key changed.
     fn rename_pages(
         &mut self,
         state: &mut dyn FeedState,
@@ -354,7 +350,7 @@ impl Work {
                 self.write(files)?;
             }
         }
-        // The newest page is shown by the live feed alone, until something ends it.
+        // Until it is closed, the newest page appears only in the live feed.
         if open && !last.id.ends_page() {
             self.remove_page(list, first.key());
             return Ok(());
@@ -380,7 +376,7 @@ impl Work {
         }
     }
 
-    /// A page names the one before it: when that got another name, it is rendered anew.
+    /// Re-renders pages whose predecessor was renamed, since they link to it.
     fn rewrite_successors(
         &mut self,
         state: &mut dyn FeedState,
@@ -414,7 +410,7 @@ impl Work {
         self.write(files)
     }
 
-    /// Of so many pages, how many are rendered.
+    /// The number of pages to render: all, or none if rendering is off.
     fn rendered(&self, pages: usize) -> usize {
         if self.renders { pages } else { 0 }
     }
@@ -438,7 +434,7 @@ impl Work {
     }
 }
 
-/// What a directory says of a file with these bytes.
+/// Computes the directory link for a file with this content.
 #[must_use]
 pub fn link_of(bytes: &[u8]) -> Link {
     let mut builder = FileBuilder::new();
@@ -454,7 +450,7 @@ pub fn link_of(bytes: &[u8]) -> Link {
     }
 }
 
-/// Takes the blocks of a file that is rendered again whenever it is asked for.
+/// A sink that discards blocks, for files that are rendered on demand.
 struct Forget;
 
 impl BlockSink for Forget {

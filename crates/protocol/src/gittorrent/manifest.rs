@@ -195,7 +195,7 @@ impl VerifiedManifest {
         self.record.record().account
     }
 
-    /// The encoding.
+    /// The encoded manifest.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.bytes

@@ -87,7 +87,7 @@ impl TryFrom<String> for Id {
 pub enum Kind {
     /// A version of the feed.
     Commit = 1,
-    /// A folder.
+    /// A directory.
     Tree = 2,
     /// A file.
     Blob = 3,
@@ -148,7 +148,7 @@ impl Commit {
 /// An entry of a tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry<'a> {
-    /// Its name.
+    /// The file or directory name.
     pub name: &'a str,
     /// [`Kind::Tree`] or [`Kind::Blob`].
     pub kind: Kind,

@@ -14,7 +14,7 @@ use crate::{
 
 /// The first bytes of a connection. It is as long as the protocol name in a BitTorrent handshake.
 pub const GREETING: [u8; 20] = *b"\x13OurSpace records v1";
-/// Bytes of a request.
+/// Maximum size of a request in bytes.
 pub const REQUEST_BYTES: usize = 512;
 /// Bytes of entries that are sent directly: one BitTorrent block, less than a transfer's overhead
 /// is worth.

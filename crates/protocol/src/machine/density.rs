@@ -1,14 +1,12 @@
-//! Density: how close together the nodes of the DHT stand, and whether somebody has crowded
-//! a place of it.
+//! DHT density estimation and Sybil cluster detection.
 //!
-//! Whoever makes peer ids until enough of them lie next to a row is all that a lookup finds
-//! there. But honest nodes stand everywhere alike: how far the twentieth of them is from any
-//! place can be told from how far it is from places that nobody could choose, and where
-//! many more stand, some are not there by chance. Then a row is put to, and looked for in,
-//! the whole region in which the honest nodes must be (Cholez and others, 2011; SR-DHT-Store,
-//! arXiv 2505.01139), which costs whoever hides it the whole region.
+//! An attacker who generates enough peer IDs near a DHT entry's key eclipses lookups for it. Honest
+//! nodes are uniformly distributed, so lookups of unpredictable keys estimate the distance from any
+//! key to its 20th nearest honest node. A much higher density indicates a Sybil cluster. The entry
+//! is then written to and read from the whole region that must contain the honest nodes (Cholez et
+//! al., 2011; SR-DHT-Store, arXiv 2505.01139), so hiding it requires controlling that region.
 //!
-//! Nothing here is exact: all figures are shares of the space of keys as `f64`.
+//! All figures are approximate fractions of the keyspace, as `f64`.
 
 use std::collections::VecDeque;
 
@@ -18,28 +16,28 @@ use super::{
 };
 use crate::{hash::sha256, time::Millis};
 
-/// Where so many stand, twice as many as expected are no chance; of fewer, four times.
+/// From this many nodes, twice the expected count indicates a cluster; below it, four times.
 const MANY: usize = 20;
-/// Fewer say nothing.
+/// Minimum number of nodes for a meaningful sample.
 const FEWEST: usize = 6;
-/// Estimates that are remembered.
+/// Number of estimates retained.
 const SAMPLES: usize = 15;
-/// Between two probes, once there are [`EARLY`] of them, and before.
+/// Probe intervals after and before the first [`EARLY`] probes.
 const PROBE_AGAIN: Millis = 60 * 60 * 1000;
 const PROBE_SOON: Millis = 60 * 1000;
 const EARLY: usize = 3;
-/// Lookups beside the first one that show a region.
+/// Additional lookups that cover a region.
 const AIMS: usize = 4;
-/// Hashes that may be tried for one aim: about a tenth of a second.
+/// Maximum hash attempts per lookup target: about 100 ms.
 const TRIES: u64 = 1 << 20;
 
-/// How far apart nodes stand: the share of the space of keys that one node has to itself.
+/// Mean node spacing, as a fraction of the keyspace.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
 pub struct Spacing(f64);
 
 impl Spacing {
-    /// As it is when the `number` nearest to `place` of these nodes are all that stand there.
-    /// None of fewer than six.
+    /// Estimates the spacing from the `number` nodes nearest to `place`, assuming none is missing.
+    /// Returns `None` for fewer than six.
     #[must_use]
     pub fn of(place: &Key, nearest: &[Key], number: usize) -> Option<Self> {
         let mut far: Vec<f64> = nearest.iter().map(|node| share(node, place)).collect();
@@ -49,27 +47,26 @@ impl Spacing {
         Some(Self(last / far.len() as f64))
     }
 
-    /// How many nodes the network has.
+    /// Estimated network size.
     #[must_use]
     pub fn nodes(self) -> f64 {
         1.0 / self.0
     }
 
-    /// How many nodes should stand at most so far from a place.
+    /// Expected number of nodes within `distance` of a key.
     #[must_use]
     pub fn expected(self, distance: &Key) -> f64 {
         fraction(distance) / self.0
     }
 
-    /// Whether a node stands in the region around a place that should hold `wanted` nodes.
+    /// Whether `node` is in the region around `place` expected to contain `wanted` nodes.
     #[must_use]
     pub fn holds(self, wanted: usize, node: &Key, place: &Key) -> bool {
         self.expected(&distance(node, place)) <= wanted as f64
     }
 
-    /// Whether more nodes stand next to a place than chance allows, and how far from it the
-    /// last of these stands. About one place in a hundred looks so for no reason, which costs
-    /// some lookups.
+    /// Detects a Sybil cluster around `place` and returns its radius. False positives, about 1%,
+    /// only cost extra lookups.
     #[must_use]
     pub fn crowd(self, place: &Key, nearest: &[Key]) -> Option<Key> {
         let mut far: Vec<Key> = nearest.iter().map(|node| distance(node, place)).collect();
@@ -83,12 +80,11 @@ impl Spacing {
         last.map(|(_, far)| *far)
     }
 
-    /// What to look up, beside the place itself, so that all of the region that should hold
-    /// `wanted` nodes is seen: keys whose hashes lie in its parts. The nodes of a crowd
-    /// next to the place are the farthest of all from those.
+    /// Additional lookup keys whose hashes cover the subtrees of the region expected to contain
+    /// `wanted` nodes. A cluster around `place` ranks farthest from these keys.
     ///
-    /// Kademlia takes keys, not places, so a fitting key is found by trying. That ends where
-    /// the network has some millions of nodes: then the smaller parts are left out.
+    /// Kademlia hashes lookup keys, so they are found by brute force. In a network of millions of
+    /// nodes that becomes too expensive, and the smaller subtrees are skipped.
     #[must_use]
     pub fn aims(self, place: &Key, wanted: usize, rng: &mut Rng) -> Vec<Key> {
         let region = self.0 * wanted as f64;
@@ -105,9 +101,8 @@ impl Spacing {
     }
 }
 
-/// How many of the `known` nodes are nearer to a place than the one at `own`. Of a crowd
-/// only so many count as should stand there: else it would keep a row away from all honest
-/// nodes.
+/// Counts the `known` nodes nearer to `place` than `own`. Capped at the expected count, or a Sybil
+/// cluster would make all honest nodes reject the entry.
 #[must_use]
 pub fn nearer(own: &Key, place: &Key, known: &[Key], spacing: Option<Spacing>) -> usize {
     let own = distance(own, place);
@@ -119,7 +114,7 @@ pub fn nearer(own: &Key, place: &Key, known: &[Key], spacing: Option<Spacing>) -
     }
 }
 
-/// A key whose hash has the first `bits` of `part`, and that nobody could foresee.
+/// Finds an unpredictable key whose hash shares its first `bits` bits with `part`.
 fn key_within(part: &Key, bits: usize, seed: u64) -> Option<Key> {
     let mut key = sha256(&[part.as_slice(), &seed.to_le_bytes()].concat());
     for number in 0..TRIES {
@@ -131,7 +126,7 @@ fn key_within(part: &Key, bits: usize, seed: u64) -> Option<Key> {
     None
 }
 
-/// A distance as a share of the space of keys. Fifty bits are enough.
+/// A distance as a fraction of the keyspace. Fifty bits are enough.
 fn fraction(distance: &Key) -> f64 {
     let mut first = [0; 8];
     first.copy_from_slice(&distance[..8]);
@@ -142,11 +137,11 @@ fn share(node: &Key, place: &Key) -> f64 {
     fraction(&distance(node, place))
 }
 
-/// What a node has learnt about it: from the nodes nearest to itself, and from lookups of
-/// places that it took by chance, so that nobody could have crowded them.
+/// A density estimator. Samples this node's nearest neighbors and lookups of random keys, which an
+/// attacker cannot target.
 #[derive(Debug)]
 pub struct Density {
-    /// Nodes whose distance one estimate is made of.
+    /// Nodes per sample.
     number: usize,
     home: Option<Spacing>,
     probes: VecDeque<Spacing>,
@@ -154,8 +149,8 @@ pub struct Density {
 }
 
 impl Density {
-    /// Nothing is known. In a network whose nodes know at most `replicas` of each part of
-    /// it (Kademlia's k), so many of the nearest are known for sure.
+    /// Creates an estimator. `replicas` is the bucket size (Kademlia's k), and thus the number of
+    /// nearest nodes that are reliably known.
     #[must_use]
     pub fn new(replicas: usize) -> Self {
         Self {
@@ -166,12 +161,12 @@ impl Density {
         }
     }
 
-    /// These nodes are known, here at `own`.
+    /// Samples the `known` nodes around this node's key, `own`.
     pub fn note_known(&mut self, own: &Key, known: &[Key]) {
         self.home = Spacing::of(own, known, self.number);
     }
 
-    /// A lookup of a place that was taken by chance has found these to be the nearest.
+    /// Samples the nearest nodes found by a lookup of a random key.
     pub fn note_probe(&mut self, place: &Key, nearest: &[Key]) {
         if let Some(spacing) = Spacing::of(place, nearest, self.number) {
             self.probes.push_back(spacing);
@@ -181,13 +176,13 @@ impl Density {
         }
     }
 
-    /// When a place should be looked up by chance next; the first one soon after the start.
+    /// Time of the next random probe. The first is soon after startup.
     #[must_use]
     pub fn probe_at(&self) -> Option<Millis> {
         self.probe_at
     }
 
-    /// Whether it should be done now; it counts as done then.
+    /// Returns whether a probe is due, and if so schedules the next.
     pub fn take_probe(&mut self, now: Millis) -> bool {
         let due = *self.probe_at.get_or_insert(now + PROBE_SOON / 2);
         if due > now {
@@ -201,7 +196,7 @@ impl Density {
         true
     }
 
-    /// The median of all that was learnt. None before anything was.
+    /// The median of all samples, if any.
     #[must_use]
     pub fn spacing(&self) -> Option<Spacing> {
         let mut all: Vec<f64> = self

@@ -1,33 +1,33 @@
-//! Leases: the connections that are kept beyond a node's budget, because news comes over them.
+//! Leases: connections held beyond the connection limit because they deliver announcements.
 //!
-//! Neighbours cover the accounts that many follow. Most accounts have few followers, and each of
-//! these needs a connection of its own. To hold one costs some bytes a second; to find and make it
-//! anew for each poll costs a hundred kilobytes.
+//! Regular peers cover popular accounts, but most accounts have few followers and need a dedicated
+//! connection. Holding one costs a few bytes per second; finding and dialing the peer for each poll
+//! costs 100 kB.
 //!
-//! Of an account's members, whoever brought its last news is taken, and who has been connected
-//! longest: to claim to follow everybody is not enough. Nothing is said of a lease, and the other
-//! side may have no room: it keeps those with whom it shares what is rare ([`worth`]).
+//! Leases go to the member that delivered the account's last announcement and the longest-connected
+//! one, so claiming to follow every account is not enough. Leases are not negotiated: a remote node
+//! at capacity keeps the peers with which it shares rare follows ([`worth`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::time::Millis;
 
-/// Members of one account that are kept: with one, its swarm would fall apart into pairs.
+/// Leases per account. With only one, the swarm would split into pairs.
 const OF_AN_ACCOUNT: usize = 2;
-/// Leases for each connection of the budget, at most.
+/// Maximum leases, as a multiple of the connection limit.
 const FOR_A_CONNECTION: usize = 3;
 
-/// Why a member of an account's swarm would be kept; the better claim is the lesser.
+/// A swarm member's priority for a lease. Lower is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Claim {
-    /// It brought the account's last news.
+    /// Delivered the account's last announcement.
     Source,
-    /// It has been connected since then.
+    /// Connected since this time.
     Since(Millis),
 }
 
-/// The peers that are kept beside a `budget` of connections. `members` are those of each followed
-/// account. Every account has one before any has two.
+/// Selects peers to keep beyond the connection limit `budget`, given each followed account's
+/// `members`. Every account gets one lease before any gets two.
 #[must_use]
 pub fn choose<P: Copy + Ord>(
     members: impl IntoIterator<Item = Vec<(Claim, P)>>,
@@ -48,7 +48,7 @@ pub fn choose<P: Copy + Ord>(
     chosen
 }
 
-/// What each of the same members is worth: every account has a million to share among its own.
+/// Scores peers by shared follows: each account splits a million points among its members.
 #[must_use]
 pub fn worth<P: Copy + Ord>(members: &[Vec<(Claim, P)>]) -> BTreeMap<P, u64> {
     let mut worth = BTreeMap::new();

@@ -1,10 +1,9 @@
-//! Lookup: what comes of asking the DHT for an account's records.
+//! The state of a DHT lookup for an account's records.
 //!
-//! Every answer is verified as it comes, and what is new is passed on at once: nobody waits
-//! for a quorum. Whoever knows the newest record already and only wants to see that it is
-//! there has heard enough when half of the nodes that should have it do. Whoever knows
-//! nothing goes on: those who agree first may be liars who agree on something old. In the
-//! end the nodes that had something older or nothing are given the newest.
+//! Responses are verified on arrival, and new records are returned without waiting for a quorum. A
+//! lookup that only confirms known records ends once half of the replicas have them. Other lookups
+//! continue, because the first peers to agree may be colluding on stale data. Finally, read repair
+//! sends the newest entry to nodes that had an older one or none.
 
 use std::collections::BTreeMap;
 
@@ -18,28 +17,28 @@ use crate::{
     verify::{Context, KnownGrants, Verified, verify},
 };
 
-/// After the last row that came, so long is waited for others: liars are quick, and an honest
-/// node may first have to be dialled.
+/// How long to wait for more responses after the latest. Malicious peers respond quickly, while an
+/// honest one may need dialing first.
 const SETTLE: Millis = 2_000;
-/// But not longer than this after the first record.
+/// Maximum wait after the first record.
 const LONGEST: Millis = 12_000;
 
-/// One lookup. `P` is what a node is known by.
+/// A lookup in progress. `P` is the peer identifier.
 #[derive(Debug)]
 pub struct Lookup<P> {
     account: Account,
     heads: Heads,
-    /// What each node had.
+    /// Digest of the heads that each peer returned.
     answers: BTreeMap<P, Short>,
     first: Option<Millis>,
-    /// When the last row came.
+    /// Time of the latest response.
     last: Millis,
-    /// So many nodes that have the newest are enough.
+    /// Number of up-to-date peers that ends the lookup early.
     enough: Option<usize>,
 }
 
 impl<P: Copy + Ord> Lookup<P> {
-    /// Of an account, of which nothing is known.
+    /// Starts a lookup for an account with no known records.
     #[must_use]
     pub fn new(account: Account) -> Self {
         Self {
@@ -52,8 +51,8 @@ impl<P: Copy + Ord> Lookup<P> {
         }
     }
 
-    /// Of an account whose newest records are known here, as far as anybody knows: whether
-    /// half of the `replicas` nodes that should have them do.
+    /// Starts a lookup that checks whether half of the `replicas` nodes have `heads`, the newest
+    /// known records.
     #[must_use]
     pub fn knowing(account: Account, heads: Heads, replicas: usize) -> Self {
         Self {
@@ -63,7 +62,7 @@ impl<P: Copy + Ord> Lookup<P> {
         }
     }
 
-    /// Whose.
+    /// The account being looked up.
     #[must_use]
     pub fn account(&self) -> Account {
         self.account
@@ -75,12 +74,11 @@ impl<P: Copy + Ord> Lookup<P> {
         &self.heads
     }
 
-    /// Takes a row that a node gave (none, when it is this node's own) and gives what is
-    /// new in it. What is not believed costs itself only: else whoever puts it beside the newest record
-    /// would hide that one.
+    /// Processes a DHT entry from `peer` (`None` if local) and returns its new records. Invalid
+    /// records are skipped individually, so that adding one cannot hide a valid record.
     ///
     /// # Errors
-    /// [`RowRefusal`] when something in the row is not believed, and nothing is new.
+    /// [`RowRefusal`] if part of the entry is invalid and nothing is new.
     pub fn found(
         &mut self,
         peer: Option<P>,
@@ -91,7 +89,7 @@ impl<P: Copy + Ord> Lookup<P> {
         let mut theirs = Heads::new();
         let (mut new, mut refused) = (Vec::new(), None);
         for bytes in rows::decode(value)? {
-            // Most nodes have the same: it is checked once.
+            // Most peers return the same record; verify it only once.
             let here = self
                 .heads
                 .iter()
@@ -132,34 +130,34 @@ impl<P: Copy + Ord> Lookup<P> {
         Ok(new)
     }
 
-    /// Whether enough was heard.
+    /// Whether the lookup can end.
     #[must_use]
     pub fn is_settled(&self, now: Millis) -> bool {
         let enough = self.enough.is_some_and(|enough| self.holders() >= enough);
         enough || self.settles_at().is_some_and(|at| now >= at)
     }
 
-    /// When it settles by itself, if no other row comes until then.
+    /// When the lookup ends if no further response arrives.
     #[must_use]
     pub fn settles_at(&self) -> Option<Millis> {
         let longest = self.first?.saturating_add(LONGEST);
         Some(self.last.saturating_add(SETTLE).min(longest))
     }
 
-    /// The nodes that had something.
+    /// The peers that returned an entry.
     pub fn answered(&self) -> impl Iterator<Item = P> {
         self.answers.keys().copied()
     }
 
-    /// How many nodes had the newest.
+    /// Number of peers that returned the newest entry.
     #[must_use]
     pub fn holders(&self) -> usize {
         let newest = Short::of_heads(&self.heads);
         self.answers.values().filter(|had| **had == newest).count()
     }
 
-    /// The newest row, and who should be given it: those who had something older, and
-    /// `empty`, who had nothing.
+    /// Returns the newest entry and the peers that need it: those with a stale entry, plus `empty`,
+    /// which had none.
     #[must_use]
     pub fn repair(&self, empty: Vec<P>) -> Option<(Vec<u8>, Vec<P>)> {
         self.heads.newest()?;

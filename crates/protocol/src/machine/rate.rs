@@ -1,22 +1,22 @@
-//! Rates: so much at once, and so much a second (the leaky bucket as a meter; Turner, 1986).
+//! Rate limiting with a leaky bucket as a meter (Turner, 1986).
 //!
-//! What is counted, and what happens to what is too much, is up to whoever keeps the bucket.
+//! The caller chooses the unit and handles any excess.
 
 use crate::time::Millis;
 
-/// A level is in thousandths, so that a whole number of them leaks in each millisecond.
+/// Levels are in thousandths, so the leak per millisecond is an integer.
 const FINE: u64 = 1_000;
 
-/// How much of something is allowed.
+/// A rate limit.
 #[derive(Clone, Copy, Debug)]
 pub struct Rate {
-    /// At once, after a pause.
+    /// Burst size.
     pub burst: u64,
-    /// Each second; more than none.
+    /// Sustained rate per second. Must be nonzero.
     pub second: u64,
 }
 
-/// What has been used of a [`Rate`]. A clock that is set back neither fills nor empties it.
+/// Tracks usage of a [`Rate`]. Setting the clock back does not change the level.
 #[derive(Clone, Debug)]
 pub struct Bucket {
     rate: Rate,
@@ -25,7 +25,7 @@ pub struct Bucket {
 }
 
 impl Bucket {
-    /// Nothing has been used.
+    /// Creates an empty bucket.
     #[must_use]
     pub fn new(rate: Rate) -> Self {
         Self {
@@ -35,7 +35,7 @@ impl Bucket {
         }
     }
 
-    /// Uses so much if it is allowed, and says so; else nothing.
+    /// Charges `much` if it is within the limit, and returns whether it was.
     pub fn take(&mut self, much: u64, now: Millis) -> bool {
         let fits = much <= self.brim().saturating_sub(self.leak(now)) / FINE;
         if fits {
@@ -44,18 +44,18 @@ impl Bucket {
         fits
     }
 
-    /// Uses so much, allowed or not: for what is only known when it has happened.
+    /// Charges `much` unconditionally, for costs that are known only afterward.
     pub fn charge(&mut self, much: u64, now: Millis) {
         self.level = self.leak(now).saturating_add(much.saturating_mul(FINE));
     }
 
-    /// Where more was charged than is allowed: for how many milliseconds that is still so.
+    /// If the bucket is over its limit, returns the milliseconds until it no longer is.
     pub fn overdrawn(&mut self, now: Millis) -> Option<Millis> {
         let over = self.leak(now).saturating_sub(self.brim());
         (over > 0).then(|| over.div_ceil(self.rate.second.max(1)))
     }
 
-    /// Whether it is as good as a new one, and need not be kept.
+    /// Whether the bucket is empty and can be discarded.
     pub fn has_drained(&mut self, now: Millis) -> bool {
         self.leak(now) == 0
     }

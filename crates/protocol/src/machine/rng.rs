@@ -5,7 +5,7 @@
 pub struct Rng(u64);
 
 impl Rng {
-    /// By a seed.
+    /// Creates a generator from `seed`.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         // Zero would stay zero.
@@ -28,13 +28,13 @@ impl Rng {
         }
     }
 
-    /// All of them, in any order.
+    /// Returns the elements in random order.
     pub fn shuffle<T>(&mut self, all: Vec<T>) -> Vec<T> {
         let number = all.len();
         self.take(all, number)
     }
 
-    /// Takes up to `number` of `all`, in any order.
+    /// Samples up to `number` elements without replacement.
     pub fn take<T>(&mut self, mut all: Vec<T>, number: usize) -> Vec<T> {
         let mut taken = Vec::with_capacity(number.min(all.len()));
         while taken.len() < number && !all.is_empty() {

@@ -1,11 +1,9 @@
-//! Rows: what a node keeps for the DHT, so that others find the newest records of accounts
-//! that it need not know.
+//! The local store of DHT entries, through which other nodes find any account's newest records.
 //!
-//! A row is found by a key made of the account and holds the account's heads, one record a
-//! signer. Nobody is believed: what comes in is verified and merged with what is there, so
-//! a row can only get newer, and whoever has no key of the account can change nothing about
-//! it. A node keeps rows that it is near to, a bounded number of bytes of them; when there
-//! is no more room, rows that nobody here follows and that are farthest go first.
+//! An entry is keyed by account and holds its heads, one record per signer. Incoming entries are
+//! verified and merged, so an entry only gets newer and cannot be changed without one of the
+//! account's keys. A node stores entries near its own key, up to a byte limit. When full, it first
+//! evicts the farthest entries of accounts that it does not follow.
 
 use std::collections::BTreeMap;
 
@@ -20,16 +18,16 @@ use crate::{
     verify::{Context, KnownGrants, Refusal, Verified, verify},
 };
 
-/// Where a row or a node stands in the DHT: distances are the XOR of two of these.
+/// The position of an entry or node in the DHT keyspace, which uses XOR distance.
 pub type Key = [u8; 32];
 
-/// The key of an account's row: SHA-256 of `ourspace/row/1` and the address.
+/// The key of an account's DHT entry: SHA-256 of `ourspace/row/1` and the address.
 #[must_use]
 pub fn key_of(account: Account) -> Key {
     sha256(&[b"ourspace/row/1".as_slice(), &account.0].concat())
 }
 
-/// The encoding of a row: an array of the records' encodings, by the order of the signers.
+/// Encodes a DHT entry as an array of encoded records, ordered by signer.
 #[must_use]
 pub fn encode(heads: &Heads) -> Vec<u8> {
     let records: Vec<Vec<u8>> = heads.iter().map(|head| head.get().to_bytes()).collect();
@@ -41,10 +39,10 @@ pub fn encode(heads: &Heads) -> Vec<u8> {
     writer.finish()
 }
 
-/// The encodings of the records of a row that somebody gave.
+/// Splits an untrusted DHT entry into encoded records.
 ///
 /// # Errors
-/// [`CborError`] when it is no row, or one of more than [`limits::SIGNERS`] records.
+/// [`CborError`] if it is malformed or has more than [`limits::SIGNERS`] records.
 pub fn decode(value: &[u8]) -> Result<Vec<&[u8]>, CborError> {
     let mut reader = Reader::new(value);
     let len = reader.array(limits::SIGNERS)?;
@@ -53,34 +51,34 @@ pub fn decode(value: &[u8]) -> Result<Vec<&[u8]>, CborError> {
     Ok(records)
 }
 
-/// Why a row is not taken.
+/// The reason a DHT entry was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RowRefusal {
-    /// It is none.
+    /// The entry is malformed.
     #[error("malformed DHT entry: {0}")]
     Malformed(#[from] CborError),
-    /// It holds no record, or more bytes than [`limits::ROW_BYTES`].
+    /// The entry is empty or exceeds [`limits::ROW_BYTES`].
     #[error("the DHT entry is empty or too large")]
     Size,
-    /// A record in it is not believed.
+    /// A record failed verification.
     #[error(transparent)]
     Record(#[from] Refusal),
-    /// It belongs to another key.
+    /// A record's account does not match the key.
     #[error("a record in the DHT entry belongs to another account")]
     AnotherAccount,
-    /// A newer one is here.
+    /// A newer entry is already stored.
     #[error("the DHT entry is older than the one already known")]
     Older,
-    /// Enough nodes are nearer to it.
+    /// Enough other nodes are nearer to the key.
     #[error("the DHT entry's key is too far from this node")]
     Far,
-    /// There is no room for it.
+    /// The store is full.
     #[error("the DHT store is full")]
     Full,
 }
 
 impl RowRefusal {
-    /// Whether whoever sent it should have known better.
+    /// Whether the sender violated the protocol.
     #[must_use]
     pub fn is_fault(&self) -> bool {
         match self {
@@ -94,29 +92,29 @@ impl RowRefusal {
     }
 }
 
-/// What is known when a row comes in.
+/// Context for accepting a DHT entry.
 #[derive(Clone, Copy, Debug)]
 pub struct Situation {
-    /// The time.
+    /// The current time.
     pub now: Millis,
-    /// Nodes known here that are nearer to the row than this one.
+    /// Number of known nodes nearer to the key than this one.
     pub nearer: usize,
-    /// Whether somebody here follows the account, in public: then the row is kept wherever
-    /// it belongs.
+    /// Whether this node publicly follows the account. If so, the entry is stored regardless of
+    /// distance.
     pub followed: bool,
 }
 
-/// What the keeper of rows may use.
+/// Limits of the DHT store.
 #[derive(Clone, Copy, Debug)]
 pub struct Room {
-    /// Bytes of all rows.
+    /// Total capacity in bytes.
     pub bytes: usize,
-    /// Rows are kept while at most so many known nodes are nearer.
+    /// An entry is stored only if at most this many known nodes are nearer to it.
     pub nearer: usize,
 }
 
 impl Default for Room {
-    /// 16 MiB: some 30,000 rows. Twice the nodes that a record is put to.
+    /// 16 MiB (about 30,000 entries) and twice the replication factor.
     fn default() -> Self {
         Self {
             bytes: 16 * 1024 * 1024,
@@ -125,12 +123,12 @@ impl Default for Room {
     }
 }
 
-/// What came of a row that was put.
+/// The result of storing a DHT entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Put {
-    /// Something in it was new.
+    /// At least one record was new.
     New,
-    /// All of it was here.
+    /// All records were already stored.
     Known,
 }
 
@@ -142,7 +140,7 @@ struct Row {
     touched: Millis,
 }
 
-/// Bytes that a row takes beside its value: the heads, decoded.
+/// Per-entry overhead in bytes for the decoded heads.
 const BESIDE: usize = 640;
 
 impl Row {
@@ -151,7 +149,7 @@ impl Row {
     }
 }
 
-/// The rows of one node.
+/// The DHT entries stored by one node.
 #[derive(Debug)]
 pub struct Rows {
     own: Key,
@@ -162,7 +160,7 @@ pub struct Rows {
 }
 
 impl Rows {
-    /// None yet, of the node that stands at `own`.
+    /// Creates an empty store for the node with key `own`.
     #[must_use]
     pub fn new(own: Key, room: Room) -> Self {
         Self {
@@ -174,37 +172,37 @@ impl Rows {
         }
     }
 
-    /// How many there are.
+    /// Number of entries.
     #[must_use]
     pub fn len(&self) -> usize {
         self.rows.len()
     }
 
-    /// Whether there are none.
+    /// Whether the store is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 
-    /// A row's encoding.
+    /// Returns an encoded entry.
     #[must_use]
     pub fn get(&self, key: &Key) -> Option<&[u8]> {
         self.rows.get(key).map(|row| row.value.as_slice())
     }
 
-    /// All of them.
+    /// Iterates over all encoded entries.
     pub fn iter(&self) -> impl Iterator<Item = (&Key, &[u8])> {
         self.rows
             .iter()
             .map(|(key, row)| (key, row.value.as_slice()))
     }
 
-    /// Takes a row that somebody gave for `key`, or what is new in it.
+    /// Verifies an untrusted entry and merges it into the one at `key`.
     ///
-    /// Rows that had to go for it are named in `gone`.
+    /// Appends the keys of evicted entries to `gone`.
     ///
     /// # Errors
-    /// [`RowRefusal`]; nothing is changed then.
+    /// [`RowRefusal`], leaving the store unchanged.
     pub fn put(
         &mut self,
         key: Key,
@@ -238,7 +236,7 @@ impl Rows {
         Ok(Put::New)
     }
 
-    /// The heads with what is in `value`.
+    /// Returns the stored heads merged with the records in `value`.
     fn merged(&mut self, key: &Key, value: &[u8], now: Millis) -> Result<Heads, RowRefusal> {
         let records = decode(value)?;
         if records.is_empty() {
@@ -252,7 +250,7 @@ impl Rows {
             if known {
                 continue;
             }
-            // The epoch is looked at by the heads: what has ended is only older.
+            // `Heads` checks the epoch, so a superseded record counts as older, not invalid.
             let context = Context {
                 now,
                 highest_epoch: 0,
@@ -276,8 +274,7 @@ impl Rows {
         }
     }
 
-    /// Lets rows go until there is room, or refuses the new one when it would be the next
-    /// to go.
+    /// Evicts entries until `new` fits, or rejects it if it would be evicted next.
     fn make_room(&mut self, key: &Key, new: &Row, gone: &mut Vec<Key>) -> Result<(), RowRefusal> {
         let old = self.rows.get(key).map_or(0, Row::cost);
         let needed = (self.used + new.cost() - old).saturating_sub(self.room.bytes);
@@ -317,14 +314,14 @@ impl Rows {
         Ok(())
     }
 
-    /// Forgets a row.
+    /// Removes an entry.
     pub fn remove(&mut self, key: &Key) {
         if let Some(row) = self.rows.remove(key) {
             self.used -= row.cost();
         }
     }
 
-    /// The rows that nobody put again since `before`, and that nobody here follows.
+    /// The entries of unfollowed accounts that have not been republished since `before`.
     #[must_use]
     pub fn untouched(&self, before: Millis) -> Vec<Key> {
         let rows = self.rows.iter();
@@ -338,7 +335,7 @@ impl Rows {
     }
 }
 
-/// How far two places of the DHT are from each other: their XOR, as a big-endian number.
+/// The XOR distance between two keys, as a big-endian number.
 #[must_use]
 pub fn distance(a: &Key, b: &Key) -> Key {
     let mut distance = [0; 32];
@@ -348,7 +345,7 @@ pub fn distance(a: &Key, b: &Key) -> Key {
     distance
 }
 
-/// How many bits two places begin with alike.
+/// Length of the common prefix of two keys, in bits.
 pub(super) fn same_bits(a: &Key, b: &Key) -> usize {
     let far = distance(a, b);
     let zeros = far.iter().take_while(|byte| **byte == 0).count();
@@ -356,12 +353,13 @@ pub(super) fn same_bits(a: &Key, b: &Key) -> usize {
     zeros * 8 + rest as usize
 }
 
-/// Of the known nodes that are nearest to a key, the nearest first, leaves those that the node at
-/// `own` names in its answer (spec 8.2).
+/// Trims the nodes nearest to a key (nearest first) to those that the node at `own` includes in its
+/// response (spec 8.2).
 ///
-/// While Kademlia waits for a node that is slow or gone, it asks everybody else of whom it has
-/// heard. So a node that is far from the key, and knows some of that part by chance, only shows the
-/// way. And one that `holds` what is asked for knows the same nodes as the others who do.
+/// While Kademlia waits for a slow or dead node, it queries every other node it has learned of. So
+/// a node far from the key, which knows only a random sample of that region, returns just a few
+/// next hops. A node that `holds` the value returns a subset, since all holders know the same
+/// nodes.
 pub fn thin_out<N>(named: &mut Vec<N>, place: impl Fn(&N) -> Key, own: &Key, holds: bool) {
     const NEAREST: usize = 4;
     const EACH: usize = 4;

@@ -1,60 +1,57 @@
-//! Upkeep: what a node does now and then for each account that it follows, so that the
-//! account's records stay in the DHT as long as anybody follows it.
+//! Periodic DHT maintenance, which keeps an account's records available while any node follows it.
 //!
-//! A row is put when there is news, at most every ten minutes. Beside that it is only looked
-//! for, and put again when fewer than half of the nodes that should hold it do; the more
-//! nodes follow the account, the less likely it is this one that does so. So what each of
-//! them sends does not grow with how many they are. The same goes for saying who keeps a
-//! feed: twenty are enough, and whoever left it to them says it when they are gone.
+//! An entry is published when there is a new record, at most every ten minutes. Otherwise it is
+//! only looked up, and republished if fewer than half of its replicas have it. The more followers
+//! an account has, the less likely each is to republish, so per-node traffic does not grow with the
+//! swarm. Likewise, 20 provider records are enough; other nodes publish theirs only once those
+//! providers are gone.
 //!
-//! Each of these costs some twenty questions, so a home of hundreds of follows must not do them
-//! all at its start, nor often: nobody is searched for before those who are known already had
-//! the time to say what they keep; whoever is connected to somebody who keeps a feed hears its
-//! news, and has a day to find more of them; and what this node keeps is said little by
-//! little, for what it said before its last end is remembered by others.
+//! Each operation costs about 20 queries, so a node with hundreds of follows must spread them out.
+//! Provider searches wait until known peers have had time to send their subscriptions. A node
+//! connected to one provider already receives announcements and has a day to find more. Provider
+//! records are published gradually, since those from the previous run are still stored.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
 use super::rng::Rng;
 use crate::{account::Account, time::Millis};
 
-/// Between two puts of one row.
+/// Minimum interval between puts of one entry.
 pub const PUT_AGAIN: Millis = 10 * 60 * 1000;
-/// So long a row is under way to those who should have it: a look that ends meanwhile may have
-/// asked them before they had it.
+/// Time allowed for a put to reach the replicas. A lookup that ends sooner may have raced it.
 const PUT_TAKES: Millis = 60_000;
-/// Between two looks at one row, half of it at least: where no connected node follows the account
-/// too, and where one does, which looks as well.
+/// Interval between checks of an entry (at least half of it after jitter), without and with a
+/// connected follower that also checks it.
 const LOOK_AGAIN: Millis = 12 * 60 * 60 * 1000;
 const LOOK_TOGETHER: Millis = 24 * 60 * 60 * 1000;
-/// Between two searches for nodes that keep a feed, while none is connected: at first, and at
-/// last. It may be long in the end, for whoever comes later looks for those who are here.
+/// Initial and maximum backoff for provider searches while no provider is connected. The maximum
+/// can be long, because nodes that join later search for existing ones.
 const SEARCH_SOON: Millis = 5_000;
 const SEARCH_AGAIN: Millis = 4 * 60 * 60 * 1000;
-/// Where many are joined at once, as at a start, the first search waits so much longer for each:
-/// nodes that are known already are connected meanwhile.
+/// Extra delay of the first search per account in a bulk join, such as at startup. Gives known
+/// peers time to connect.
 const SEARCH_EACH: Millis = 60;
-/// The same while there is somebody, but too few.
+/// Search interval while some, but too few, providers are connected.
 const SEARCH_MORE: Millis = 48 * 60 * 60 * 1000;
-/// Where company is lost again and again, nobody has room for this node: after so many times it
-/// comes back later and later, in the end so often, and hears what is new each time.
+/// Repeated disconnects mean that no provider has capacity for this node. After `PARTINGS` of them
+/// it backs off to at most `POLL`, catching up on each reconnect.
 const PARTINGS: u32 = 3;
 const POLL: Millis = 15 * 60 * 1000;
-/// Company that has lasted longer was not lost for that.
+/// Connections that outlast this do not count toward `PARTINGS`.
 const SHORT: Millis = 2 * 60 * 1000;
-/// Connected nodes that keep a feed, which are enough.
+/// Target number of connected providers per feed.
 const ENOUGH: usize = 3;
-/// Announced keepers of a feed, which are enough.
+/// Target number of provider records per feed.
 const KEEPERS: u64 = 20;
-/// Things done at once; the rest a moment later.
+/// Maximum tasks per batch; batches are `MOMENT` apart.
 const AT_ONCE: usize = 16;
 const MOMENT: Millis = 1_000;
-/// How soon after the start it is said who keeps what: of so many accounts at first, of so many at
-/// once later, and of one in each such time: the less often the fewer there are, for all of them
-/// have to be said before the first is forgotten.
+/// Delay from startup to the first provider records. They are rate limited: an initial burst of
+/// `SAID_AT_FIRST`, later bursts of `SAID_AT_ONCE`, and one per `SAID_EACH`, or faster if needed to
+/// publish all before the first expires (`SAID_ALL`).
 const BEGIN: Millis = 5_000;
-/// The same where many are joined at once, but for the own account: what is fetched at a start
-/// comes first.
+/// Bulk join threshold, and the longer delay that then applies to all but the local account, so
+/// that startup downloads take priority.
 const MANY: u64 = 16;
 const BEGIN_MANY: Millis = 60_000;
 const SAID_AT_FIRST: u64 = 4;
@@ -62,64 +59,64 @@ const SAID_AT_ONCE: u64 = 16;
 const SAID_EACH: Millis = 240 * 1000;
 const SAID_ALL: Millis = 36 * 60 * 60 * 1000;
 
-/// What is to be done.
+/// A maintenance task for the caller to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Task {
-    /// Put the account's row.
+    /// Publish the account's DHT entry.
     Put(Account),
-    /// Look for it, and say what was found with [`Upkeep::looked`].
+    /// Look up the entry and report the result to [`Upkeep::looked`].
     Look(Account),
-    /// Look for nodes that keep the feed.
+    /// Search for providers of the feed.
     Search(Account),
-    /// Say in the DHT that this node keeps the feed.
+    /// Publish a provider record for the feed.
     Provide(Account),
 }
 
-/// What is known of one account.
+/// Per-account maintenance state.
 #[derive(Clone, Copy, Debug)]
 struct Care {
     put: Option<Millis>,
     put_at: Option<Millis>,
     look_at: Millis,
     search_at: Millis,
-    /// Searches since somebody who keeps the feed was connected.
+    /// Number of searches since a provider was last connected.
     searches: u32,
-    /// Somebody was, when it was last looked.
+    /// Whether a provider was connected at the last check.
     accompanied: bool,
-    /// How often in a row the last one has gone after a short while, and when there last was none.
+    /// Consecutive early losses of the last provider, and when none was last connected.
     parted: (u32, Millis),
-    /// It was the time to search at least once.
+    /// Whether a search has been due at least once.
     searched: bool,
     voice: Voice,
 }
 
-/// Whether a node says that it keeps a feed.
+/// Whether this node publishes a provider record for a feed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Voice {
-    /// Unless enough others do.
+    /// Publishes unless enough other nodes do.
     Willing,
-    /// It has left it to them.
+    /// Relies on other providers.
     Silent,
-    /// Whatever the DHT says: the feed is its own, or those others are gone.
+    /// Always publishes: the feed is its own, or the other providers are gone.
     Firm,
 }
 
-/// Of whom this node has not said yet that it keeps their feeds.
+/// A rate-limited queue of provider records to publish.
 #[derive(Debug, Default)]
 struct Unsaid {
-    /// Each with the minute since when: the latest come first, the own account before all.
+    /// Accounts with their coarse enqueue times. The local account goes first, then the newest.
     accounts: Vec<(Millis, Account)>,
-    /// How many may be said at once, when that was last counted.
+    /// Tokens available as of `counted`.
     free: u64,
     counted: Millis,
-    /// Nobody's but the own account's before.
+    /// Until this time, only the local account's record is published.
     others_at: Millis,
-    /// How many accounts there are, said or not.
+    /// Total number of accounts, queued or not.
     all: u64,
 }
 
 impl Unsaid {
-    /// Between two.
+    /// Interval between provider records.
     fn pause(&self) -> Millis {
         SAID_EACH.min(SAID_ALL / self.all.max(1))
     }
@@ -132,7 +129,7 @@ impl Unsaid {
         self.accounts.push((since, account));
     }
 
-    /// Gives whether it was still to be said.
+    /// Removes an account and returns whether it was queued.
     fn remove(&mut self, account: Account) -> bool {
         let before = self.accounts.len();
         self.accounts.retain(|(_, one)| *one != account);
@@ -170,20 +167,20 @@ impl Unsaid {
     }
 }
 
-/// The machine.
+/// The DHT maintenance scheduler.
 #[derive(Debug)]
 pub struct Upkeep {
     accounts: BTreeMap<Account, Care>,
     unsaid: Unsaid,
     rng: Rng,
-    /// How many were joined one right after the other, and when the last one was.
+    /// Time of the last join, and the number of joins in that burst.
     lately: (Millis, u64),
-    /// Nothing before.
+    /// No tasks run before this time.
     pause: Millis,
 }
 
 impl Upkeep {
-    /// Of a node that follows nobody.
+    /// Creates a scheduler with no accounts.
     #[must_use]
     pub fn new(rng: Rng) -> Self {
         Self {
@@ -195,7 +192,7 @@ impl Upkeep {
         }
     }
 
-    /// It follows an account from now on; `own` is its person's.
+    /// Starts maintaining an account. `own` marks the local user's account.
     pub fn join(&mut self, account: Account, own: bool, now: Millis) {
         let (since, joined) = &mut self.lately;
         if now > *since + MOMENT {
@@ -225,14 +222,14 @@ impl Upkeep {
         self.unsaid.all = self.accounts.len() as u64;
     }
 
-    /// It does so no longer.
+    /// Stops maintaining an account.
     pub fn leave(&mut self, account: Account) {
         self.accounts.remove(&account);
         self.unsaid.remove(account);
         self.unsaid.all = self.accounts.len() as u64;
     }
 
-    /// There is a new record of the account. Gives when it is put.
+    /// Schedules a put for a new record and returns its time.
     pub fn published(&mut self, account: Account, now: Millis) -> Option<Millis> {
         let care = self.accounts.get_mut(&account)?;
         let at = care.put.map_or(now, |put| now.max(put + PUT_AGAIN));
@@ -240,16 +237,15 @@ impl Upkeep {
         care.put_at
     }
 
-    /// The new record ends an epoch, and is put at once: until then a thief is believed.
+    /// Schedules an immediate put for a revocation, since a stolen key is trusted until then.
     pub fn revoked(&mut self, account: Account, now: Millis) {
         if let Some(care) = self.accounts.get_mut(&account) {
             care.put_at = Some(now);
         }
     }
 
-    /// A look has found the newest row at `holders` of the `wanted` nodes that should have
-    /// it; `members` are connected that follow the account too. Where the row is on its way to
-    /// them, that says nothing.
+    /// Reports that `holders` of the `wanted` replicas have the newest entry. `members` is the
+    /// number of connected followers. Ignored while a put is in flight.
     pub fn looked(
         &mut self,
         account: Account,
@@ -268,8 +264,8 @@ impl Upkeep {
         }
     }
 
-    /// A search has found so many nodes that say that they keep the feed. Where there are none,
-    /// nobody will tell of news: the row is looked for.
+    /// Reports how many providers a search found. With none, no announcements will arrive, so the
+    /// entry is looked up instead.
     pub fn kept_by(&mut self, account: Account, keepers: usize) {
         let Some(care) = self.accounts.get_mut(&account) else {
             return;
@@ -283,8 +279,8 @@ impl Upkeep {
         }
     }
 
-    /// Where the last connected node that keeps a feed has gone, another one is searched for.
-    /// `members` is as in [`Upkeep::awake`].
+    /// Schedules a search for each feed that lost its last connected provider. `members` is as in
+    /// [`Upkeep::awake`].
     pub fn mind(&mut self, now: Millis, members: impl Fn(Account) -> usize) {
         for (account, care) in &mut self.accounts {
             let alone = members(*account) == 0;
@@ -304,13 +300,13 @@ impl Upkeep {
         }
     }
 
-    /// Nothing before `until`: there is nobody to ask or tell, and what is done now would count as
-    /// done for minutes or hours.
+    /// Pauses all tasks until `until`. Used while there are no peers, when a task would have no
+    /// effect yet count as done for minutes or hours.
     pub fn wait(&mut self, until: Millis) {
         self.pause = self.pause.max(until);
     }
 
-    /// When it wants to be woken.
+    /// The next timer deadline.
     #[must_use]
     pub fn wake(&self) -> Option<Millis> {
         let all = self.accounts.values();
@@ -319,7 +315,7 @@ impl Upkeep {
         next.flatten().min().map(|at| at.max(self.pause))
     }
 
-    /// What is to be done now. `members` says how many connected nodes follow an account.
+    /// Returns the tasks that are due. `members` counts an account's connected followers.
     pub fn awake(&mut self, now: Millis, members: impl Fn(Account) -> usize) -> Vec<Task> {
         let mut tasks = Vec::new();
         if now < self.pause {
@@ -343,7 +339,7 @@ impl Upkeep {
             }
             if care.search_at <= now {
                 let members = members(*account);
-                // Whoever has company at the start has a day to find more of it.
+                // A node that starts with a connected provider has a day to find more.
                 let first = !care.searched && members > 0;
                 care.searched = true;
                 care.accompanied = members > 0;
@@ -360,7 +356,7 @@ impl Upkeep {
                         self.unsaid.put(*account, false, now);
                     }
                 }
-                // Those who were found the last time are not there.
+                // The providers from the last search are unreachable.
                 if members == 0 && care.searches > 0 {
                     tasks.push(Task::Look(*account));
                 }
@@ -378,7 +374,7 @@ impl Upkeep {
         tasks
     }
 
-    /// Whose feeds this node says now that it keeps: of many who keep one, some twenty do.
+    /// Adds tasks for due provider records. In a large swarm, only about 20 nodes publish one.
     fn say(&mut self, now: Millis, members: impl Fn(Account) -> usize, tasks: &mut Vec<Task>) {
         while tasks.len() < AT_ONCE
             && let Some(account) = self.unsaid.take(now, &mut self.rng)

@@ -1,4 +1,4 @@
-//! Bytes of strangers to messages.
+//! Decodes messages from untrusted bytes.
 
 use super::{Answer, Mail, Message, MessageError, Short, Topic, encode::kind};
 use crate::{
@@ -11,7 +11,7 @@ impl Message {
     /// Decodes one frame.
     ///
     /// # Errors
-    /// [`MessageError`]; [`MessageError::Unknown`] is nobody's fault.
+    /// [`MessageError`]; [`MessageError::Unknown`] is not a protocol violation.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, MessageError> {
         if bytes.len() > limits::FRAME_BYTES {
             return Err(MessageError::TooLarge);
@@ -31,7 +31,7 @@ impl Message {
 
 type Read = fn(&mut Reader<'_>) -> Result<Message, CborError>;
 
-/// How many fields a kind has, and how they are read.
+/// The field count and decoder for a message type.
 fn find(number: u64) -> Option<(usize, Read)> {
     Some(match number {
         kind::HELLO => (3, hello),
@@ -187,7 +187,7 @@ fn wanted(reader: &mut Reader<'_>) -> Result<Mail, CborError> {
     })
 }
 
-/// Any number of them in one string of bytes.
+/// Reads up to `most` truncated hashes from one byte string.
 fn shorts(reader: &mut Reader<'_>, most: usize) -> Result<Vec<Short>, CborError> {
     let bytes = reader.bytes()?;
     let (all, rest) = bytes.as_chunks();
@@ -218,7 +218,7 @@ fn list<T>(
     most: usize,
     mut read: impl FnMut(&mut Reader<'_>) -> Result<T, CborError>,
 ) -> Result<Vec<T>, CborError> {
-    // The reader has looked that there is a byte for each entry.
+    // The reader checks that at least one byte remains per entry.
     let len = reader.array(most)?;
     (0..len).map(|_| read(reader)).collect()
 }

@@ -1,9 +1,9 @@
-//! Messages to bytes.
+//! Message encoding.
 
 use super::{Answer, Mail, Message, Short, Topic};
 use crate::cbor::Writer;
 
-/// The numbers of the kinds.
+/// Message type numbers.
 pub(super) mod kind {
     pub(in super::super) const HELLO: u64 = 0;
     pub(in super::super) const INTERESTS: u64 = 1;
@@ -23,8 +23,8 @@ pub(super) mod kind {
 }
 
 impl Message {
-    /// The encoding. Who makes a message keeps its lists within the limits of
-    /// [`limits`](crate::limits): a longer one will not be read.
+    /// Encodes the message. The caller must keep its lists within [`limits`](crate::limits), or
+    /// peers will reject it.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut writer = Writer::new();
@@ -146,7 +146,7 @@ impl Mail {
     }
 }
 
-/// Marks and sums, one after the other in one string of bytes.
+/// Concatenates notice IDs or checksums into one byte string.
 fn joined(all: &[Short]) -> Vec<u8> {
     all.iter().flat_map(|short| short.0).collect()
 }

@@ -13,8 +13,8 @@ use crate::{
     verify::Verified,
 };
 
-/// What stands for an account where only those who know it need to: the first 16 bytes of
-/// SHA-256 of `ourspace/topic/1` and the address.
+/// An account's gossip topic, recognizable only to peers that know the account: the first 16 bytes
+/// of SHA-256 of `ourspace/topic/1` and the address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Topic(pub [u8; 16]);
 
@@ -34,7 +34,7 @@ impl Topic {
 pub struct Short(pub [u8; 8]);
 
 impl Short {
-    /// Of a digest.
+    /// Truncates a digest.
     #[must_use]
     pub fn of(digest: &[u8; 32]) -> Self {
         let mut short = [0; 8];
@@ -42,8 +42,8 @@ impl Short {
         Self(short)
     }
 
-    /// Stands for all heads of an account: the first 8 bytes of SHA-256 of their digests,
-    /// ascending; zeros when there are none.
+    /// A checksum of an account's heads: the first 8 bytes of SHA-256 of their digests in ascending
+    /// order, or zero if there are none.
     #[must_use]
     pub fn of_heads(heads: &Heads) -> Self {
         let mut digests: Vec<_> = heads.iter().map(Verified::digest).collect();
@@ -55,132 +55,132 @@ impl Short {
     }
 }
 
-/// What stands for each part of a mailbox; zeros for an empty one.
+/// The checksum of each mailbox bucket; zero for an empty bucket.
 pub type Sums = [Short; limits::MAILBOX_PARTS];
 
-/// One message.
+/// A peer protocol message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// The first one on a connection.
+    /// The first message on a connection.
     Hello {
-        /// What the sender's clock says.
+        /// The sender's current time.
         clock: Millis,
         /// The sender's program and version.
         agent: String,
-        /// A random number of this run of the program: where it is another one than before,
-        /// the sender was started anew and has forgotten what it was told.
+        /// A random ID for this process run. A change means that the sender restarted and lost its
+        /// peer state.
         run: u64,
     },
-    /// Which accounts' news the sender wants, and may be asked about, from now on.
+    /// Updates the topics that the sender subscribes to and answers requests for.
     Interests {
-        /// New ones.
+        /// Subscribed topics.
         joined: Vec<Topic>,
-        /// No longer.
+        /// Unsubscribed topics.
         left: Vec<Topic>,
     },
-    /// An announcement, passed on.
+    /// A forwarded announcement.
     News {
-        /// The record's encoding.
+        /// The encoded record.
         record: Vec<u8>,
-        /// The delta's.
+        /// The encoded delta.
         delta: Option<Vec<u8>>,
     },
-    /// The sender has these, and has not sent them here.
+    /// IHAVE: records that the sender has but did not push to the recipient.
     Have(Vec<(Topic, Short)>),
-    /// Send the news of these topics here at once from now on, and the records that are
-    /// named: the sender has heard of them and not received them.
+    /// GRAFT: requests eager delivery of these topics, plus the listed records, which the sender
+    /// saw advertised but did not receive.
     Graft(Vec<(Topic, Option<Short>)>),
-    /// The news of these topics comes by other ways already: only tell of it.
+    /// PRUNE: the sender receives these topics from other peers and wants only IHAVEs.
     Prune(Vec<Topic>),
-    /// The XOR of the newest records of each signer of all topics that both sides follow:
-    /// whoever finds another one answers with what it has.
+    /// Anti-entropy checksum: the XOR of each signer's newest record digest over all shared topics.
+    /// On a mismatch, the recipient responds with its own state.
     Sum(Short),
-    /// What are the newest records of these accounts?
+    /// Requests the newest records of some accounts.
     Ask {
-        /// Repeated in the answer.
+        /// Request ID, echoed in the response.
         id: u64,
-        /// Accounts, each with what the asker has of it ([`Short::of_heads`]).
+        /// The accounts, each with a checksum of the sender's heads ([`Short::of_heads`]).
         accounts: Vec<(Account, Short)>,
     },
-    /// Records that the asker did not have.
+    /// A response with records that the requester lacked.
     Told {
-        /// Of the question.
+        /// The request ID.
         id: u64,
-        /// The encodings of records.
+        /// The encoded records.
         records: Vec<Vec<u8>>,
-        /// Whether this is all of the answer.
+        /// Whether this message completes the response.
         last: bool,
     },
-    /// About mailboxes.
+    /// A mailbox message.
     Mail(Mail),
 }
 
-/// A message about the mailbox of an account, where notices wait for it.
+/// A message that delivers notices or reconciles mailboxes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mail {
-    /// Keep this notice.
+    /// Asks the recipient to store a notice.
     Notice {
-        /// For whom.
+        /// The account to notify.
         target: Account,
-        /// The sender's record, in its encoding.
+        /// The sender's encoded record.
         record: Vec<u8>,
         /// Its delta.
         delta: Vec<u8>,
     },
-    /// What became of a notice.
+    /// Acknowledges a notice.
     Kept {
-        /// Whose mailbox it was for.
+        /// The mailbox's account.
         target: Account,
         /// The first 8 bytes of SHA-256 of its record, as it was sent.
         record: Short,
-        /// What became of it.
+        /// The outcome.
         answer: Answer,
     },
-    /// What stands for each of the sender's mailboxes that both may keep.
+    /// The checksum of each of the sender's mailboxes that both peers may store.
     Mailboxes(Vec<(Topic, Short)>),
-    /// The sums of the parts of the sender's mailbox of an account.
+    /// The bucket checksums of one of the sender's mailboxes.
     Sums {
-        /// Whose it is.
+        /// The mailbox's account.
         target: Account,
-        /// The sums.
+        /// One checksum per bucket.
         sums: Sums,
     },
-    /// What the sender has in some parts of it.
+    /// The sender's notice IDs in selected buckets.
     Marks {
-        /// Whose it is.
+        /// The mailbox's account.
         target: Account,
-        /// Which parts: a bit for each.
+        /// Bitmask of the buckets.
         parts: u64,
-        /// All the marks in them.
+        /// All notice IDs in those buckets.
         marks: Vec<Short>,
     },
-    /// The sender wants the notices with these marks.
+    /// Requests notices by ID.
     Wanted {
-        /// In whose mailbox they are.
+        /// The mailbox's account.
         target: Account,
-        /// The marks.
+        /// The notice IDs.
         marks: Vec<Short>,
     },
 }
 
-/// What became of a notice that was handed over.
+/// The outcome of delivering a notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// It is kept, whatever happens to the process.
+    /// Stored durably.
     Kept,
-    /// There is no room for it, or something later is known of its items.
+    /// Dropped, because the mailbox is full or has newer notices for its items.
     Passed,
-    /// This node does not keep the mailbox.
+    /// This node does not store the mailbox.
     Elsewhere,
 }
 
-/// Why a frame is no message.
+/// An error decoding a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
     /// More than [`limits::FRAME_BYTES`].
     #[error("message larger than {} bytes", limits::FRAME_BYTES)]
     TooLarge,
-    /// Of a kind that this version does not know: ignore it.
+    /// An unknown message type, which should be ignored.
     #[error("unknown message kind {0}")]
     Unknown(u64),
     /// Not the deterministic encoding.

@@ -13,7 +13,7 @@ pub struct Service {
     prefixes: &'static [&'static str],
 }
 
-/// All of them.
+/// The supported payment services.
 pub const SERVICES: [Service; 4] = [
     Service {
         kind: "venmo",

@@ -186,7 +186,7 @@ pub struct SignedTx {
 /// What an endpoint knows about a transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TxState {
-    /// Nothing.
+    /// The endpoint does not know the transaction.
     Unknown,
     /// It waits to be included in a block.
     Pending,

@@ -1,40 +1,39 @@
-//! Carrying notices between nodes.
+//! The interface for exchanging notices between nodes.
 
 use super::BoxFuture;
 use crate::{account::Account, message::Mail};
 
-/// A connected peer that keeps a mailbox.
+/// A connected peer that stores a mailbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// The text of its id.
+    /// The peer ID.
     pub peer: String,
-    /// Stands for the part of the network that it is in.
+    /// Identifies the peer's subnet.
     pub origin: u64,
 }
 
-/// What carries messages about mailboxes to peers. What peers send comes by a channel that
-/// whoever builds it connects. Peers are called by the text of their ids.
+/// Sends mailbox messages to peers, identified by their peer ID strings. Incoming messages arrive
+/// on a channel set up at construction.
 pub trait Mailer: Send + Sync {
-    /// The own id: of two, the smaller begins.
+    /// The local peer ID. Of two peers, the one with the smaller ID initiates.
     fn own(&self) -> String;
 
-    /// The connected peers that keep the mailbox of an account: they follow it in public.
+    /// The connected peers that store an account's mailbox, i.e. its public followers.
     fn members(&self, account: Account) -> BoxFuture<'_, Vec<Member>>;
 
-    /// Connects to peers that keep the mailbox of an account. Whoever is met is told of as
-    /// met; so are those who come by themselves.
+    /// Connects to peers that store an account's mailbox. Each new peer is reported as an event, as
+    /// are peers that connect on their own.
     fn seek_members(&self, account: Account) -> BoxFuture<'_, ()>;
 
-    /// Connects to peers that left word that they have notices for an account.
+    /// Connects to peers that advertise pending notices for an account.
     fn seek_senders(&self, account: Account) -> BoxFuture<'_, ()>;
 
-    /// Leaves word that this node has notices for an account whose mirrors are not there, or
-    /// does so no longer.
+    /// Starts or stops advertising pending notices for an account whose mirrors are offline.
     fn leave_word(&self, account: Account, on: bool) -> BoxFuture<'_, ()>;
 
-    /// Sends a message; to a peer that is gone, nothing.
+    /// Sends a message, or drops it if the peer has disconnected.
     fn send(&self, peer: String, mail: Mail) -> BoxFuture<'_, ()>;
 
-    /// Says that a peer should have known better.
+    /// Reports a protocol violation by a peer.
     fn fault(&self, peer: String, what: &'static str) -> BoxFuture<'_, ()>;
 }

@@ -46,8 +46,7 @@ pub use tox::{
 pub use transport::{Arrival, Session, Transport, Want};
 pub use web::{Web, WebAnswer, WebAsk, WebError};
 
-/// What the methods of a seam that take time give back: whoever implements them chooses
-/// how they are run.
+/// The runtime-independent return type of the I/O traits' async methods.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 #[doc(hidden)]

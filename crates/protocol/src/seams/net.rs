@@ -1,4 +1,4 @@
-//! Where connections come from.
+//! The interface for outbound connections.
 
 use std::io;
 
@@ -6,31 +6,29 @@ use futures_io::{AsyncRead, AsyncWrite};
 
 use super::BoxFuture;
 
-/// A connection: bytes in order, both ways.
+/// A bidirectional byte stream.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
-/// Whom to connect to.
+/// A connection target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Dial<'a> {
     /// A domain name, or an IP address as text.
     pub host: &'a str,
     /// The port.
     pub port: u16,
-    /// Whether the host may turn out to be in a private network or on this machine. What
-    /// strangers name must not: else their links would make this program knock at doors
-    /// that only it can reach.
+    /// Whether the host may resolve to a private or loopback address. Must be `false` for hosts
+    /// from untrusted input, to prevent server-side request forgery (SSRF).
     pub private: bool,
 }
 
-/// The one way to the outside: whoever needs a connection is handed one of these, so that
-/// what reaches the network can be exchanged whole (for Tor, say).
+/// The dialer for all outbound connections. It is injected so that it can be replaced in one place,
+/// e.g. with Tor.
 pub trait Net: Send + Sync {
-    /// Connects by TCP.
+    /// Opens a TCP connection.
     ///
     /// # Errors
-    /// What the system or the far side says; [`io::ErrorKind::PermissionDenied`] when the
-    /// host is private and must not be.
+    /// Any I/O error, or [`io::ErrorKind::PermissionDenied`] for a disallowed private host.
     fn dial<'a>(&'a self, to: Dial<'a>) -> BoxFuture<'a, io::Result<Box<dyn Stream>>>;
 }

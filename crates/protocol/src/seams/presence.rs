@@ -7,7 +7,7 @@ use crate::account::Account;
 /// The OurSpace peers that are connected.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Presence {
-    /// All of them.
+    /// Number of connected peers.
     pub peers: usize,
     /// Those outside the local network.
     pub remote_peers: usize,
@@ -18,7 +18,7 @@ pub struct Presence {
 /// The connected peers that mirror one account.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Mirrors {
-    /// How many there are.
+    /// Number of connected mirrors.
     pub connected: usize,
     /// How many of them are reached only through a relay whose data limit rules out media.
     pub limited: usize,

@@ -1,4 +1,4 @@
-//! Telling followers, and being told.
+//! The interface for sending and receiving announcements.
 
 use std::sync::Arc;
 
@@ -8,11 +8,11 @@ use crate::{
     verify::Verified,
 };
 
-/// What brings news to followers at once. What it brings to this node comes by a channel
-/// that whoever builds it connects.
+/// Pushes announcements to followers. Incoming announcements arrive on a channel set up at
+/// construction.
 pub trait Push: Send + Sync {
-    /// Follows an account in public from now on: its news is asked for, and what is known
-    /// (`heads`) is told to whoever asks. `own` says that it is the person's own account.
+    /// Starts a public follow: subscribes to the account's announcements and serves `heads` to
+    /// peers. `own` marks the local user's account.
     fn join(&self, account: Account, heads: Heads, own: bool) -> BoxFuture<'_, ()>;
 
     /// Like [`join`](Self::join) for a friend who is followed quietly: connected peers learn of the
@@ -24,22 +24,21 @@ pub trait Push: Send + Sync {
     /// Undoes either.
     fn leave(&self, account: Account) -> BoxFuture<'_, ()>;
 
-    /// Passes on what was learnt by another way of an account that was joined. What is known
-    /// already is not passed on again.
+    /// Forwards a joined account's announcement that arrived outside gossip, unless already known.
     fn learnt(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()>;
 
-    /// Tells the followers of an account that was joined; those who are not there will find
-    /// it by the resolver.
+    /// Broadcasts to a joined account's followers. Offline followers later find the record through
+    /// a resolver.
     fn publish(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()>;
 
-    /// Tells this record beside the heads of an account that was joined: its tree is here, and
-    /// that of a newer one is not (spec 8.3). None takes that back.
+    /// Serves `record` alongside a joined account's heads, because this node has its tree but not
+    /// that of a newer record (spec 8.3). `None` withdraws it.
     fn offer_older(
         &self,
         account: Account,
         record: Option<Verified<SignedRecord>>,
     ) -> BoxFuture<'_, ()>;
 
-    /// Counts what became of a piece of news that came, where no peer is at fault.
+    /// Counts the outcome of a received announcement without penalizing any peer.
     fn count(&self, what: &'static str) -> BoxFuture<'_, ()>;
 }

@@ -1,14 +1,14 @@
-//! Which addresses lie in the open internet.
+//! Classifies IP addresses as public or special-purpose.
 
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// Whether an address may be one of the open internet: not this machine, not a private or
-/// shared network, a link, a group, a documentation example or another special purpose
-/// (IANA IPv4 and IPv6 Special-Purpose Address Registries, RFC 6890).
+/// Whether an address may be publicly routable: not loopback, private, shared, link-local,
+/// multicast, documentation or otherwise reserved (IANA IPv4 and IPv6 Special-Purpose Address
+/// Registries, RFC 6890).
 ///
-/// Of IPv6 only global unicast counts (`2000::/3`), and NAT64 (`64:ff9b::/96`, RFC 6052)
-/// where the IPv4 address in it does. Other spellings of IPv4 addresses in IPv6 ones
-/// (mapped, 6to4, Teredo) do not: nothing public is reached by them alone.
+/// For IPv6, accepts only global unicast (`2000::/3`) and NAT64 (`64:ff9b::/96`, RFC 6052) with a
+/// public IPv4 address. Other IPv4 embeddings (mapped, 6to4, Teredo) are rejected, since no public
+/// host is reachable only that way.
 #[must_use]
 pub fn is_public(address: IpAddr) -> bool {
     match address {
@@ -40,8 +40,8 @@ const fn is_public_v6(address: Ipv6Addr) -> bool {
         let [l1, l2] = low.to_be_bytes();
         return is_public_v4(Ipv4Addr::new(h1, h2, l1, l2));
     }
-    // 2001::/23 holds Teredo, ORCHID, benchmarks; 2001:db8::/32 and 3fff::/20 are examples;
-    // 2002::/16 is 6to4.
+    // 2001::/23 covers Teredo, ORCHID and benchmarking; 2001:db8::/32 and 3fff::/20 are for
+    // documentation; 2002::/16 is 6to4.
     !matches!(
         (a, b),
         (0x2001, 0..=0x1ff | 0xdb8) | (0x2002, _) | (0x3fff, 0..=0xfff)

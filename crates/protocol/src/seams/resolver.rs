@@ -1,35 +1,34 @@
-//! Ways to the newest records of an account.
+//! The interface for finding an account's newest records.
 
 use super::BoxFuture;
 use crate::account::Account;
 
-/// A way to find out what an account's newest records are.
+/// A source of an account's newest records.
 pub trait Resolver: Send + Sync {
-    /// What the way is called in answers and traces: `dht`, `swarm`, `http`.
+    /// The resolver's name in results and traces: `dht`, `swarm`, `http`.
     fn name(&self) -> &'static str;
 
-    /// Begins to look. `locations` are those that the asker knows of the account's feed, in
-    /// the form that records have them in; a way uses the ones that are its own.
+    /// Starts a lookup. `locations` are the feed's known locations, as written in records; each
+    /// resolver uses those that it supports.
     fn resolve(&self, account: Account, locations: &[String]) -> Box<dyn Lookup>;
 }
 
-/// A search that goes on; dropping it ends it.
+/// A lookup in progress. Dropping it cancels it.
 pub trait Lookup: Send {
-    /// The next record that turned up; none when the way has nothing more to say.
+    /// The next record found, or `None` once the lookup is complete.
     fn next(&mut self) -> BoxFuture<'_, Option<Candidate>>;
 
-    /// Why nothing, or not all, came that could have, in words for people; told after the last
-    /// record.
+    /// A user-facing reason for empty or incomplete results, available after the last record.
     fn trouble(&self) -> Option<String> {
         None
     }
 }
 
-/// A record as somebody gave it: nothing about it is checked.
+/// An unverified record from a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Candidate {
     /// The encoding of a [`SignedRecord`](crate::record::SignedRecord).
     pub bytes: Vec<u8>,
-    /// Who gave it, for people to read: a peer id, a URL.
+    /// The source, for display: a peer ID or URL.
     pub from: String,
 }

@@ -1,26 +1,25 @@
-//! Who signs.
+//! The signing interface.
 
 use crate::{account::Account, signature::Signature};
 
-/// Something that holds a key and signs with it.
+/// A signing key.
 pub trait Signer: Send + Sync {
     /// The address of the key.
     fn address(&self) -> Account;
 
-    /// Signs 32 bytes that [`TypedData::signing_hash`](crate::eip712::TypedData::signing_hash)
-    /// made.
+    /// Signs a hash from [`TypedData::signing_hash`](crate::eip712::TypedData::signing_hash).
     ///
     /// # Errors
-    /// [`SignerError`] when the key cannot be used.
+    /// [`SignerError`] if the key cannot be used.
     fn sign(&self, hash: &[u8; 32]) -> Result<Signature, SignerError>;
 }
 
-/// A signature was not made.
+/// A signing failure.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("could not sign with {address}: {reason}")]
 pub struct SignerError {
-    /// Whose key it was.
+    /// The key's address.
     pub address: Account,
-    /// What went wrong and what to do; never a secret.
+    /// The cause and remedy. Never contains secrets.
     pub reason: String,
 }

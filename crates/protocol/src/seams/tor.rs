@@ -42,11 +42,11 @@ pub enum TorProblem {
 /// The status of a Tor client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TorStatus {
-    /// How far it has come.
+    /// The client's current state.
     pub state: TorState,
     /// Bootstrap progress in percent.
     pub progress: u8,
-    /// What is wrong.
+    /// The current problem, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<TorProblem>,
     /// The cause of the problem, in English.

@@ -95,7 +95,7 @@ pub struct FileOffer {
 pub struct FileBlock {
     /// The offset of its first byte.
     pub position: u64,
-    /// Its bytes.
+    /// The block's content.
     #[serde(with = "serde_bytes")]
     pub bytes: Vec<u8>,
 }

@@ -1,4 +1,4 @@
-//! Ways by which blocks come.
+//! The interface for fetching blocks.
 
 use std::sync::Arc;
 
@@ -8,13 +8,13 @@ use crate::{
     dag::{Block, Cid},
 };
 
-/// A way to fetch blocks.
+/// A source of blocks.
 pub trait Transport: Send + Sync {
-    /// What the way is called in answers and traces: `ipfs`, `http`.
+    /// The transport's name in results and traces: `ipfs`, `http`.
     fn name(&self) -> &'static str;
 
-    /// Begins to fetch the blocks of one tree. `account` is whose feed it is, where it is
-    /// one; `locations` are those of its record.
+    /// Opens a session for one tree. `account` is set if the tree is a feed; `locations` come from
+    /// its record.
     fn open(&self, account: Option<Account>, locations: &[String]) -> Box<dyn Session>;
 
     /// The same for media files. A transport may keep these off links that only carry text.
@@ -23,44 +23,41 @@ pub trait Transport: Send + Sync {
     }
 }
 
-/// A block that is wanted.
+/// A request for a block.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Want {
-    /// Its name.
+    /// The block's CID.
     pub cid: Cid,
-    /// Where in the tree its file lies, and how many bytes of the file stand before the
-    /// block: a way that knows only files can find it by that. None for the blocks of
-    /// directories and the inner nodes of files.
+    /// The file's path and the block's byte offset in it, for file-based transports. `None` for
+    /// directory blocks and inner file nodes.
     pub place: Option<(Arc<str>, u64)>,
 }
 
 impl Want {
-    /// A block without a place.
+    /// Requests a block by CID only.
     #[must_use]
     pub fn block(cid: Cid) -> Self {
         Self { cid, place: None }
     }
 }
 
-/// Fetching the blocks of one tree. Dropping it ends what is still under way.
+/// The download of one tree. Dropping it cancels pending requests.
 ///
-/// Nothing is bounded here: whoever wants no more than so many bytes in memory has no more
-/// wants open.
+/// Sessions are unbounded: callers limit memory use by limiting their outstanding wants.
 pub trait Session: Send {
-    /// Asks for blocks, the most urgent one first, and all of them after those asked for
-    /// before. A block that is wanted already is not asked for twice.
+    /// Queues requests, most urgent first, after all earlier ones. Ignores duplicates.
     fn want(&mut self, wants: Vec<Want>);
 
-    /// Asks for these before everything else.
+    /// Queues requests ahead of all others.
     fn hurry(&mut self, wants: Vec<Want>);
 
-    /// No longer wants these.
+    /// Cancels the requests for these blocks.
     fn cancel(&mut self, cids: &[Cid]);
 
-    /// What came next. Pending for ever when nothing is wanted.
+    /// Waits for the next result. Never completes if there are no outstanding wants.
     fn next(&mut self) -> BoxFuture<'_, Arrival>;
 
-    /// What is wrong with those who were asked, where that is worth telling a person.
+    /// A user-facing description of any notable problem with the providers.
     fn trouble(&self) -> Option<String> {
         None
     }
@@ -71,12 +68,11 @@ pub trait Session: Send {
     }
 }
 
-/// What became of a want.
+/// The result of a block request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Arrival {
-    /// The block, checked.
+    /// The verified block.
     Block(Block),
-    /// This way has asked everybody that it knows of, and nobody had it in time. It is no
-    /// longer wanted.
+    /// No known provider delivered the block in time. The request has been dropped.
     Missing(Cid),
 }

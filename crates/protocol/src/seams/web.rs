@@ -1,19 +1,16 @@
-//! What is fetched from the ordinary web.
+//! The HTTP client interface.
 
 use core::time::Duration;
 use std::io;
 
 use super::BoxFuture;
 
-/// Fetches pages, feeds and files of ordinary web hosts. Nothing that they give is
-/// believed: it is a stranger's.
+/// Fetches pages, feeds and files from web hosts. All responses are untrusted.
 pub trait Web: Send + Sync {
-    /// Fetches what is at an address and writes it to `body`: only what was asked for
-    /// (status 200), not what a host says with another status.
+    /// Fetches a URL. Writes the response to `body` only if its status is 200.
     ///
     /// # Errors
-    /// [`WebError`] when there is no answer, or it cannot be used; `body` may have a part
-    /// of it then.
+    /// [`WebError`] if there is no usable response. `body` may then hold partial content.
     fn fetch<'a>(
         &'a self,
         ask: WebAsk<'a>,
@@ -21,53 +18,52 @@ pub trait Web: Send + Sync {
     ) -> BoxFuture<'a, Result<WebAnswer, WebError>>;
 }
 
-/// What is asked for.
+/// An HTTP request.
 #[derive(Clone, Copy, Debug)]
 pub struct WebAsk<'a> {
-    /// The address: `http:` or `https:`.
+    /// An `http:` or `https:` URL.
     pub url: &'a str,
-    /// Kinds of content that are wanted, as in the header `Accept`.
+    /// The `Accept` header.
     pub accept: &'a str,
-    /// The entity tag of the version that is known.
+    /// The cached version's `ETag`.
     pub etag: Option<&'a str>,
-    /// The date of the version that is known, as the host wrote it.
+    /// The cached version's `Last-Modified` value, verbatim.
     pub last_modified: Option<&'a str>,
-    /// Bytes that are taken at most.
+    /// Maximum body size in bytes.
     pub limit: u64,
-    /// Whether the host may be in a private network, because a person named it.
+    /// Whether to allow a host on a private network, because the user specified it.
     pub private: bool,
 }
 
-/// What a host said beside the content.
+/// The metadata of an HTTP response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebAnswer {
-    /// The status: 200 for all of it, 304 when the known version is still the newest, 404,
-    /// 410 when it is gone for good, and any other.
+    /// The status code, e.g. 200, 304 (not modified), 404 or 410 (permanently gone).
     pub status: u16,
-    /// The address that answered, after redirects.
+    /// The final URL after redirects.
     pub url: String,
-    /// Where the address that was asked for has moved to for ever.
+    /// The new URL, if the requested one has moved permanently.
     pub moved: Option<String>,
-    /// The entity tag of this version.
+    /// The `ETag` header.
     pub etag: Option<String>,
-    /// The date of this version, as the host wrote it.
+    /// The `Last-Modified` header, verbatim.
     pub last_modified: Option<String>,
-    /// How its text is written, where the host says that: a name like `ISO-8859-1`.
+    /// The declared character encoding, such as `ISO-8859-1`.
     pub charset: Option<String>,
-    /// For how long this version holds, as the host says.
+    /// The cache lifetime declared by the host.
     pub fresh_for: Option<Duration>,
-    /// For how long the host wants to be left alone.
+    /// The delay that the host requests before a retry.
     pub retry_after: Option<Duration>,
 }
 
-/// There is no answer that can be used.
+/// A request produced no usable response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
 pub struct WebError {
-    /// What went wrong and what to do.
+    /// The cause and remedy.
     pub text: String,
-    /// For how long the host is not asked again, if it is known.
+    /// How long to wait before contacting the host again, if known.
     pub wait: Option<Duration>,
-    /// It has more bytes than were asked for: to ask again is of no use.
+    /// Whether the body exceeded the size limit, so that retrying will not help.
     pub too_large: bool,
 }

@@ -1,12 +1,12 @@
-//! The refusals, each with its name.
+//! Named validation errors.
 
-/// Why a value may not be in a feed.
+/// A violation of the feed validation rules.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ItemError {
     /// A string is longer than its limit.
     #[error("{field} is longer than {limit} bytes")]
     TooLong {
-        /// Which string.
+        /// The field's name.
         field: &'static str,
         /// Its limit in bytes.
         limit: usize,
@@ -14,63 +14,63 @@ pub enum ItemError {
     /// A list has more entries than its limit.
     #[error("more than {limit} {field}")]
     TooMany {
-        /// Which list.
+        /// The field's name.
         field: &'static str,
         /// Its limit in entries.
         limit: usize,
     },
-    /// A string that must not be empty is.
+    /// A string is empty but must not be.
     #[error("{field} is empty; omit it instead")]
     Empty {
-        /// Which string.
+        /// The field's name.
         field: &'static str,
     },
-    /// A character that no text may hold: control characters but line feed and tab, and
-    /// what XML cannot express; in a line or tag also what turns the direction of writing.
+    /// A control character other than line feed or tab, or a character invalid in XML. Single-line
+    /// strings and tags also forbid bidi controls.
     #[error("{field} contains the character {character:?}, which is not allowed in a feed")]
     Character {
-        /// Which string.
+        /// The field's name.
         field: &'static str,
         /// The first such character.
         character: char,
     },
-    /// A line feed or tab in a string that is one line.
+    /// A line feed or tab in a single-line string.
     #[error("{field} must be a single line")]
     NotOneLine {
-        /// Which string.
+        /// The field's name.
         field: &'static str,
     },
-    /// An instant after the last one that the protocol can name.
+    /// A timestamp exceeds the protocol's maximum.
     #[error("{field} must be a date no later than the year 9998")]
     Date {
-        /// Which instant.
+        /// The field's name.
         field: &'static str,
     },
-    /// A number that JSON cannot hold exactly, or a zero that means nothing.
+    /// A number that JSON cannot represent exactly, or an invalid zero.
     #[error("{field} is out of range")]
     Number {
-        /// Which number.
+        /// The field's name.
         field: &'static str,
     },
-    /// Two entries of a list are alike.
+    /// A list has duplicate entries.
     #[error("duplicate {field}")]
     Duplicate {
-        /// Which list.
+        /// The field's name.
         field: &'static str,
     },
-    /// A value that says what its absence says already, so one item had two spellings.
+    /// A field equals its default, which would give the item two encodings.
     #[error("{field} is redundant; omit it")]
     Redundant {
-        /// Which value.
+        /// The field's name.
         field: &'static str,
     },
-    /// Not a web address.
+    /// Not a valid HTTP or HTTPS URL.
     #[error(
         "{field} is not a valid URL: it must be http or https, in ASCII, with no spaces and no \
          username"
     )]
     Url {
-        /// Which string.
+        /// The field's name.
         field: &'static str,
     },
     /// Not a language tag.
@@ -85,73 +85,73 @@ pub enum ItemError {
     /// Not a media type.
     #[error("not a media type: expected a type such as image/webp")]
     MediaType,
-    /// The path ends as files of another media type do.
+    /// The file extension does not match the media type.
     #[error(
         "the file extension does not match the media type (.webp for image/webp, .bin for types \
          that pages do not display)"
     )]
     Ending,
-    /// A picture is needed and the file is none.
+    /// The file must be an image.
     #[error("{field} must be an image")]
     NotPicture {
-        /// Which file.
+        /// The field's name.
         field: &'static str,
     },
-    /// One path is given two sizes, types or measures.
+    /// One path has conflicting sizes, types or dimensions.
     #[error("the same file has two conflicting descriptions")]
     FileConflict,
-    /// The CID in the path is not one of a file with this size.
+    /// The CID's codec does not match the file size.
     #[error(
         "the size does not match the CID: files up to {} bytes use the raw codec, larger ones \
          dag-pb",
         crate::limits::CHUNK_BYTES
     )]
     Codec,
-    /// Something in a record's feed is dated after the record.
+    /// A timestamp in the feed is later than its record's.
     #[error("{field} is dated later than its signed record; a device's clock is wrong")]
     AheadOfRecord {
-        /// What is dated.
+        /// The field's name.
         field: &'static str,
     },
     /// Not a thumbhash.
     #[error("not a thumbhash: expected 5 to 48 bytes in base64")]
     Thumbhash,
-    /// An item of this kind says what it is about.
+    /// An item of this kind needs a target.
     #[error("a {0} must have a target")]
     AboutMissing(&'static str),
-    /// A post is about nothing.
+    /// A plain post has a target.
     #[error("a post cannot have a target; make it a reply or a quote")]
     AboutUnexpected,
-    /// A vote names its choice.
+    /// A vote has no choice.
     #[error("a vote must have a choice")]
     ValueMissing,
     /// Only likes and votes have a value.
     #[error("only likes and votes can have a value")]
     ValueUnexpected,
-    /// An item of this kind has no text, title, attachments.
+    /// An item has content, such as text or attachments, that its kind forbids.
     #[error("a {kind} must have no {field}")]
     Content {
         /// Its kind.
         kind: &'static str,
-        /// What it has and must not have.
+        /// The forbidden field.
         field: &'static str,
     },
-    /// A renderer that this program does not know: its rules may be others.
+    /// An unknown renderer version, whose rules may differ.
     #[error("written for renderer {0}, which this version does not support; update OurSpace")]
     Renderer(u32),
-    /// Not a Tox ID, or one with a typing error.
+    /// A Tox ID is malformed or has a bad checksum.
     #[error("not a Tox ID: expected 76 uppercase hexadecimal digits with a valid checksum")]
     Tox,
-    /// Not an e-mail address.
+    /// Not an email address.
     #[error("not an email address")]
     Email,
-    /// Not the kind of a payment.
+    /// Not a valid payment currency or network.
     #[error("not a currency or network: expected up to 32 characters from a-z, 0-9 and -")]
     PaymentKind,
     /// Not a payment address.
     #[error("not a payment address: expected printable ASCII without spaces")]
     PaymentAddress,
-    /// Not the name of a further text.
+    /// Not a valid extension field name.
     #[error(
         "not a valid name for an extra field: expected 1 to 64 characters from a-z, 0-9, -, _ and ."
     )]
@@ -162,7 +162,7 @@ pub enum ItemError {
 }
 
 impl ItemError {
-    /// The refusal's name in test vectors and interfaces.
+    /// The error's name in test vectors and APIs.
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {

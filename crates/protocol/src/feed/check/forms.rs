@@ -1,4 +1,4 @@
-//! The forms of single strings: lines, URLs, tags, paths, addresses.
+//! Validators for individual strings: lines, URLs, tags, paths and addresses.
 
 use data_encoding::{BASE32_NOPAD, BASE64, HEXUPPER};
 
@@ -9,8 +9,8 @@ use crate::{
     limits,
 };
 
-/// A text of several lines: no control characters but line feed and tab, nothing that
-/// XML cannot hold. May be empty.
+/// Checks multiline text: only valid XML characters, and no control characters except line feed and
+/// tab. May be empty.
 ///
 /// # Errors
 /// [`ItemError::TooLong`], [`ItemError::Character`].
@@ -29,13 +29,13 @@ pub fn text(field: &'static str, value: &str, limit: usize) -> Checked {
     }
 }
 
-/// Whether a text may hold the character.
+/// Whether the character is allowed in text.
 #[must_use]
 pub fn is_text_char(c: char) -> bool {
     matches!(c, '\n' | '\t') || !c.is_control() && is_xml_char(c)
 }
 
-/// A text of one line that says something and does not turn around what stands beside it.
+/// Checks a single-line string: at least one visible character and no bidi controls.
 ///
 /// # Errors
 /// As [`text`], and [`ItemError::Empty`], [`ItemError::NotOneLine`].
@@ -48,7 +48,7 @@ pub fn line(field: &'static str, value: &str, limit: usize) -> Checked {
     unturned(field, value)
 }
 
-/// Whether the character shows anything: neither white space nor one without width.
+/// Whether the character is neither whitespace nor zero-width.
 #[must_use]
 pub fn is_visible(c: char) -> bool {
     let without_width = matches!(
@@ -58,9 +58,8 @@ pub fn is_visible(c: char) -> bool {
     !c.is_whitespace() && !without_width
 }
 
-/// Whether the character changes the direction of all that follows it (embeddings,
-/// overrides and isolates of Unicode's bidirectional algorithm): in a line it would
-/// reach into what a page writes behind it.
+/// Whether the character is a Unicode bidi embedding, override or isolate. In a single-line string
+/// it would affect the text that follows on the page.
 #[must_use]
 pub fn is_turning(c: char) -> bool {
     matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
@@ -73,9 +72,8 @@ fn unturned(field: &'static str, value: &str) -> Checked {
     }
 }
 
-/// A web address: `http://` or `https://`, a host, and only characters that RFC 3986
-/// allows (so ASCII; other characters are percent-encoded). A name before the host
-/// (`https://bank.example@other.example/`) is refused: it only ever misleads.
+/// Checks a URL: `http://` or `https://`, a host, and only RFC 3986 characters (non-ASCII must be
+/// percent-encoded). Userinfo (`https://bank.example@other.example/`) is rejected as misleading.
 ///
 /// # Errors
 /// [`ItemError::TooLong`], [`ItemError::Url`].
@@ -94,14 +92,14 @@ pub fn url(field: &'static str, value: &str) -> Checked {
     Ok(())
 }
 
-/// Whether a URL may hold the byte (RFC 3986 appendix A).
+/// Whether the byte is allowed in a URL (RFC 3986 appendix A).
 #[must_use]
 pub fn is_url_byte(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || b"-._~:/?#[]@!$&'()*+,;=%".contains(&byte)
 }
 
-/// A language tag in the shape of BCP 47: subtags of 1 to 8 letters and digits, the
-/// first of 2 to 8 letters, at most 35 bytes.
+/// Checks BCP 47 syntax: a primary subtag of 2 to 8 letters, then subtags of 1 to 8 letters or
+/// digits, at most 35 bytes in total.
 ///
 /// # Errors
 /// [`ItemError::Language`].
@@ -117,11 +115,10 @@ pub fn language(value: &str) -> Checked {
     ok(right, ItemError::Language)
 }
 
-/// A tag: no `#`, no white space, something that can be seen.
+/// Checks a tag: no `#`, no whitespace and at least one visible character.
 ///
 /// # Errors
-/// [`ItemError::TooLong`], [`ItemError::Empty`], [`ItemError::Character`],
-/// [`ItemError::Tag`].
+/// [`ItemError::TooLong`], [`ItemError::Empty`], [`ItemError::Character`], [`ItemError::Tag`].
 pub fn tag(value: &str) -> Checked {
     if value.is_empty() {
         return Err(ItemError::Empty { field: "tag" });
@@ -138,9 +135,8 @@ pub fn tag(value: &str) -> Checked {
     unturned("tag", value)
 }
 
-/// The path of a file that is kept as it is: `media/YYYY/MM/CID.ext`, the CID version 1
-/// in base32 with SHA-256, of a raw block or a DAG-PB node, the extension 1 to 5 of
-/// `a-z0-9`.
+/// Checks a media path, `media/YYYY/MM/CID.ext`. The CID is a base32 CIDv1 with SHA-256 and the raw
+/// or dag-pb codec. The extension is 1 to 5 characters from `a-z0-9`.
 ///
 /// # Errors
 /// [`ItemError::MediaPath`].
@@ -148,7 +144,7 @@ pub fn media_path(value: &str) -> Checked {
     ok(media_cid(value).is_some(), ItemError::MediaPath)
 }
 
-/// The CID in a media path; `None` when it is no such path.
+/// The CID in a media path, or `None` if the path is invalid.
 #[must_use]
 pub fn media_cid(path: &str) -> Option<&str> {
     let rest = path.strip_prefix("media/")?;
@@ -167,8 +163,8 @@ pub fn media_cid(path: &str) -> Option<&str> {
     (right && extension && is_cid(cid)).then_some(cid)
 }
 
-/// A media path whose CID is one of a file with this size: of a raw block exactly when
-/// the file is one piece ([`limits::CHUNK_BYTES`]), else of its inner node.
+/// Checks that a media path's CID is raw if and only if the file fits in one chunk
+/// ([`limits::CHUNK_BYTES`]).
 ///
 /// # Errors
 /// [`ItemError::Codec`].
@@ -193,8 +189,7 @@ fn is_cid(text: &str) -> bool {
     bytes.is_ok_and(|b| matches!(b.get(..4), Some([1, 0x55 | 0x70, 0x12, 0x20])))
 }
 
-/// A media type: `type/subtype` in lower case without parameters (RFC 6838), at most
-/// 127 bytes.
+/// Checks a media type: lowercase `type/subtype` without parameters (RFC 6838), at most 127 bytes.
 ///
 /// # Errors
 /// [`ItemError::MediaType`].
@@ -213,9 +208,8 @@ pub fn media_type(value: &str) -> Checked {
     ok(right, ItemError::MediaType)
 }
 
-/// The media types that pages show and play, each with the ending of its files' names.
-/// A file of any other type ends in `.bin`, so that no server takes it for something
-/// that a browser would run.
+/// File extensions of the media types that pages embed. All other types use `.bin`, so that servers
+/// never serve them as active content.
 const ENDINGS: [(&str, &str); 16] = [
     ("jpg", "image/jpeg"),
     ("png", "image/png"),
@@ -235,14 +229,13 @@ const ENDINGS: [(&str, &str); 16] = [
     ("wav", "audio/wav"),
 ];
 
-/// The media types of files whose names end so; none for `bin` and all that no item can
-/// name.
+/// The media types for a file extension. Empty for `bin` and unsupported extensions.
 pub fn types_of(ending: &str) -> impl Iterator<Item = &'static str> {
     let of_it = ENDINGS.iter().filter(move |(known, _)| *known == ending);
     of_it.map(|(_, mime)| *mime)
 }
 
-/// A media path whose ending is one of the media type's.
+/// Checks that the path's extension matches the media type.
 ///
 /// # Errors
 /// [`ItemError::Ending`].
@@ -259,14 +252,14 @@ pub fn ending(path: &str, mime: &str) -> Checked {
     ok(right, ItemError::Ending)
 }
 
-/// Whether a media type is one of a picture that pages show: JPEG, PNG, GIF, WebP. SVG is
-/// none: it can hold scripts.
+/// Whether pages display this image type: JPEG, PNG, GIF or WebP. SVG is excluded because it can
+/// contain scripts.
 #[must_use]
 pub fn is_picture(mime: &str) -> bool {
     mime.starts_with("image/") && ENDINGS.iter().any(|(_, known)| *known == mime)
 }
 
-/// A thumbhash: base64 with padding, at most 64 characters, of at least 5 bytes.
+/// Checks a thumbhash: at least 5 bytes, in at most 64 characters of padded base64.
 ///
 /// # Errors
 /// [`ItemError::Thumbhash`].
@@ -280,8 +273,8 @@ pub fn thumbhash(value: &str) -> Checked {
     )
 }
 
-/// A Tox ID: 32 bytes of key, 4 of nospam, 2 of checksum (the exclusive or of the pairs
-/// before it) as 76 upper-case hexadecimal digits.
+/// Checks a Tox ID: a 32-byte key, 4-byte nospam and 2-byte checksum (XOR of the preceding byte
+/// pairs), as 76 uppercase hex digits.
 ///
 /// # Errors
 /// [`ItemError::Tox`].
@@ -298,9 +291,8 @@ pub fn tox(value: &str) -> Checked {
     ok(right, ItemError::Tox)
 }
 
-/// The shape of an e-mail address: `local@domain` in printable ASCII, at most 254 bytes,
-/// the domain of at least two labels. What would end the address in a `mailto:` link
-/// (`? & % #`) is refused.
+/// Checks email syntax: `local@domain` in printable ASCII, at most 254 bytes, with at least two
+/// domain labels. Rejects `? & % #`, which would break a `mailto:` link.
 ///
 /// # Errors
 /// [`ItemError::Email`].
@@ -325,7 +317,7 @@ fn is_domain(text: &str) -> bool {
     text.contains('.') && text.split('.').all(label)
 }
 
-/// The currency or network of a payment: 1 to 32 of `a-z0-9-`.
+/// Checks a payment currency or network: 1 to 32 characters from `a-z0-9-`.
 ///
 /// # Errors
 /// [`ItemError::PaymentKind`].
@@ -337,7 +329,7 @@ pub fn payment_kind(value: &str) -> Checked {
     )
 }
 
-/// A payment address: printable ASCII without spaces.
+/// Checks a payment address: printable ASCII without spaces.
 ///
 /// # Errors
 /// [`ItemError::TooLong`], [`ItemError::PaymentAddress`].
@@ -347,7 +339,7 @@ pub fn payment_address(value: &str) -> Checked {
     ok(right, ItemError::PaymentAddress)
 }
 
-/// The name of a further text: 1 to 64 of `a-z0-9-_.`.
+/// Checks an extension field name: 1 to 64 characters from `a-z0-9-_.`.
 ///
 /// # Errors
 /// [`ItemError::MoreName`].
@@ -359,8 +351,8 @@ pub fn more_name(value: &str) -> Checked {
     )
 }
 
-/// A domain or ENS name: at least two labels between dots, at most 253 bytes, no `A-Z`,
-/// no white space, nothing that ends a host in a URL.
+/// Checks a domain or ENS name: at least two labels, at most 253 bytes, and no `A-Z`, whitespace or
+/// URL delimiters.
 ///
 /// # Errors
 /// [`ItemError::Name`].

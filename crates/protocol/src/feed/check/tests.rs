@@ -53,7 +53,7 @@ fn about_kind(kind: Kind) -> Item {
     }
 }
 
-/// The name of the refusal of a post after a change; `ok` for none.
+/// Validates a modified post and returns the error's name, or `ok`.
 fn name(change: impl FnOnce(&mut Item)) -> &'static str {
     let mut changed = post();
     changed.attachments.push(Attachment::new(webp(), "A lake"));

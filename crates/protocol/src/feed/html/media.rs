@@ -1,4 +1,4 @@
-//! Pictures, video, sound and other files under the text of an item.
+//! Renders the images, video, audio and other files below an item's text.
 
 use data_encoding::BASE64;
 
@@ -12,8 +12,7 @@ use crate::feed::{
     text::{push_escaped, push_number, put},
 };
 
-/// Everything attached that the text does not show itself: pictures side by side first,
-/// then the rest in its order.
+/// Appends the attachments not embedded in the text: an image grid, then the rest in order.
 pub(super) fn push_media(out: &mut String, place: &Place<'_>, entry: &Entry<'_>) {
     if entry.item.attachments.is_empty() {
         return;
@@ -51,7 +50,7 @@ fn push_picture(out: &mut String, prefix: &str, picture: &Attachment, alone: boo
     push_path(out, prefix, &picture.file.path);
     push_sources(out, prefix, picture, alone);
     out.push_str("\" alt=\"");
-    // The picture is the text of its link, so it must have one.
+    // The image is the link's only content, so it needs alt text.
     let alt = picture
         .title
         .as_deref()
@@ -69,7 +68,7 @@ fn push_picture(out: &mut String, prefix: &str, picture: &Attachment, alone: boo
     out.push_str("\"></a>\n");
 }
 
-/// `srcset` and `sizes`, when there are smaller sizes.
+/// Appends `srcset` and `sizes` if the image has smaller variants.
 fn push_sources(out: &mut String, prefix: &str, picture: &Attachment, alone: bool) {
     let all = picture
         .variants
@@ -92,7 +91,7 @@ fn push_sources(out: &mut String, prefix: &str, picture: &Attachment, alone: boo
     out.push_str(if alone { "94vw, 39rem" } else { "47vw, 20rem" });
 }
 
-/// The average colour of the picture behind it until it is there.
+/// Appends a placeholder in the image's average color, shown while it loads.
 fn push_placeholder(out: &mut String, picture: &Attachment) {
     if let Some(colour) = picture.thumbhash.as_deref().and_then(average_colour) {
         put(
@@ -106,8 +105,8 @@ fn push_placeholder(out: &mut String, picture: &Attachment) {
     }
 }
 
-/// The average colour in a thumbhash as `#rrggbb`. Its first 18 bits are lightness and
-/// two colour axes, 6 bits each; whole numbers, so that every machine rounds alike.
+/// The average color of a thumbhash as `#rrggbb`. The first 18 bits are lightness and two color
+/// axes, 6 bits each. Integer math keeps rounding the same on every platform.
 fn average_colour(thumbhash: &str) -> Option<String> {
     let bytes = BASE64.decode(thumbhash.as_bytes()).ok()?;
     let [a, b, c, ..] = bytes.as_slice() else {
@@ -184,7 +183,7 @@ fn push_caption(out: &mut String, attachment: &Attachment) {
     out.push_str("</figcaption>\n");
 }
 
-/// A length as a person writes it: `3:07`, `1:02:09`.
+/// Appends a duration such as `3:07` or `1:02:09`.
 fn push_duration(out: &mut String, ms: u64) {
     use crate::feed::{parts::seconds, text::push_padded};
     let all = seconds(ms);
@@ -216,7 +215,7 @@ mod tests {
 
     #[test]
     fn colours_of_thumbhashes() {
-        // By the formula of the thumbhash reference: (85, 81, 87).
+        // The thumbhash reference formula gives (85, 81, 87).
         let average = average_colour("1QcSHQRnh493V4dIh4eXh1h4kJUI");
         assert_eq!(average.as_deref(), Some("#555157"));
         assert_eq!(average_colour("AA=="), None);

@@ -1,5 +1,5 @@
-//! The author on a page: the header with picture, name and biography, the box that says
-//! how to follow, and the small header of pages that do not know the profile.
+//! Renders the author: the profile header, the follow box, and the compact header for pages that
+//! are independent of the profile.
 
 use super::{
     Place,
@@ -12,7 +12,7 @@ use crate::feed::{
     text::{push_escaped, push_href, put},
 };
 
-/// The header of the first page.
+/// Appends the profile header of `index.html`.
 pub(super) fn push_header(
     out: &mut String,
     place: &Place<'_>,
@@ -45,7 +45,7 @@ pub(super) fn push_header(
         ],
     );
     for claimed in &profile.names.value {
-        // Nobody has asked the name's owner when the page is made.
+        // Names are unverified at render time.
         out.push_str(" <span class=\"chip\">claims <bdi class=\"p-nickname\">");
         push_escaped(out, claimed);
         out.push_str("</bdi></span>");
@@ -94,7 +94,7 @@ fn push_links(out: &mut String, profile: &Profile) {
     out.push_str("</ul>\n");
 }
 
-/// The box beside the posts: how to follow, write to, call and pay.
+/// Appends the sidebar with follow, contact and payment details.
 pub(super) fn push_follow(out: &mut String, place: &Place<'_>, profile: &Profile) {
     out.push_str("<aside class=\"follow\" id=\"follow\">\n<h2>Follow</h2>\n");
     push_qr(out, place.address);

@@ -1,4 +1,4 @@
-//! One item as an article of a page.
+//! Renders an item as an HTML article.
 
 use super::{Place, media::push_media};
 use crate::feed::{
@@ -9,7 +9,7 @@ use crate::feed::{
     text::{push_day, push_escaped, push_href, push_number, push_rfc3339, put},
 };
 
-/// An item among others.
+/// Appends an item as it appears in a list.
 pub(super) fn push_post(out: &mut String, place: &Place<'_>, entry: &Entry<'_>) {
     let item = entry.item;
     let url = format!("{}posts/{}/", place.prefix, item.id);
@@ -49,7 +49,7 @@ pub(super) fn push_post(out: &mut String, place: &Place<'_>, entry: &Entry<'_>) 
     out.push_str("</article>\n");
 }
 
-/// An item on its own page, with its history.
+/// Appends an item as it appears on its own page, with its edit history.
 pub(super) fn push_whole(out: &mut String, place: &Place<'_>, entry: &Entry<'_>, older: &[Item]) {
     let item = entry.item;
     begin(out, item);
@@ -89,7 +89,7 @@ fn begin(out: &mut String, item: &Item) {
     out.push_str(">\n");
 }
 
-/// Begins an element that holds the author's own words.
+/// Opens an element for authored text, setting `dir` and `lang`.
 fn push_words(out: &mut String, tag: &str, item: &Item) {
     put(out, &["<", tag, " dir=\"auto\""]);
     if let Some(language) = &item.labels.language {
@@ -100,8 +100,8 @@ fn push_words(out: &mut String, tag: &str, item: &Item) {
     out.push('>');
 }
 
-/// Whether a language is mostly written from right to left, so that date and tags stand
-/// where its readers look for them. The text itself goes by its own characters.
+/// Whether a language is usually written right to left. Positions the date and tags; the text's
+/// direction is detected from its characters.
 fn is_right_to_left(language: &str) -> bool {
     const LANGUAGES: [&str; 12] = [
         "ar", "arc", "ckb", "dv", "fa", "he", "ks", "ps", "sd", "ug", "ur", "yi",
@@ -161,7 +161,7 @@ fn push_about(out: &mut String, place: &Place<'_>, item: &Item) {
     out.push_str("</a></p>\n");
 }
 
-/// Tags, mentions and where an imported post stood before.
+/// Appends tags, mentions and an imported post's original URL.
 fn push_labels(out: &mut String, item: &Item) {
     let labels = &item.labels;
     if labels.tags.is_empty() && labels.mentions.is_empty() && item.origin.is_none() {
@@ -218,8 +218,7 @@ fn push_history(out: &mut String, item: &Item, older: &[Item]) {
     out.push_str("</details>\n");
 }
 
-/// Begins a link to an address that the renderer made or the check let through; any
-/// other becomes a link to nowhere.
+/// Opens a link. Any `href` that is neither relative nor safe is replaced with `#`.
 fn link(out: &mut String, href: &str) {
     let known = is_safe_link(href) || !href.contains(':');
     out.push_str("<a href=\"");

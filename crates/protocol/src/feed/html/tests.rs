@@ -7,8 +7,8 @@ use crate::feed::{
     samples,
 };
 
-/// Fails unless a document is well formed, runs nothing but `feed.js`, has no inline style
-/// and leads nowhere but to safe addresses and into its own tree.
+/// Asserts that a document is well formed, runs only `feed.js`, has no inline style, and links only
+/// to safe URLs or its own tree.
 fn assert_document(html: &[u8], prefix: &str) {
     let html = std::str::from_utf8(html).unwrap();
     assert!(html.starts_with("<!DOCTYPE html>\n<html lang=\"en\">\n"));
@@ -104,7 +104,7 @@ proptest! {
     }
 }
 
-/// Values that no check let through, as a bug elsewhere might hand them over.
+/// Simulates a bug that passes unvalidated values to the renderer.
 #[test]
 fn unchecked_values_do_no_harm() {
     let evil = "\"><script>alert(1)</script>";

@@ -1,5 +1,5 @@
-//! Pictures made of an address: a face and a banner for those who have none, the code to
-//! scan. All of them are SVG in the page itself, plain attributes only.
+//! Images generated from an address: default avatar, default banner and QR code. All are inline SVG
+//! with plain attributes only.
 
 use qrcodegen::{QrCode, QrCodeEcc};
 
@@ -9,7 +9,7 @@ use crate::{
     hash::sha256,
 };
 
-/// Shapes in a square of 20 by 20, to be turned by quarters.
+/// Paths in a 20 x 20 square, rotated in 90-degree steps.
 const SHAPES: [&str; 8] = [
     "M0 0h20a20 20 0 0 1-20 20z",
     "M0 10a10 10 0 0 1 20 0z",
@@ -21,7 +21,7 @@ const SHAPES: [&str; 8] = [
     "M0 0h10v20H0z",
 ];
 
-/// The colours of an account: a light ground and three that stand on it.
+/// An account's palette: a light background and three foreground colors.
 struct Colours([String; 4]);
 
 impl Colours {
@@ -43,7 +43,7 @@ impl Colours {
     }
 }
 
-/// The face of an account: four shapes in its colours.
+/// Appends the generated avatar: four shapes in the account's colors.
 pub(super) fn push_face(out: &mut String, account: &Account) {
     let hash = sha256(&account.0);
     let colours = Colours::of(&hash);
@@ -54,14 +54,14 @@ pub(super) fn push_face(out: &mut String, account: &Account) {
     out.push_str("</svg>");
 }
 
-/// The banner of an account: the same shapes, wide.
+/// Appends the generated banner: a wide grid of the same shapes.
 pub(super) fn push_banner(out: &mut String, account: &Account) {
     let hash = sha256(&account.0);
     let colours = Colours::of(&hash);
     out.push_str(
         "<svg class=\"banner\" viewBox=\"0 0 240 60\" preserveAspectRatio=\"xMidYMid slice\" aria-hidden=\"true\">",
     );
-    // 36 tiles out of 27 bytes: the eye does not find the repetition across rows.
+    // 36 tiles from 27 bytes; the repetition across rows is not noticeable.
     for nth in 0..36 {
         let byte = hash[5 + nth % 27].rotate_left((nth / 27) as u32);
         push_tile(out, &colours, byte, (nth % 12, nth / 12));
@@ -76,7 +76,7 @@ fn push_tile(out: &mut String, colours: &Colours, byte: u8, (column, row): (usiz
     push_number(out, x);
     out.push(' ');
     push_number(out, y);
-    // Ground and shape are never of one colour.
+    // The background and the shape always differ in color.
     let ground = if byte >> 7 == 1 { colour + 1 } else { 0 };
     let front = if ground == colour { colour + 1 } else { colour };
     put(
@@ -96,9 +96,9 @@ fn push_tile(out: &mut String, colours: &Colours, byte: u8, (column, row): (usiz
     put(out, &["\" d=\"", SHAPES[usize::from(shape)], "\"/></g>"]);
 }
 
-/// The code that a phone scans to follow the account.
+/// Appends the QR code for following the account.
 pub(super) fn push_qr(out: &mut String, address: &str) {
-    // An address always fits; if it did not, the page would say it in words only.
+    // An address always fits. If it did not, the page would still show it as text.
     let Ok(code) = QrCode::encode_text(&format!("ourspace:{address}"), QrCodeEcc::Medium) else {
         return;
     };

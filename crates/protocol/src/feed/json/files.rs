@@ -1,8 +1,7 @@
-//! The JSON files beside the feed: profile, follows, tombstones, reactions, history.
+//! A feed's auxiliary JSON files: profile, follows, tombstones, reactions and history.
 //!
-//! Other programs may read `profile.json` and `follows.json`; the rest holds plain
-//! source objects. Every writer has its reader here, and reading what was written gives
-//! the same value.
+//! `profile.json` and `follows.json` are also meant for third-party software; the others hold plain
+//! source objects. Each writer has a parser that round-trips its output.
 
 use std::borrow::Cow;
 
@@ -26,7 +25,7 @@ use crate::{
     time::Millis,
 };
 
-/// `profile.json`.
+/// Renders `profile.json`.
 #[must_use]
 pub fn profile(account: Account, profile: &Profile) -> Vec<u8> {
     fn picture(value: &Stamped<Option<Attachment>>) -> Option<WireAttachment<'_>> {
@@ -99,7 +98,7 @@ pub fn parse_profile(bytes: &[u8]) -> Result<(Account, Profile), JsonError> {
     Ok((account, profile))
 }
 
-/// `follows.json`, in the order of [`Followee`].
+/// Renders `follows.json`, sorted by [`Followee`].
 #[must_use]
 pub fn follows(account: Account, follows: &Follows) -> Vec<u8> {
     let follows = follows.iter().map(|(followee, follow)| {
@@ -155,7 +154,7 @@ pub fn parse_follows(bytes: &[u8]) -> Result<(Account, Follows), JsonError> {
     Ok((file.own.account, follows))
 }
 
-/// `tombstones/KEY.json`, in the order given.
+/// Renders `tombstones/KEY.json` in the given order.
 #[must_use]
 pub fn tombstones(account: Account, tombstones: &[Tombstone]) -> Vec<u8> {
     canonical(&TombstonesFile {
@@ -180,7 +179,7 @@ pub fn parse_tombstones(bytes: &[u8]) -> Result<(Account, Vec<Tombstone>), JsonE
     Ok((file.own.account, file.tombstones.into_owned()))
 }
 
-/// `reactions/KEY.json`, in the order given.
+/// Renders `reactions/KEY.json` in the given order.
 #[must_use]
 pub fn reactions(account: Account, items: &[Item]) -> Vec<u8> {
     canonical(&ReactionsFile {
@@ -192,7 +191,7 @@ pub fn reactions(account: Account, items: &[Item]) -> Vec<u8> {
 /// Reads `reactions/KEY.json`.
 ///
 /// # Errors
-/// [`JsonError`]; a post among the reactions is one.
+/// [`JsonError`] if the file is invalid or contains a post.
 pub fn parse_reactions(bytes: &[u8]) -> Result<(Account, Vec<Item>), JsonError> {
     let file: ReactionsFile = parse(bytes)?;
     if file.reactions.iter().any(|item| item.0.kind.is_post()) {
@@ -203,7 +202,7 @@ pub fn parse_reactions(bytes: &[u8]) -> Result<(Account, Vec<Item>), JsonError> 
     Ok((file.own.account, items))
 }
 
-/// `posts/ID/history.json`: the older versions of an item, in the order given.
+/// Renders an item's older versions as `posts/ID/history.json`, in the given order.
 #[must_use]
 pub fn history(account: Account, older: &[Item]) -> Vec<u8> {
     canonical(&HistoryFile {
@@ -215,7 +214,7 @@ pub fn history(account: Account, older: &[Item]) -> Vec<u8> {
 /// Reads `posts/ID/history.json`.
 ///
 /// # Errors
-/// [`JsonError`]; versions of more than one item are one.
+/// [`JsonError`] if the file is invalid or mixes versions of different items.
 pub fn parse_history(bytes: &[u8]) -> Result<(Account, Vec<Item>), JsonError> {
     let file: HistoryFile = parse(bytes)?;
     if file
@@ -238,7 +237,7 @@ fn parse<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, JsonError> {
     serde_json::from_slice(bytes).map_err(form)
 }
 
-/// What is accepted is what would be written.
+/// Checks that the input equals its re-encoding.
 fn spelled(bytes: &[u8], written: &[u8]) -> Result<(), JsonError> {
     if bytes == written {
         Ok(())

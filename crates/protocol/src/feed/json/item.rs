@@ -1,4 +1,4 @@
-//! One item or attachment between its source form and its place in a JSON Feed.
+//! Converts items and attachments between their source and JSON Feed forms.
 
 use std::borrow::Cow;
 
@@ -17,7 +17,7 @@ use crate::{
     time::{Millis, parse_rfc3339},
 };
 
-/// An item as a feed shows it; `prefix` leads from the file to the root of the tree.
+/// Converts an item to JSON Feed. `prefix` is the path from the file to the tree root.
 pub(super) fn wire_item<'a>(entry: &'a Entry<'_>, account: &str, prefix: &str) -> WireItem<'a> {
     let item = entry.item;
     let picture = item
@@ -53,7 +53,7 @@ pub(super) fn wire_item<'a>(entry: &'a Entry<'_>, account: &str, prefix: &str) -
     }
 }
 
-/// The source of an item of the feed of `account` (its address, as EIP-55 spells it).
+/// Converts a JSON Feed item to its source form. `account` is the feed's EIP-55 address.
 pub(super) fn source_item(
     wire: WireItem<'_>,
     account: &str,

@@ -1,4 +1,4 @@
-//! Pages of items out of strangers' bytes.
+//! Parses feed pages from untrusted bytes.
 
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -17,26 +17,26 @@ use crate::{
     limits,
 };
 
-/// What a page of a feed holds.
+/// A parsed feed page.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page {
-    /// Whose feed it says it is; who may say so is the record's matter.
+    /// The account that the page claims. Only the record authenticates it.
     pub account: Account,
-    /// The renderer it was written by.
+    /// The page's renderer version.
     pub renderer: u32,
-    /// Whether everything in it was understood. If not, its items may lack fields and it
-    /// may lack items: show them, never merge or write them.
+    /// Whether the page was fully understood. If not, items or fields may be missing: display them,
+    /// but never merge or write them.
     pub exact: bool,
-    /// The page before it.
+    /// The previous page.
     pub previous: Option<ItemKey>,
-    /// Its items, newest first, each one checked.
+    /// The validated items, newest first.
     pub items: Vec<Item>,
 }
 
-/// Reads `feed.json` or `archive/KEY.json` of a renderer that this program knows.
+/// Parses `feed.json` or `archive/KEY.json` from a known renderer.
 ///
 /// # Errors
-/// [`JsonError`] for everything that this renderer never writes, by the first fault.
+/// [`JsonError`] for the first value that this renderer would never write.
 pub fn parse_page(bytes: &[u8]) -> Result<Page, JsonError> {
     let renderer = renderer(bytes)?;
     if renderer != RENDERER {
@@ -70,11 +70,10 @@ pub fn parse_page(bytes: &[u8]) -> Result<Page, JsonError> {
     })
 }
 
-/// Reads a page as [`parse_page`] does, and takes from a page of an unknown renderer
-/// what it understands.
+/// Like [`parse_page`], but extracts what it can from a page of an unknown renderer.
 ///
 /// # Errors
-/// [`JsonError`]; an unknown renderer is none.
+/// [`JsonError`] if the page is invalid. An unknown renderer is not an error.
 pub fn read_page(bytes: &[u8]) -> Result<Page, JsonError> {
     let renderer = renderer(bytes)?;
     if renderer == RENDERER {
@@ -105,10 +104,10 @@ pub fn read_page(bytes: &[u8]) -> Result<Page, JsonError> {
     })
 }
 
-/// The renderer that a file names, whatever else is in it.
+/// Reads a file's renderer version, ignoring all other fields.
 ///
 /// # Errors
-/// [`JsonError::TooLong`], or [`JsonError::Form`] when it names none.
+/// [`JsonError::TooLong`], or [`JsonError::Form`] if the version is missing.
 pub(super) fn renderer(bytes: &[u8]) -> Result<u32, JsonError> {
     #[derive(Deserialize)]
     struct Peek {
@@ -126,7 +125,7 @@ pub(super) fn renderer(bytes: &[u8]) -> Result<u32, JsonError> {
     Ok(peek.own.renderer)
 }
 
-/// Where a page stands in the tree.
+/// Path prefixes for a page's location in the tree.
 struct Place {
     prefix: &'static str,
     archive: &'static str,
@@ -155,8 +154,8 @@ impl Place {
     }
 }
 
-/// An item of a newer renderer by the fields that this one has; `None` when that does
-/// not make an item.
+/// Parses the known fields of an item from a newer renderer. Returns `None` if they do not form a
+/// valid item.
 fn understood(mut value: Value, account: &str, prefix: &str) -> Option<Item> {
     const ITEM: [&str; 13] = [
         "_ourspace",

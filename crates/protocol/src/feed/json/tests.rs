@@ -19,7 +19,7 @@ fn entries(items: &[Item]) -> Vec<Entry<'_>> {
         .collect()
 }
 
-/// Newest first, no item twice, posts only: what a page is given.
+/// Prepares items for a page: posts only, deduplicated, newest first.
 fn sorted(mut items: Vec<Item>) -> Vec<Item> {
     items.retain(|item| item.kind.is_post());
     items.sort_by_key(|item| std::cmp::Reverse(item.key()));

@@ -1,7 +1,7 @@
-//! The shapes of the JSON files, the same for writing and for reading.
+//! Serde types for reading and writing the JSON files.
 //!
-//! Fields stand in the order of their names in the file: that is what makes the written
-//! bytes canonical (RFC 8785), and a test holds it. Unknown fields are refused.
+//! Fields are declared in key order, which makes the output canonical (RFC 8785); a test enforces
+//! this. Unknown fields are rejected.
 
 use std::{borrow::Cow, collections::BTreeMap};
 
@@ -37,8 +37,8 @@ pub(super) struct Feed<'a> {
     pub version: Text<'a>,
 }
 
-/// What only we know about a feed. All but `account` and `renderer` is in `profile.json`
-/// too and only repeated here for readers of one file.
+/// A feed's `_ourspace` extension. All but `account` and `renderer` is repeated from `profile.json`
+/// for readers that fetch only one file.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct FeedOwn<'a> {
@@ -53,7 +53,7 @@ pub(super) struct FeedOwn<'a> {
     pub renderer: u32,
 }
 
-/// Where the other files of a feed are.
+/// Paths of the feed's other files.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Files<'a> {
@@ -62,7 +62,7 @@ pub(super) struct Files<'a> {
     pub profile: Text<'a>,
 }
 
-/// How to write to, call and pay the author: plain claims.
+/// The author's unverified contact and payment details.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Identity<'a> {
@@ -102,7 +102,6 @@ impl From<WirePayment<'_>> for Payment {
     }
 }
 
-/// Who writes a feed.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Author<'a> {
@@ -113,7 +112,6 @@ pub(super) struct Author<'a> {
     pub url: Text<'a>,
 }
 
-/// An item in a feed.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct WireItem<'a> {
@@ -140,7 +138,7 @@ pub(super) struct WireItem<'a> {
     pub url: Text<'a>,
 }
 
-/// What JSON Feed has no field for.
+/// An item's `_ourspace` extension: the fields that JSON Feed lacks.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ItemOwn<'a> {
@@ -158,7 +156,7 @@ pub(super) struct ItemOwn<'a> {
     pub warning: Option<Text<'a>>,
 }
 
-/// An attachment of an item or picture of a profile.
+/// An item's attachment or a profile image.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct WireAttachment<'a> {
@@ -178,7 +176,7 @@ pub(super) struct WireAttachment<'a> {
     pub url: Text<'a>,
 }
 
-/// What JSON Feed has no field for.
+/// An attachment's `_ourspace` extension: the fields that JSON Feed lacks.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct AttachmentOwn<'a> {
@@ -207,7 +205,7 @@ impl AttachmentOwn<'_> {
     }
 }
 
-/// A further file of an attachment.
+/// An attachment's variant, original or poster.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct WireFile<'a> {
@@ -248,7 +246,7 @@ pub(super) struct ProfileFile<'a> {
     pub tox: Option<Text<'a>>,
 }
 
-/// What only we know about a profile.
+/// A profile's `_ourspace` extension.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ProfileOwn<'a> {
@@ -286,7 +284,7 @@ pub(super) struct Written {
     pub tox: Millis,
 }
 
-/// Whose file it is and who wrote it, in the files that only we read.
+/// The `_ourspace` header of OurSpace-specific files.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Own {
@@ -303,7 +301,7 @@ pub(super) struct FollowsFile<'a> {
     pub follows: Vec<WireFollow<'a>>,
 }
 
-/// One follow: of an account or of a web feed.
+/// A follow of an account or a web feed.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct WireFollow<'a> {
@@ -327,7 +325,7 @@ pub(super) struct TombstonesFile<'a> {
     pub tombstones: Cow<'a, [Tombstone]>,
 }
 
-/// `reactions/KEY.json`: likes and votes as their source.
+/// `reactions/KEY.json`: likes and votes in source form.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ReactionsFile {
@@ -336,7 +334,7 @@ pub(super) struct ReactionsFile {
     pub reactions: Vec<SortedItem>,
 }
 
-/// `posts/ID/history.json`: older versions as their source.
+/// `posts/ID/history.json`: older versions in source form.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct HistoryFile {
@@ -352,7 +350,7 @@ pub(super) struct SortedItem(pub Item);
 
 impl Serialize for SortedItem {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        // The maps of `Value` are ordered, the struct's fields are not.
+        // Converting to `Value` sorts the keys.
         let value = serde_json::to_value(&self.0).map_err(serde::ser::Error::custom)?;
         value.serialize(serializer)
     }

@@ -1,7 +1,7 @@
-//! The words of a post without its markup, for titles, previews and search.
+//! Plain text extraction for titles, previews and search.
 
-/// The text of HTML that [`content_html`](super::content_html) made: no tags, blocks and
-/// line breaks as line feeds, the four escapes undone. Not for other HTML.
+/// Converts the output of [`content_html`](super::content_html) to text: strips tags, turns blocks
+/// and breaks into line feeds, and decodes the four entities. Not for arbitrary HTML.
 #[must_use]
 pub fn plain_text_of_html(html: &str) -> String {
     let mut out = String::with_capacity(html.len());
@@ -15,7 +15,7 @@ pub fn plain_text_of_html(html: &str) -> String {
             if matches!(tag, "</td>" | "</th>") && !out.ends_with([' ', '\n']) {
                 out.push(' ');
             }
-            // Between two blocks there is one line feed, however many tags there are.
+            // Emit one line feed between blocks, regardless of the number of tags.
             let fresh = out.is_empty() || out.ends_with('\n');
             rest = if fresh {
                 after.trim_start_matches('\n')
@@ -48,8 +48,8 @@ fn entity(text: &str) -> (&'static str, usize) {
     ("&", 1)
 }
 
-/// The beginning of a text as one line of at most `limit` characters, cut between words
-/// where that is possible; `…` says that there is more.
+/// Shortens text to one line of at most `limit` characters, at a word boundary if possible. Ends
+/// with `…` if truncated.
 #[must_use]
 pub fn excerpt(text: &str, limit: usize) -> String {
     let mut out = String::with_capacity(text.len().min(limit * 4));

@@ -14,8 +14,8 @@ fn html(text: &str) -> String {
     content_html(&item(text))
 }
 
-/// Fails unless a piece of HTML is well formed and made of nothing but the elements and
-/// attributes that the spec allows, its links and pictures leading only where they may.
+/// Asserts that an HTML fragment is well formed and uses only the elements, attributes, link
+/// targets and image sources that the spec allows.
 fn assert_harmless(html: &str, source: &str) {
     let mut open: Vec<&str> = Vec::new();
     let mut rest = html;
@@ -101,7 +101,7 @@ fn assert_attributes(element: &str, mut attributes: &str, source: &str) {
     assert_eq!(attributes, "", "{source:?}");
 }
 
-/// What people type, and what it becomes.
+/// Markdown inputs and their expected HTML.
 const TYPED: [(&str, &str); 19] = [
     ("", ""),
     ("a\nb", "<p>a<br>\nb</p>"),
@@ -313,7 +313,7 @@ fn dense_text_of_people_is_marked_up() {
     }
 }
 
-/// Parsers are slow or deep on these; every one must end at once, whatever it becomes.
+/// Pathological inputs for parsers. Each must finish quickly; the output does not matter.
 #[test]
 fn hard_text_ends() {
     let full = crate::limits::TEXT_BYTES;

@@ -1,6 +1,5 @@
-//! The Markdown tree as HTML. Every element and attribute that a post can have is named
-//! in this file and nowhere else; whatever the parser hands over besides is left out or
-//! shown as text.
+//! Writes the Markdown AST as HTML. This file alone defines the elements and attributes allowed in
+//! a post; other nodes are dropped or shown as text.
 
 use comrak::nodes::{ListType, Node, NodeList, NodeValue, TableAlignment};
 
@@ -18,7 +17,7 @@ pub(super) struct Writer<'i> {
     attachments: &'i [Attachment],
     /// For every link node that is open, whether it has an `<a>`.
     links: Vec<bool>,
-    /// The alignments of the table that is open; tables are never inside each other.
+    /// Column alignments of the current table. Tables never nest.
     columns: Vec<TableAlignment>,
     column: usize,
 }
@@ -44,7 +43,7 @@ impl<'i> Writer<'i> {
         }
     }
 
-    /// Walks the tree without recursion. `None` when it is too deep or the page too long.
+    /// Walks the tree iteratively. Returns `None` if it is too deep or the output too long.
     pub(super) fn document(mut self, root: Node<'_>) -> Option<String> {
         let mut node = root;
         let mut depth = 0;
@@ -216,8 +215,8 @@ impl<'i> Writer<'i> {
         Children::Write
     }
 
-    /// An attached picture is shown where the text names it; any other is a plain link,
-    /// so that opening a post tells nobody about it.
+    /// Embeds an attached image. Any other image becomes a plain link, so that opening a post makes
+    /// no third-party request.
     fn open_image(&mut self, node: Node<'_>, url: &str, title: &str) -> Children {
         let named = |a: &&Attachment| a.file.path == url && is_picture(&a.file.mime);
         let Some(attachment) = self.attachments.iter().find(named) else {
@@ -267,7 +266,7 @@ impl<'i> Writer<'i> {
         self.out.push_str("</code></pre>\n");
     }
 
-    /// Raw HTML that stands by itself: its source as a paragraph.
+    /// Writes a raw HTML block as an escaped paragraph.
     fn shown_html(&mut self, html: &str) {
         self.out.push_str("<p>");
         for (nth, line) in html.trim_end().lines().enumerate() {
@@ -278,8 +277,8 @@ impl<'i> Writer<'i> {
     }
 }
 
-/// The element of a node that has one without attributes. A heading of a post stands two
-/// levels below the page's own.
+/// The tag for a node that needs no attributes. Headings are shifted two levels down, below the
+/// page's own.
 fn tag(value: &NodeValue) -> Option<&'static str> {
     Some(match value {
         NodeValue::Paragraph => "p",
@@ -298,7 +297,7 @@ fn tag(value: &NodeValue) -> Option<&'static str> {
     })
 }
 
-/// A paragraph of a list whose items stand close together has no element of its own.
+/// Whether a paragraph is in a tight list, where it gets no element of its own.
 fn is_tight(paragraph: Node<'_>) -> bool {
     let list = paragraph.parent().and_then(|item| item.parent());
     list.is_some_and(|list| matches!(&list.data().value, NodeValue::List(list) if list.tight))

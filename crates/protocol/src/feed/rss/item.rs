@@ -11,9 +11,9 @@ use crate::feed::{
     text::{push_cdata, push_escaped, push_number, push_rfc822, push_rfc3339},
 };
 
-/// Characters of the short description.
+/// Maximum description length in characters.
 const DESCRIPTION: usize = 300;
-/// Characters of the title that a post with sound or video gets if it has none.
+/// Maximum length in characters of the title generated for an untitled media post.
 const TITLE: usize = 80;
 
 pub(super) fn push_item(out: &mut String, entry: &Entry<'_>, account: &str, prefix: &str) {
@@ -49,8 +49,8 @@ pub(super) fn push_item(out: &mut String, entry: &Entry<'_>, account: &str, pref
     out.push_str("</item>\n");
 }
 
-/// Podcast apps and some readers name an untitled item by its file, so one with
-/// attachments gets its first words as a title; a plain short post has none.
+/// Appends the title. Podcast apps and some readers fall back to the file name, so an untitled item
+/// with attachments gets its first words as a title. Text-only posts do not.
 fn push_title(out: &mut String, entry: &Entry<'_>) {
     if let Some(title) = &entry.item.title {
         element(out, "title", title);
@@ -63,12 +63,12 @@ fn push_title(out: &mut String, entry: &Entry<'_>) {
             .or_else(|| item_title(entry, TITLE))
     {
         element(out, "title", &title);
-        // Our own pages need no such title and leave it out.
+        // Tells OurSpace's pages to hide the generated title.
         out.push_str("<os:untitled/>\n");
     }
 }
 
-/// A synopsis; with a content warning, nothing but the warning.
+/// Appends a summary, or only the content warning if there is one.
 fn push_description(out: &mut String, entry: &Entry<'_>, account: &str) {
     let item = entry.item;
     let mut words = String::new();
@@ -83,13 +83,13 @@ fn push_description(out: &mut String, entry: &Entry<'_>, account: &str) {
             words = target_label(&about.target, account);
         }
     }
-    // The element holds HTML, so the words are escaped once as HTML and once as XML.
+    // The element holds HTML, so the text is escaped twice: as HTML, then as XML.
     let mut html = String::with_capacity(words.len() + 16);
     push_escaped(&mut html, &words);
     element(out, "description", &html);
 }
 
-/// What the item is, in RFC 4685's words for replies and in ours for the rest.
+/// Appends item metadata: RFC 4685 elements for replies, the OurSpace namespace for the rest.
 fn push_own(out: &mut String, item: &Item, account: &str, prefix: &str) {
     out.push_str("<os:kind>");
     out.push_str(kind_name(item.kind));
@@ -141,8 +141,8 @@ fn push_reference(out: &mut String, begin: &str, target: &Target, href: &str) {
     push_escaped(out, href);
 }
 
-/// The enclosure (RSS knows one: the first that plays, else the first) and every
-/// attachment in the words of Media RSS.
+/// Appends all attachments as Media RSS, and the single enclosure that RSS allows: the first
+/// playable attachment, or else the first.
 fn push_attachments(out: &mut String, item: &Item, prefix: &str) {
     let plays = |a: &&Attachment| matches!(shown(a), Shown::Video | Shown::Sound);
     let attachments = &item.attachments;

@@ -126,7 +126,7 @@ fn texts_are_escaped_for_what_they_are() {
         texts(&all, "content:encoded"),
         ["<p>a <em>b</em> ]]&gt; &lt;c&gt;<br>\nd</p>"]
     );
-    // HTML within XML: a reader unescapes it twice and has the words.
+    // HTML inside XML: readers unescape it twice to get the text.
     assert_eq!(texts(&all, "description")[1], "a b ]]&gt; &lt;c&gt; d");
     assert_eq!(texts(&all, "source:markdown"), ["a *b* ]]> <c>\nd"]);
     assert_eq!(texts(&all, "pubDate")[1], "Mon, 24 Nov 2025 03:06:34 +0000");

@@ -26,32 +26,32 @@ use crate::{
     time::Millis,
 };
 
-/// Which notice: whose item.
+/// Identifies a notice by sender and item.
 pub type Key = (Account, ItemId);
 
-/// Whose place a notice takes.
+/// The quota that a notice counts against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Standing {
-    /// This home's own; it shares the room of those who are near.
+    /// From this node. Shares the quota of senders in the account's network.
     Own,
-    /// Of somebody near the account.
+    /// From a sender in the account's network.
     Near,
-    /// Of a stranger; the number stands for the part of the network that handed it over.
+    /// From any other sender. The number identifies the subnet that delivered the notice.
     Stranger(u64),
 }
 
-/// What is known of a notice.
+/// A notice's metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// What stands for it in comparisons.
+    /// The notice ID, used in reconciliation.
     pub mark: Short,
     /// When it was signed.
     pub date: Millis,
-    /// Whether it says that the item was deleted: nothing comes after that.
+    /// Whether the notice reports the item's deletion, which is final.
     pub gone: bool,
-    /// When what it says was written: the later one stays.
+    /// When the content was written. The later notice wins.
     pub written: Millis,
-    /// Whose place it takes.
+    /// The quota that the notice counts against.
     pub standing: Standing,
 }
 
@@ -61,18 +61,18 @@ impl Entry {
     }
 }
 
-/// What became of a notice that was offered.
+/// The result of offering a notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Offered {
-    /// It is in, in place of the one with this key, if any (which may be its own).
+    /// Accepted. Holds the key of the displaced notice, if any, which may be the same key.
     In(Option<Key>),
-    /// It was in already.
+    /// Already present.
     Known,
-    /// Something later is known of the item.
+    /// Superseded by a newer notice for the item.
     Older,
     /// It was signed too long ago.
     Expired,
-    /// There is no room for it.
+    /// Rejected for lack of capacity.
     Full,
 }
 
@@ -81,14 +81,14 @@ pub enum Offered {
 pub struct Mailbox {
     secret: u64,
     entries: BTreeMap<Key, Entry>,
-    /// Those of this home and of people near the account, by sender; the oldest goes first.
+    /// Local and in-network notices, grouped by sender. The oldest is evicted first.
     near: Share<Account, Reverse<Millis>>,
-    /// Those of strangers, by where they came from; the greatest lot goes first.
+    /// All other notices, grouped by origin. The greatest keyed hash is evicted first.
     strangers: Share<u64, Short>,
 }
 
 impl Mailbox {
-    /// With what was kept. `secret` is a number that nobody else knows, always the same.
+    /// Restores a mailbox from stored entries. `secret` must be private and never change.
     #[must_use]
     pub fn new(secret: u64, entries: impl IntoIterator<Item = (Key, Entry)>) -> Self {
         let mut mailbox = Self {
@@ -103,7 +103,7 @@ impl Mailbox {
         mailbox
     }
 
-    /// Takes one in; which one goes for it, maybe itself.
+    /// Inserts a notice and returns the evicted key, which may be `key` itself.
     fn insert(&mut self, key: Key, entry: Entry) -> Option<Key> {
         self.remove(&key);
         let lot = self.lot(entry.mark);
@@ -142,25 +142,25 @@ impl Mailbox {
         Short::of(&sha256(&[self.secret.to_be_bytes(), mark.0].concat()))
     }
 
-    /// How many there are.
+    /// Number of notices.
     #[must_use]
     pub fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// Whether there are none.
+    /// Whether the mailbox is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// What is known of one.
+    /// Returns a notice's metadata.
     #[must_use]
     pub fn get(&self, key: &Key) -> Option<&Entry> {
         self.entries.get(key)
     }
 
-    /// All that carry these marks.
+    /// The keys of the notices with these IDs.
     #[must_use]
     pub fn marked(&self, marks: &[Short]) -> Vec<Key> {
         let mut marks = marks.to_vec();
@@ -183,7 +183,7 @@ impl Mailbox {
             if known.rank() > entry.rank() {
                 return Offered::Older;
             }
-            // Where the first one came from is where the item came from.
+            // An update keeps the better standing of the two notices.
             let standing = known.standing.min(entry.standing);
             self.insert(key, Entry { standing, ..entry });
             return Offered::In(Some(key));
@@ -194,7 +194,7 @@ impl Mailbox {
         }
     }
 
-    /// Drops what has waited too long, and says what.
+    /// Removes expired notices and returns their keys.
     pub fn expire(&mut self, now: Millis) -> Vec<Key> {
         let old: Vec<Key> = self
             .entries
@@ -208,7 +208,7 @@ impl Mailbox {
         old
     }
 
-    /// What stands for each of its parts.
+    /// The checksum of each bucket.
     #[must_use]
     pub fn sums(&self) -> Sums {
         let mut sums = [Short([0; 8]); limits::MAILBOX_PARTS];
@@ -221,7 +221,7 @@ impl Mailbox {
         sums
     }
 
-    /// What stands for all of it; zeros when it is empty.
+    /// The checksum of the whole mailbox; zero if it is empty.
     #[must_use]
     pub fn sum(&self) -> Short {
         match self.is_empty() {
@@ -233,7 +233,7 @@ impl Mailbox {
         }
     }
 
-    /// Where it differs from one with these sums: a bit for each part.
+    /// A bitmask of the buckets whose checksums differ from `sums`.
     #[must_use]
     pub fn differs(&self, sums: &Sums) -> u64 {
         let own = self.sums();
@@ -243,7 +243,7 @@ impl Mailbox {
             .fold(0, |bits, (part, _)| bits | 1 << part)
     }
 
-    /// The marks in some parts, ascending.
+    /// The notice IDs in the buckets selected by `bits`, ascending.
     #[must_use]
     pub fn marks(&self, bits: u64) -> Vec<Short> {
         let parts = self.parts().into_iter().enumerate();
@@ -251,8 +251,8 @@ impl Mailbox {
         wanted.flat_map(|(_, marks)| marks).collect()
     }
 
-    /// Compares with what another one has in some parts: what that one misses, and the marks
-    /// that are missed here.
+    /// Compares the buckets selected by `bits` with a peer's notice IDs. Returns the keys that the
+    /// peer lacks and the IDs missing locally.
     #[must_use]
     pub fn compare(&self, bits: u64, theirs: &[Short]) -> (Vec<Key>, Vec<Short>) {
         let mut theirs = theirs.to_vec();
@@ -268,7 +268,7 @@ impl Mailbox {
         (self.marked(&missed), theirs)
     }
 
-    /// The marks of each part, ascending.
+    /// The notice IDs in each bucket, ascending.
     fn parts(&self) -> [Vec<Short>; limits::MAILBOX_PARTS] {
         let mut parts: [Vec<Short>; limits::MAILBOX_PARTS] = Default::default();
         for entry in self.entries.values() {

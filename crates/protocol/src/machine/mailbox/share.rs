@@ -1,24 +1,23 @@
-//! A part of a mailbox that groups share: when it is full, the group that has most of it
-//! loses one.
+//! A mailbox quota shared by groups. When it is full, the largest group loses a notice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Key;
 
-/// Its notices by group, and in each the one that is lost next as the last.
+/// Notices by group, each group sorted with its next eviction candidate last.
 #[derive(Clone, Debug)]
 pub(super) struct Share<G, O> {
     room: usize,
     held: usize,
     groups: BTreeMap<G, BTreeSet<(O, Key)>>,
-    /// The groups, the one that loses next as the last.
+    /// The groups, sorted with the next to lose a notice last.
     ranks: BTreeSet<(usize, (O, Key), G)>,
-    /// A group of which so many do not count.
+    /// A group, and how many of its notices do not count toward its size.
     favoured: Option<(G, usize)>,
 }
 
 impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
-    /// With room for so many.
+    /// Creates a quota with a capacity of `room` notices.
     pub(super) fn new(room: usize) -> Self {
         Self {
             room,
@@ -29,7 +28,7 @@ impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
         }
     }
 
-    /// So many of a group do not count.
+    /// Excludes `number` notices from the size of `group`.
     pub(super) fn favour(&mut self, group: G, number: usize) {
         let (rank, favoured) = (self.rank(group), Some((group, number)));
         if self.favoured != favoured {
@@ -38,7 +37,7 @@ impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
         }
     }
 
-    /// Takes one in; which one has to go for it, maybe itself.
+    /// Inserts a notice and returns the evicted key, which may be `key` itself.
     pub(super) fn insert(&mut self, group: G, order: O, key: Key) -> Option<Key> {
         let rank = self.rank(group);
         let theirs = self.groups.entry(group).or_default();
@@ -52,7 +51,6 @@ impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
         Some(key)
     }
 
-    /// Gives one up.
     pub(super) fn remove(&mut self, group: G, order: O, key: Key) {
         let rank = self.rank(group);
         let Some(theirs) = self.groups.get_mut(&group) else {
@@ -74,7 +72,7 @@ impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
         Some((counted, *theirs.last()?, group))
     }
 
-    /// Puts a group where it belongs now; before, it was at `rank`.
+    /// Re-ranks a group, given its previous `rank`.
     fn place(&mut self, group: G, rank: Option<(usize, (O, Key), G)>) {
         if let Some(rank) = rank {
             self.ranks.remove(&rank);

@@ -1,4 +1,4 @@
-//! What goes into the machine, and what comes out.
+//! Inputs and effects of the gossip state machine.
 
 use std::sync::Arc;
 
@@ -9,95 +9,94 @@ use crate::{
     time::Millis,
 };
 
-/// What happens to a node.
+/// An input to the state machine.
 #[derive(Clone, Debug)]
 pub enum Input<P> {
-    /// It follows an account from now on. `known` are the orders of the account's heads.
+    /// This node started following an account.
     Join {
         /// The account.
         account: Account,
-        /// What it has of it.
+        /// The account's known heads.
         known: Vec<Known>,
     },
-    /// It does so no longer.
+    /// This node stopped following an account.
     Leave(Account),
-    /// A peer is connected.
+    /// A peer connected.
     Connected(P),
-    /// A peer is not any more.
+    /// A peer disconnected.
     Gone(P),
-    /// The peer wants to hear of these topics, and no longer of those.
+    /// A peer changed its subscriptions.
     Interests {
-        /// Who.
+        /// The sender.
         peer: P,
-        /// New ones.
+        /// Subscribed topics.
         joined: Vec<Topic>,
-        /// Old ones.
+        /// Unsubscribed topics.
         left: Vec<Topic>,
     },
-    /// This node has news of its own.
+    /// This node published an announcement.
     Publish(Arc<Announcement>),
-    /// A peer sent news; it was checked.
+    /// A peer sent an announcement.
     News {
-        /// Who.
+        /// The sender.
         peer: P,
-        /// What.
+        /// The verified announcement.
         news: Arc<Announcement>,
     },
-    /// News that came by another way (an answer, the DHT): it was checked.
+    /// A verified announcement arrived outside gossip, e.g. in a response or from the DHT.
     Learnt(Arc<Announcement>),
-    /// A peer has something.
+    /// IHAVE: a peer advertises records.
     Have {
-        /// Who.
+        /// The sender.
         peer: P,
-        /// What.
+        /// Each record's topic and truncated digest.
         entries: Vec<(Topic, Short)>,
     },
-    /// A peer wants news at once.
+    /// GRAFT: a peer requests eager delivery.
     Graft {
-        /// Who.
+        /// The sender.
         peer: P,
-        /// Of which topics, and which records it misses.
+        /// The topics, each with the record that the peer lacks, if any.
         entries: Vec<(Topic, Option<Short>)>,
     },
-    /// A peer only wants to be told of news.
+    /// PRUNE: a peer requests IHAVEs instead of full announcements.
     Prune {
-        /// Who.
+        /// The sender.
         peer: P,
-        /// Of which topics.
+        /// The topics to prune.
         topics: Vec<Topic>,
     },
-    /// A peer says what the sum of its newest records is.
+    /// A peer sent its anti-entropy checksum.
     Sum {
-        /// Who.
+        /// The sender.
         peer: P,
-        /// The XOR of all of them that both follow.
+        /// XOR of the newest records' truncated digests, over all shared topics.
         sum: Short,
     },
-    /// The time that the machine named has come.
+    /// The requested timer fired.
     Wake,
 }
 
-/// A record of which this node knows: who signed it, and its place in the order of records.
+/// A known record's signer and sort key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Known {
-    /// Who signed it.
+    /// The record's signer.
     pub signer: Account,
-    /// Its place.
+    /// The record's sort key: epoch, timestamp and digest.
     pub order: (u64, Millis, [u8; 32]),
 }
 
-/// What a node does then.
+/// An action for the caller to perform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect<P> {
-    /// Sends news to a peer.
+    /// Sends an announcement to a peer.
     News(P, Arc<Announcement>),
     /// Sends another message to a peer.
     Send(P, Message),
-    /// Sends a peer the record of an account that it misses: it is not among the last
-    /// announcements.
+    /// Sends a peer a missing record that is not in the cache of recent announcements.
     Recall(P, Account, Short),
-    /// Takes in news that it did not have, and says who sent it.
+    /// Delivers a new announcement to this node, with its sender.
     Deliver(P, Arc<Announcement>),
-    /// Asks a peer what is new of these accounts.
+    /// Asks a peer for updates to these accounts.
     Ask(P, Vec<Account>),
 }

@@ -1,4 +1,4 @@
-//! Which peers follow which of this node's topics, and how news goes to them.
+//! Peer subscriptions and per-topic link state.
 
 use std::collections::BTreeMap;
 
@@ -16,27 +16,27 @@ use crate::{
     verify::Verified,
 };
 
-/// Topics of one peer that are remembered: of more, nothing is pushed to it.
+/// Maximum topics tracked per peer. Further subscriptions are ignored.
 const TOPICS_OF_A_PEER: usize = 10_240;
-/// News of a topic that is passed on whatever the others do.
+/// Guaranteed forwarding rate per topic.
 const FREE: Rate = Rate {
     burst: 10,
     second: 1,
 };
-/// What all topics have beyond that, together: well below what a peer takes before it hangs up (spec 8.5).
+/// Additional rate shared by all topics, well below a peer's disconnect threshold (spec 8.5).
 const SHARED: Rate = Rate {
     burst: 1_000,
     second: 20,
 };
 
-/// How news goes over a link.
+/// A link's delivery mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Link {
-    /// At once.
+    /// Announcements are forwarded immediately.
     Eager,
-    /// Not at once, but by an author.
+    /// Only the author pushes announcements.
     Lazy,
-    /// Not at once: the peer said so.
+    /// The peer sent PRUNE, so no announcements are pushed.
     Pruned,
 }
 
@@ -44,17 +44,17 @@ enum Link {
 struct Tree<P> {
     account: Account,
     links: BTreeMap<P, Link>,
-    /// The newest record of each signer that was heard of.
+    /// The newest record seen from each signer.
     newest: BTreeMap<Account, (u64, Millis, [u8; 32])>,
     asked: Option<Millis>,
     passed: Bucket,
 }
 
-/// All of them.
+/// The broadcast trees of all followed topics.
 #[derive(Debug)]
 pub(super) struct Topics<P> {
     trees: BTreeMap<Topic, Tree<P>>,
-    /// What each connected peer follows, sorted: this node may come to follow it too.
+    /// All topics of each connected peer, sorted, in case this node joins one later.
     peers: BTreeMap<P, Vec<Topic>>,
     passed: Bucket,
 }
@@ -87,7 +87,7 @@ impl<P: Copy + Ord> Topics<P> {
         }
     }
 
-    /// Whether one more piece of news may be passed on now; it counts as done then.
+    /// Tries to charge one announcement to the forwarding rate limit.
     pub(super) fn may_pass(&mut self, topic: Topic, now: Millis) -> bool {
         let tree = self.trees.get_mut(&topic);
         tree.is_some_and(|tree| tree.passed.take(1, now) || self.passed.take(1, now))
@@ -105,7 +105,7 @@ impl<P: Copy + Ord> Topics<P> {
         self.peers.entry(peer).or_default();
     }
 
-    /// Forgets a peer; gives the topics that have lost an eager link.
+    /// Removes a peer and returns the topics that lost an eager link.
     pub(super) fn gone(&mut self, peer: P) -> Vec<Topic> {
         self.peers.remove(&peer);
         let trees = self.trees.iter_mut();
@@ -116,7 +116,7 @@ impl<P: Copy + Ord> Topics<P> {
             .collect()
     }
 
-    /// Notes what a peer follows; gives what this node follows too.
+    /// Records a peer's subscriptions and returns those shared with this node.
     pub(super) fn joined(&mut self, peer: P, topics: &[Topic]) -> Vec<Topic> {
         let Some(known) = self.peers.get_mut(&peer) else {
             return Vec::new();
@@ -158,17 +158,18 @@ impl<P: Copy + Ord> Topics<P> {
         }
     }
 
-    /// No longer at once over this link, in either direction; whether there is one.
+    /// Makes a link lazy in both directions. Returns whether to send PRUNE.
     pub(super) fn prune(&mut self, peer: P, topic: Topic) -> bool {
         match self.link(peer, topic) {
-            // It has said so itself already.
+            // A pruned link's peer has already sent PRUNE.
             None | Some(Link::Pruned) => false,
             Some(Link::Eager | Link::Lazy) => self.set(peer, topic, Link::Lazy),
         }
     }
 
-    /// News came over a link, which is a good one. Whoever passes it on follows the account, though what they said
-    /// of that was lost with an older connection: without them nobody is known here who has what is new.
+    /// Makes a link eager after it delivered an announcement. Forwarding implies a subscription,
+    /// even if that was lost with an earlier connection; otherwise no provider of the new content
+    /// would be known.
     pub(super) fn heard(&mut self, peer: P, topic: Topic) {
         if !self.make_eager(peer, topic) {
             self.connected(peer);
@@ -177,7 +178,7 @@ impl<P: Copy + Ord> Topics<P> {
         }
     }
 
-    /// Whether there is such a link.
+    /// Makes a link eager. Returns whether it exists.
     pub(super) fn make_eager(&mut self, peer: P, topic: Topic) -> bool {
         self.set(peer, topic, Link::Eager)
     }
@@ -196,7 +197,7 @@ impl<P: Copy + Ord> Topics<P> {
         self.link(peer, topic).is_some()
     }
 
-    /// Makes links eager until there are `number`; gives the new ones.
+    /// Promotes links until `number` are eager. Returns the promoted peers.
     pub(super) fn grow(&mut self, topic: Topic, number: usize, rng: &mut Rng) -> Vec<P> {
         let Some(tree) = self.trees.get_mut(&topic) else {
             return Vec::new();
@@ -227,8 +228,8 @@ impl<P: Copy + Ord> Topics<P> {
         lazy
     }
 
-    /// The links over which an author sends, and the lazy ones that are left over. Up to `most` are made
-    /// eager, and none of these is ever left out: each may be all that a part of the tree has.
+    /// Returns the author's fanout and the remaining lazy links. Promotes links until `most` are
+    /// eager, and never omits an eager link, which may be a subtree's only source.
     pub(super) fn fan(&mut self, topic: Topic, most: usize) -> (Vec<P>, Vec<P>) {
         let Some(tree) = self.trees.get_mut(&topic) else {
             return Default::default();
@@ -253,7 +254,7 @@ impl<P: Copy + Ord> Topics<P> {
         self.peers.keys().copied().collect()
     }
 
-    /// The peers that follow anything that this node follows.
+    /// The peers that share at least one topic with this node.
     pub(super) fn linked(&self) -> Vec<P> {
         let follows = |peer: &P| {
             self.trees
@@ -263,7 +264,7 @@ impl<P: Copy + Ord> Topics<P> {
         self.peers.keys().copied().filter(follows).collect()
     }
 
-    /// The newest records of all that a peer follows too.
+    /// The newest records of all topics shared with `peer`.
     pub(super) fn newest(&self, peer: P) -> Vec<(Topic, Short)> {
         let trees = self.trees.iter();
         let shared = trees.filter(|(_, tree)| tree.links.contains_key(&peer));
@@ -275,7 +276,7 @@ impl<P: Copy + Ord> Topics<P> {
             .collect()
     }
 
-    /// The XOR of those.
+    /// The anti-entropy checksum for `peer`: the XOR of the digests from `newest`.
     pub(super) fn sum(&self, peer: P) -> Short {
         let mut sum = [0; 8];
         for (_, Short(short)) in self.newest(peer) {
@@ -299,27 +300,26 @@ impl<P: Copy + Ord> Topics<P> {
         self.trees.contains_key(&topic)
     }
 
-    /// Whether a record is newer than all that was heard of its signer; it is noted then.
+    /// Notes a record if it is the newest from its signer, and returns whether it is new.
     pub(super) fn is_fresh(&mut self, topic: Topic, record: &Verified<SignedRecord>) -> bool {
         let tree = self.trees.get_mut(&topic);
         tree.is_some_and(|tree| tree.note(record.signer(), record.order()))
     }
 
-    /// Whether this very record is the newest that was heard of its signer.
+    /// Whether this exact record is the newest seen from its signer.
     pub(super) fn is_known(&self, topic: Topic, record: &Verified<SignedRecord>) -> bool {
         let tree = self.trees.get(&topic);
         let newest = tree.and_then(|tree| tree.newest.get(&record.signer()));
         newest == Some(&record.order())
     }
 
-    /// Whether a record with such a digest was heard of.
+    /// Whether one of the topic's newest records has this digest.
     pub(super) fn knows(&self, topic: Topic, short: Short) -> bool {
         let newest = self.trees.get(&topic).map(|tree| tree.newest.values());
         newest.is_some_and(|mut all| all.any(|order| Short::of(&order.2) == short))
     }
 
-    /// The account of a topic that was not asked about for `pause`, or of which nothing is
-    /// known; it counts as asked now.
+    /// Marks a topic as polled and returns its account, unless it was polled within `pause`.
     pub(super) fn ask(&mut self, topic: Topic, now: Millis, pause: Millis) -> Option<Account> {
         let tree = self.trees.get_mut(&topic)?;
         if tree
@@ -332,7 +332,7 @@ impl<P: Copy + Ord> Topics<P> {
         Some(tree.account)
     }
 
-    /// Topics that were last asked about before `since`.
+    /// Topics not polled after `since`.
     pub(super) fn unasked(&self, since: Millis) -> Vec<Topic> {
         let trees = self.trees.iter();
         trees
@@ -351,8 +351,7 @@ impl<P: Copy + Ord> Tree<P> {
             .collect()
     }
 
-    /// Notes a record; whether it is newer than what was known. Those of an epoch that has
-    /// ended are not.
+    /// Notes a record and returns whether it is new. Records of past epochs never are.
     fn note(&mut self, signer: Account, order: (u64, Millis, [u8; 32])) -> bool {
         let epoch = self.newest.values().map(|order| order.0).max().unwrap_or(0);
         if order.0 < epoch || self.newest.get(&signer).is_some_and(|old| *old >= order) {

@@ -42,51 +42,51 @@ use crate::{
     time::Millis,
 };
 
-/// Links over which news comes at once, at the beginning.
+/// Initial number of eager links per topic.
 const EAGER: usize = 3;
-/// Links that are told of a piece of news without getting it.
+/// Number of lazy links that get an IHAVE for each announcement.
 const LAZY: usize = 2;
-/// The same where it had to be asked for: the tree is torn, and others lack it too.
+/// IHAVE fanout after a GRAFT: the tree is broken, so other peers lack the announcement too.
 const LAZY_AFTER_GRAFT: usize = 8;
-/// Links to which an author sends at once, unless more have asked for that.
+/// The author's eager fanout, unless more peers have grafted.
 const FAN: usize = 32;
-/// So long is word of news gathered before it is sent.
+/// Batching delay for IHAVEs.
 const GATHER: Millis = 200;
 /// How long to wait after an IHAVE before sending GRAFT.
 const GRAFT_TIMEOUT: Millis = 300;
-/// How often a piece of news is asked for.
+/// Maximum requests for a missing announcement.
 const TRIES: usize = 4;
-/// How often a topic is asked about, at least.
+/// Maximum interval between polls of a topic.
 const ASK_AGAIN: Millis = 10 * 60 * 1000;
-/// So long after it was met, a peer is told the sum of what is known.
+/// Delay before a new peer is sent its first checksum.
 const FIRST_SUM: Millis = 5_000;
-/// How often some peer is told it again.
+/// Interval between checksums, each sent to one peer.
 const SUM_AGAIN: Millis = 60 * 1000;
-/// Missing pieces of news that are waited for at once, a sixteenth of them by word of one peer.
+/// Maximum missing announcements tracked. One peer's IHAVEs may account for a sixteenth.
 const WAITS: usize = 1024;
 
-/// The machine.
+/// The gossip state machine.
 #[derive(Debug)]
 pub struct Push<P> {
     topics: Topics<P>,
     recent: Recent,
     rng: Rng,
-    /// Word of news that is still to be sent, and when.
+    /// Batched IHAVEs, sent at `gathered_until`.
     gathered: BTreeMap<P, Vec<(Topic, Short)>>,
     gathered_until: Option<Millis>,
     waits: BTreeMap<Short, Wait<P>>,
-    /// When topics are asked about next.
+    /// Time of the next topic poll.
     ask_at: Option<Millis>,
-    /// When some peer is told the sum.
+    /// Time of the next periodic checksum.
     sum_at: Option<Millis>,
-    /// Those that have not been told it yet, and when they are.
+    /// When each new peer is due its first checksum.
     first_sums: BTreeMap<P, Millis>,
-    /// The last news that was published here, of each topic.
+    /// The last locally published announcement of each topic.
     published: BTreeMap<Topic, Short>,
 }
 
 impl<P: Copy + Ord> Push<P> {
-    /// A node that follows nobody.
+    /// Creates a state machine with no topics.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self {
@@ -103,7 +103,7 @@ impl<P: Copy + Ord> Push<P> {
         }
     }
 
-    /// When it wants to be woken.
+    /// The next timer deadline.
     #[must_use]
     pub fn wake(&self) -> Option<Millis> {
         let waits = self.waits.values().map(|wait| wait.at).min();
@@ -118,7 +118,7 @@ impl<P: Copy + Ord> Push<P> {
         all.into_iter().flatten().min()
     }
 
-    /// Every topic of this node, for a peer that was just connected.
+    /// All subscribed topics, to send to a newly connected peer.
     #[must_use]
     pub fn interests(&self) -> Vec<Topic> {
         self.topics.all()
@@ -130,7 +130,7 @@ impl<P: Copy + Ord> Push<P> {
         self.topics.peers()
     }
 
-    /// The peers that are an eager link of any topic: where one goes, a tree has to grow anew.
+    /// The peers with an eager link in any topic. Losing one forces a tree repair.
     #[must_use]
     pub fn branches(&self) -> BTreeSet<P> {
         let topics = self.topics.all().into_iter();
@@ -139,7 +139,7 @@ impl<P: Copy + Ord> Push<P> {
             .collect()
     }
 
-    /// How many of this node's topics a peer follows too.
+    /// Number of topics shared with `peer`.
     #[must_use]
     pub fn overlap(&self, peer: P) -> usize {
         self.topics.overlap(peer)
@@ -151,7 +151,7 @@ impl<P: Copy + Ord> Push<P> {
         self.topics.members(Topic::of(account))
     }
 
-    /// Takes an input and gives the effects, in order.
+    /// Handles an input and returns its effects in order.
     pub fn handle(&mut self, input: Input<P>, now: Millis) -> Vec<Effect<P>> {
         let mut out = Out::new();
         match input {
@@ -170,7 +170,7 @@ impl<P: Copy + Ord> Push<P> {
                 self.gathered.remove(&peer);
                 self.first_sums.remove(&peer);
                 for topic in self.topics.gone(peer) {
-                    // However many are left, news may have come over just that one.
+                    // Always replace the link: it may have been the only upstream.
                     let more = self.topics.eager(topic, None).len() + 1;
                     self.grow(topic, more.max(EAGER), &mut out);
                 }
@@ -183,7 +183,7 @@ impl<P: Copy + Ord> Push<P> {
                     self.first_sums.entry(peer).or_insert(at);
                 }
                 for topic in shared {
-                    // It may have been published before anybody was connected.
+                    // It may have been published before any peer connected.
                     if let Some(short) = self.published.get(&topic).copied() {
                         self.word(peer, (topic, short), now);
                     }
@@ -203,7 +203,7 @@ impl<P: Copy + Ord> Push<P> {
         out.finish()
     }
 
-    /// Makes links eager until there are so many.
+    /// Grafts links until `number` are eager.
     fn grow(&mut self, topic: Topic, number: usize, out: &mut Out<P>) {
         for peer in self.topics.grow(topic, number, &mut self.rng) {
             out.graft(peer, topic, None);
@@ -220,8 +220,8 @@ impl<P: Copy + Ord> Push<P> {
         let short = Short::of(&news.record().digest());
         self.published.insert(topic, short);
         if !fresh {
-            // It was published while this node was off, or is announced again: whoever has it already would
-            // take a second one for a link too many, and so gets word of it.
+            // Published offline or re-announced. Send IHAVE, because peers that already have it
+            // would prune the link on receiving a duplicate.
             self.words(self.topics.members(topic), (topic, short), now);
             return;
         }
@@ -232,7 +232,7 @@ impl<P: Copy + Ord> Push<P> {
         let (fan, rest) = self.topics.fan(topic, FAN);
         let sent = |peer| Effect::News(peer, Arc::clone(news));
         out.effects.extend(fan.into_iter().map(sent));
-        // They may know nobody else, and ask for it.
+        // The rest get an IHAVE, since they may have no other source.
         self.words(rest, (topic, short), now);
     }
 
@@ -247,7 +247,7 @@ impl<P: Copy + Ord> Push<P> {
             return;
         }
         if !self.topics.is_fresh(topic, news.record()) {
-            // What is older than what is here may have been sent before the newer arrived.
+            // Prune only on duplicates: an older record may just have been in flight.
             if self.topics.is_known(topic, news.record()) && self.topics.prune(peer, topic) {
                 out.prune(peer, topic);
             }
@@ -258,15 +258,14 @@ impl<P: Copy + Ord> Push<P> {
         self.pass_on(news, (peer, told), now, out);
     }
 
-    /// What came by another way is passed on as well: whoever is behind the node that was
-    /// asked for it may not know it either.
+    /// Advertises an announcement received outside gossip, since downstream peers may also lack it.
     fn learnt(&mut self, news: &Arc<Announcement>, now: Millis) {
         let topic = Topic::of(news.record().record().account);
         let short = Short::of(&news.record().digest());
         self.waits.remove(&short);
         if self.topics.is_followed(topic) && self.topics.is_fresh(topic, news.record()) {
             self.recent.put(news);
-            // Eager links get word, too: nobody has sent it to them, as far as is known here.
+            // Eager links get an IHAVE too, since they are not known to have received it.
             let eager = self.topics.eager(topic, None);
             if !self.topics.may_pass(topic, now) {
                 self.last_word(eager, (topic, short), now);
@@ -297,7 +296,7 @@ impl<P: Copy + Ord> Push<P> {
         self.tell(news, (topic, from), told, now);
     }
 
-    /// Word of news for so many links that do not get it.
+    /// Queues an IHAVE for up to `told` random lazy links.
     fn tell(
         &mut self,
         news: &Announcement,
@@ -317,7 +316,7 @@ impl<P: Copy + Ord> Push<P> {
         }
     }
 
-    /// Word of news, in place of what has not been said yet of its topic.
+    /// Queues an IHAVE, replacing any pending ones for the same topic.
     fn last_word(&mut self, peers: Vec<P>, entry: (Topic, Short), now: Millis) {
         for peer in peers {
             if let Some(unsaid) = self.gathered.get_mut(&peer) {
@@ -327,7 +326,7 @@ impl<P: Copy + Ord> Push<P> {
         }
     }
 
-    /// Word of news for a peer, soon.
+    /// Queues an IHAVE for the next batch.
     fn word(&mut self, peer: P, entry: (Topic, Short), now: Millis) {
         self.gathered.entry(peer).or_default().push(entry);
         self.gathered_until.get_or_insert(now + GATHER);
@@ -408,7 +407,7 @@ impl<P: Copy + Ord> Push<P> {
         out.effects.push(Effect::Send(peer, Message::Sum(sum)));
     }
 
-    /// A peer that knows something else is told what is known here.
+    /// Responds to a mismatched checksum with IHAVEs for the newest records.
     fn sum(&mut self, peer: P, sum: Short, out: &mut Out<P>) {
         if self.topics.sum(peer) == sum {
             return;
@@ -445,7 +444,7 @@ impl<P: Copy + Ord> Push<P> {
         }
     }
 
-    /// Asks some link about a topic.
+    /// Polls a random member about a topic.
     fn ask_of(&mut self, topic: Topic, now: Millis, out: &mut Out<P>) {
         let members = self.topics.members(topic);
         for peer in self.rng.take(members, 1) {
@@ -453,7 +452,7 @@ impl<P: Copy + Ord> Push<P> {
         }
     }
 
-    /// Asks this link, unless the topic was asked about a moment ago.
+    /// Polls `peer`, unless the topic was polled recently.
     fn ask_peer(&mut self, topic: Topic, peer: P, now: Millis, out: &mut Out<P>) {
         if let Some(account) = self.topics.ask(topic, now, ASK_AGAIN) {
             out.asks.entry(peer).or_default().insert(account);

@@ -1,4 +1,4 @@
-//! What comes of one input.
+//! Collects the effects of one input.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use crate::{
     message::{Message, Short, Topic},
 };
 
-/// Effects that are being gathered: what goes to one peer goes in one message.
+/// Pending effects, with messages batched per peer.
 pub(super) struct Out<P> {
     pub(super) effects: Vec<Effect<P>>,
     grafts: BTreeMap<P, Vec<(Topic, Option<Short>)>>,
@@ -35,7 +35,7 @@ impl<P: Copy + Ord> Out<P> {
         self.prunes.entry(peer).or_default().push(topic);
     }
 
-    /// Sends all of a list, as much in each message as readers take.
+    /// Sends a list, split to respect the per-message topic limit.
     pub(super) fn list<T: Clone>(&mut self, peer: P, all: &[T], of: fn(Vec<T>) -> Message) {
         let parts = all.chunks(limits::TOPICS_AT_ONCE);
         let parts = parts.map(|part| Effect::Send(peer, of(part.to_vec())));

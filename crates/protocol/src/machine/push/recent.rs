@@ -1,5 +1,4 @@
-//! The last announcements, for those who have only heard of them; and those that this node has
-//! only heard of.
+//! The cache of recent announcements that serves GRAFTs, and the state of missing ones.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -12,10 +11,10 @@ use crate::{
     time::Millis,
 };
 
-/// Bytes of them that are kept.
+/// Cache capacity in bytes.
 const MOST: usize = 1024 * 1024;
 
-/// The last announcements.
+/// A cache of recent announcements.
 #[derive(Debug, Default)]
 pub(super) struct Recent {
     by_short: HashMap<Short, Arc<Announcement>>,
@@ -45,11 +44,11 @@ impl Recent {
     }
 }
 
-/// News that others have and this node does not.
+/// An announcement that peers have advertised but this node lacks.
 #[derive(Debug)]
 pub(super) struct Wait<P> {
     pub(super) topic: Topic,
-    /// Who has it; the first one is asked next.
+    /// The peers that advertised it. The first is asked next.
     pub(super) peers: Vec<P>,
     pub(super) at: Millis,
     pub(super) tries: usize,

@@ -1,4 +1,4 @@
-//! Endings and lines: what could pass for something else.
+//! Tests for spoofing through file extensions and single-line strings.
 
 use super::*;
 
@@ -59,6 +59,6 @@ fn lines_that_deceive() {
             assert_eq!(name(|i| i.labels.tags = vec![tag]), expected, "{line:?}");
         }
     }
-    // A text may hold them: it is shown in a box of its own.
+    // Body text may contain bidi controls, because it is rendered in its own block.
     assert_eq!(name(|i| i.text = "a\u{202e}b".into()), "ok");
 }

@@ -143,7 +143,7 @@ fn names_of_a_profile() {
         ("🦄.eth", "ok"),
         ("ada", "name"),
         ("Ada.eth", "name"),
-        // Which letters beyond ASCII are upper case differs between versions of Unicode.
+        // The set of non-ASCII uppercase letters depends on the Unicode version.
         ("Ünï.eth", "ok"),
         (".eth", "name"),
         ("a..eth", "name"),
