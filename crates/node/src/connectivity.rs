@@ -85,7 +85,7 @@ pub enum DhtState {
     Failed,
 }
 
-/// Somebody that a node contacts.
+/// A host or service that a node contacts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThirdParty {
     /// Their role.

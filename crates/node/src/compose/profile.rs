@@ -109,7 +109,7 @@ fn apply(mut profile: Profile, edit: ProfileEdit, now: Millis) -> Result<Profile
     Ok(profile)
 }
 
-/// Refuses a handle of a known service that would send money nowhere, or to somebody else.
+/// Refuses a handle of a known service that would send money nowhere, or to another person.
 fn check_handle(payment: &Payment) -> Result<(), PublishError> {
     match Service::of(&payment.kind).filter(|one| one.handle(&payment.address).is_none()) {
         Some(service) if service.kind == "bitcoin" => Err(fit::options(

@@ -122,7 +122,7 @@ pub(crate) fn check(
 
 /// Looks up those names of the user or a followed account that are due. True if one was.
 ///
-/// A lookup tells the name's owner that somebody is interested, and ENS needs an RPC endpoint. So
+/// A lookup tells the name's owner that someone is interested, and ENS needs an RPC endpoint. So
 /// for quiet follows, and for ENS before the first use of payments, only names that the user has
 /// looked up are checked.
 pub(crate) fn verify_claims(online: Online<'_>, account: Account) -> Result<bool, LookupError> {

@@ -76,7 +76,7 @@ impl Tab {
 /// Which first steps are offered.
 #[derive(PartialEq, Eq)]
 enum Start {
-    /// None, because somebody is followed.
+    /// None, because the user follows an account.
     None,
     /// Finding people, or the demo.
     Demo,

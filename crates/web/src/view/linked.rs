@@ -19,7 +19,7 @@ struct Mentions<F> {
 }
 
 /// Makes links of `#tag`, `@0x…` and, if `by_name`, `@example.org` in the HTML of a text. `name`
-/// says what somebody is called.
+/// gives the name of an account.
 pub(super) fn linked(html: &str, by_name: bool, name: impl Fn(Account) -> String) -> String {
     let mentions = Mentions { name, by_name };
     let mut out = String::with_capacity(html.len() + html.len() / 8);
