@@ -146,7 +146,7 @@ impl Home {
     }
 
     /// Space reserved for downloads in progress.
-    pub(crate) fn room(&self) -> &Reservations {
+    pub(crate) fn reservations(&self) -> &Reservations {
         &self.room
     }
 

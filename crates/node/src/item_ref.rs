@@ -21,7 +21,7 @@ use ourspace_protocol::carrier;
 /// Minimum length of an ID prefix, in characters.
 pub const SHORTEST: usize = 4;
 /// Maximum candidates listed for an ambiguous prefix.
-const AMBIGUOUS: usize = 4;
+const MAX_CANDIDATES: usize = 4;
 
 /// A reference does not resolve to exactly one item.
 #[derive(Debug, thiserror::Error)]
@@ -101,7 +101,7 @@ pub fn item(home: &Home, text: &str) -> Result<(Account, ItemId), WhichError> {
     };
     let mut found = Vec::new();
     for follow in reader.follows_and_web_feeds()? {
-        let ids = reader.ids(follow.account, (first, last), AMBIGUOUS)?;
+        let ids = reader.ids(follow.account, (first, last), MAX_CANDIDATES)?;
         found.extend(ids.into_iter().map(|id| (follow.account, id)));
     }
     let of_feeds = !found.is_empty();
@@ -122,7 +122,7 @@ pub fn item(home: &Home, text: &str) -> Result<(Account, ItemId), WhichError> {
             begin,
             ids: found
                 .into_iter()
-                .take(AMBIGUOUS)
+                .take(MAX_CANDIDATES)
                 .map(|(_, id)| id)
                 .collect(),
         }),
@@ -134,9 +134,9 @@ fn outside_feeds(
     reader: &Reader<'_>,
     range: (ItemId, ItemId),
 ) -> Result<Vec<(Account, ItemId)>, StoreError> {
-    let mut found = reader.noticed_ids(range, AMBIGUOUS)?;
+    let mut found = reader.noticed_ids(range, MAX_CANDIDATES)?;
     found.retain(|(_, id)| *id != carrier::REQUEST);
-    found.extend(reader.private()?.ids(range, AMBIGUOUS)?);
+    found.extend(reader.private()?.ids(range, MAX_CANDIDATES)?);
     Ok(found)
 }
 
@@ -260,7 +260,7 @@ fn range(begin: &str) -> Result<(ItemId, ItemId), WhichError> {
 }
 
 fn complete(reader: &Reader<'_>, account: Account, begin: &str) -> Result<ItemId, WhichError> {
-    let ids = reader.ids(account, range(begin)?, AMBIGUOUS)?;
+    let ids = reader.ids(account, range(begin)?, MAX_CANDIDATES)?;
     match ids[..] {
         [] => Err(WhichError::Unknown(begin.to_owned())),
         [id] => Ok(id),

@@ -11,7 +11,7 @@ use std::{
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 
 /// Maximum number of discarded downloads to remember.
-const VAIN: usize = 4_096;
+const MAX_DISCARDED: usize = 4_096;
 
 /// The total quota, in bytes, reserved for downloads in progress.
 #[derive(Debug, Default)]
@@ -40,7 +40,7 @@ impl Reservations {
     /// Records that a post's downloaded file could not be stored with `most` bytes available.
     pub(crate) fn came_in_vain(&self, post: (Account, ItemId), most: u64) {
         let mut vain = self.vain.lock().unwrap_or_else(PoisonError::into_inner);
-        if vain.len() >= VAIN {
+        if vain.len() >= MAX_DISCARDED {
             vain.clear();
         }
         vain.insert(post, most);

@@ -20,9 +20,9 @@ use rustix::{
 use crate::home::Home;
 
 /// Maximum bytes of an address to read.
-const MOST: u64 = 256;
+const MAX_ADDRESS_BYTES: u64 = 256;
 /// How long to wait for an exiting node to release the lock.
-const ENDING: Duration = Duration::from_secs(1);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// An error acquiring the node lock.
 #[derive(Debug, thiserror::Error)]
@@ -61,7 +61,7 @@ pub fn address(home: &Path) -> Option<String> {
 pub fn read_locked(path: &Path) -> Option<String> {
     let file = File::open(path).ok()?;
     let is_held = flock(&file, FlockOperation::NonBlockingLockShared) == Err(Errno::WOULDBLOCK);
-    is_held.then(|| io::read_to_string(file.take(MOST)).unwrap_or_default())
+    is_held.then(|| io::read_to_string(file.take(MAX_ADDRESS_BYTES)).unwrap_or_default())
 }
 
 /// A data directory's node lock, released on drop.
@@ -89,15 +89,17 @@ impl Running {
         let lock = || flock(&file, FlockOperation::NonBlockingLockExclusive);
         let mut locked = lock();
         // A node that was just killed may not have exited yet.
-        while locked == Err(Errno::WOULDBLOCK) && begin.elapsed() < ENDING {
-            thread::sleep(ENDING / 40);
+        while locked == Err(Errno::WOULDBLOCK) && begin.elapsed() < EXIT_TIMEOUT {
+            thread::sleep(EXIT_TIMEOUT / 40);
             locked = lock();
         }
         match locked {
             Ok(()) => {}
             Err(Errno::WOULDBLOCK) => {
                 let mut address = String::new();
-                let read = (&mut file).take(MOST).read_to_string(&mut address);
+                let read = (&mut file)
+                    .take(MAX_ADDRESS_BYTES)
+                    .read_to_string(&mut address);
                 read.map_err(fail)?;
                 let address = match address.trim() {
                     "" => "an address that is not known yet".to_owned(),

@@ -19,12 +19,12 @@ use tempfile::TempDir;
 
 use crate::place::Place;
 
-struct Desk {
+struct Fixture {
     place: Place,
     folder: TempDir,
 }
 
-impl Desk {
+impl Fixture {
     fn new() -> Self {
         Self {
             place: Place::new(),
@@ -96,7 +96,7 @@ const TWO: &str = "<item><guid>https://b.example/1</guid><title>One</title><desc
 
 #[test]
 fn a_second_import_adds_nothing() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let report = desk.import(&rss(TWO));
     assert_eq!(counts(&report), [2, 2, 0, 0]);
     assert_eq!(report.linked_media, 1);
@@ -113,7 +113,7 @@ fn a_second_import_adds_nothing() {
 
 #[test]
 fn an_edit_in_the_source_is_a_version_and_an_edit_here_stays() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.import(&rss(TWO));
     let edited = TWO.replace(">c<", ">c edited<");
     let report = desk.import_at(NOW + 1000, &rss(&edited));
@@ -146,7 +146,7 @@ fn an_edit_in_the_source_is_a_version_and_an_edit_here_stays() {
 
 #[test]
 fn what_was_deleted_here_stays_deleted() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.import(&rss(TWO));
     let id = ItemId::of_import("https://b.example/2");
     publish(&desk.place.home, NOW + 1, |_| {
@@ -171,7 +171,7 @@ fn what_was_deleted_here_stays_deleted() {
 
 #[test]
 fn nothing_happens_dry() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let before = desk.place.state();
     let path = desk.write("feed", rss(TWO));
     let options = Options {
@@ -206,7 +206,7 @@ fn nothing_happens_dry() {
 
 #[test]
 fn threads_stay() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let entry = |id: &str, more: &str| {
         format!(
             "<entry><id>{id}</id><title>{id}</title><content>text of {id}</content><published>2024-01-01T00:00:00Z</published>{more}</entry>"
@@ -228,7 +228,7 @@ fn threads_stay() {
 
 #[test]
 fn json_feeds() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let report = desk.import(
         r#"{"version":"https://jsonfeed.org/version/1","title":"t","home_page_url":"https://b.example/","items":[
         {"id":7,"content_text":"*plain*\nline","date_published":"2024-01-01T00:00:00+01:00","date_modified":"2024-02-01T00:00:00Z","tags":["a b","a b"],
@@ -253,7 +253,7 @@ fn json_feeds() {
 
 #[test]
 fn one_guid_for_several_posts() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let item = |link: &str, text: &str| {
         format!(
             "<item><guid isPermaLink='false'>same</guid><link>https://b.example/{link}</link><description>{text}</description></item>"
@@ -267,7 +267,7 @@ fn one_guid_for_several_posts() {
 
 #[test]
 fn bad_dates_and_long_texts() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let item = |id: u32, date: &str, text: &str| {
         format!(
             "<item><guid>https://b.example/{id}</guid><pubDate>{date}</pubDate><description>{text}</description></item>"
@@ -294,7 +294,7 @@ fn bad_dates_and_long_texts() {
 
 #[test]
 fn what_is_no_feed_changes_nothing() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.import(&rss(TWO));
     for (what, says) in [
         (b"".to_vec(), "the file is empty"),
@@ -345,7 +345,7 @@ fn what_is_no_feed_changes_nothing() {
 
 #[test]
 fn a_pipe_with_a_name_is_read_to_its_end() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let pipe = desk.folder.path().join("pipe");
     let mode = rustix::fs::Mode::from_raw_mode(0o600);
     rustix::fs::mknodat(rustix::fs::CWD, &pipe, rustix::fs::FileType::Fifo, mode, 0).unwrap();
@@ -366,14 +366,14 @@ fn a_pipe_with_a_name_is_read_to_its_end() {
 
 #[test]
 fn a_million_empty_posts() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let report = desk.import(&rss(&"<item/>".repeat(1_000_000)));
     assert_eq!(counts(&report), [1_000_000, 0, 0, 1_000_000]);
 }
 
 #[test]
 fn cut_titles_and_tags_are_said() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let item = |id: u32, title: &str, tags: usize| {
         let tags: String = (0..tags)
             .map(|n| format!("<category>tag{n}</category>"))
@@ -415,7 +415,7 @@ impl std::io::Read for Endless {
 
 #[test]
 fn an_endless_pipe_of_nothing_is_not_read_on() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     for byte in [0, b'x', b' '] {
         let mut pipe = Endless(byte, 0);
         let source = Source::Pipe(&mut pipe);

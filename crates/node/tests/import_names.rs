@@ -18,12 +18,12 @@ use crate::place::Place;
 
 const DATED: &str = "Mon, 24 Nov 2014 03:06:34 GMT";
 
-struct Desk {
+struct Fixture {
     place: Place,
     folder: TempDir,
 }
 
-impl Desk {
+impl Fixture {
     fn new() -> Self {
         Self {
             place: Place::new(),
@@ -88,7 +88,7 @@ fn counts(report: &Report) -> [u64; 3] {
 fn what_has_no_date_does_not_replace_what_has_one() {
     // Twice in one source, in either order.
     for turned in [false, true] {
-        let desk = Desk::new();
+        let desk = Fixture::new();
         let mut both = [item("1", "dated", DATED), item("1", "dated", "")];
         if turned {
             both.reverse();
@@ -101,7 +101,7 @@ fn what_has_no_date_does_not_replace_what_has_one() {
         assert_eq!(desk.posts()[0].date, 1_416_798_394_000);
     }
     // In two sources.
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.import(NOW, &rss("", &item("1", "text", DATED)));
     let same = desk.import(NOW + 1_000, &rss("", &item("1", "text", "")));
     assert_eq!(counts(&same), [0, 0, 1]);
@@ -119,7 +119,7 @@ fn what_has_no_date_does_not_replace_what_has_one() {
 #[test]
 fn a_number_means_a_post_of_its_own_feed_only() {
     const ATOM: &str = "http://www.w3.org/2005/Atom";
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let feeds = [
         rss("<title>A</title>", &item("1", "of a title", DATED)),
         rss("<title>B</title>", &item("1", "of another title", DATED)),
@@ -164,7 +164,7 @@ fn a_number_means_a_post_of_its_own_feed_only() {
 
 #[test]
 fn an_address_means_the_same_post_in_every_feed() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     for (title, added) in [("A", 1), ("B", 0)] {
         let feed = rss(
             &format!("<title>{title}</title>"),
@@ -176,7 +176,7 @@ fn an_address_means_the_same_post_in_every_feed() {
 
 #[test]
 fn answers_find_posts_by_bare_names() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let entry = |id: &str, more: &str| {
         format!(
             "<entry><id>{id}</id><content>{id}</content><published>2024-01-01</published>{more}</entry>"
@@ -197,7 +197,7 @@ fn answers_find_posts_by_bare_names() {
 
 #[test]
 fn dates_before_1970_are_said_to_be_changed() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let old = "Thu, 01 Jan 1931 00:00:00 GMT";
     let feed = rss(
         "",

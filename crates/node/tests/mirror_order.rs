@@ -94,7 +94,7 @@ fn a_fetch_goes_on_where_it_was_stopped() {
 }
 
 /// Publishes a random change.
-fn deed(author: &Place, random: &mut Random, n: u32, now: Millis) {
+fn random_change(author: &Place, random: &mut Random, n: u32, now: Millis) {
     let feed = |id: u32| {
         let reader = author.home.store().read().unwrap();
         let feed = reader.feed(author.account()).unwrap();
@@ -186,7 +186,7 @@ fn any_order_of_news_ends_in_the_authors_tree() {
         let reader = follower(&author);
         let mut news = Vec::new();
         for n in 0..25 {
-            deed(&author, &mut random, n, NOW + 1_000 + u64::from(n));
+            random_change(&author, &mut random, n, NOW + 1_000 + u64::from(n));
             let outbox = author.home.store().read().unwrap().outbox(1_000).unwrap();
             news.push(outbox.last().unwrap().clone());
             by_delta += usize::from(hear(&author, &reader, &news, &mut random));

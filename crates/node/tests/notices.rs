@@ -104,21 +104,26 @@ impl Mailer for Carrier {
 }
 
 /// A data directory with a running notice service.
-struct Room {
+struct TestNode {
     home: Arc<Home>,
     letters: mpsc::Sender<Letter>,
     stop: CancellationToken,
     _folder: tempfile::TempDir,
 }
 
-impl Drop for Room {
+impl Drop for TestNode {
     fn drop(&mut self) {
         self.stop.cancel();
     }
 }
 
 /// Starts a notice service that also stores the mailbox of `of`.
-fn room(place: Place, name: &str, wires: &Arc<Mutex<Wires>>, of: Option<Account>) -> Room {
+fn start_node(
+    place: Place,
+    name: &str,
+    wires: &Arc<Mutex<Wires>>,
+    of: Option<Account>,
+) -> TestNode {
     let account = place.account();
     if let Some(of) = of {
         follow(&place.home, NOW, of, AccountOptions::default()).unwrap();
@@ -148,7 +153,7 @@ fn room(place: Place, name: &str, wires: &Arc<Mutex<Wires>>, of: Option<Account>
     let stop = CancellationToken::new();
     let token = stop.clone();
     tokio::spawn(notice_service.run(token));
-    Room {
+    TestNode {
         home,
         letters,
         stop,
@@ -217,7 +222,7 @@ async fn until(what: &str, mut holds: impl FnMut() -> bool) {
     }
 }
 
-fn waiting(room: &Room, of: Account) -> usize {
+fn waiting(room: &TestNode, of: Account) -> usize {
     room.home.store().read().unwrap().mailbox(of).unwrap().len()
 }
 
@@ -235,8 +240,8 @@ async fn a_flood_of_strangers_displaces_no_friend_and_forgers_are_named() {
     .unwrap();
     let item = post(&author.home, "what do you think?", Relation::Post);
     let to = (author.account(), item);
-    let author = room(author, "author", &wires, None);
-    let friend = room(friend, "friend", &wires, None);
+    let author = start_node(author, "author", &wires, None);
+    let friend = start_node(friend, "friend", &wires, None);
     let target = Target::Item(to.0, to.1);
     post(&friend.home, "well done", Relation::Reply(target));
     until("the friend's reply", || waiting(&author, to.0) == 1).await;
@@ -288,15 +293,15 @@ async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
     let item = post(&author.home, "what do you think?", Relation::Post);
     let to = (author.account(), item);
     drop(author);
-    let first = room(Place::of("first"), "first", &wires, Some(to.0));
+    let first = start_node(Place::of("first"), "first", &wires, Some(to.0));
     for at in 0..40 {
         let one = letter(&format!("stranger {at}"), to, at);
         first.letters.send(one).await.unwrap();
     }
     // Each mirror adds one notice of its own, for following the author.
     until("all", || waiting(&first, to.0) == 41).await;
-    let second = room(Place::of("second"), "second", &wires, Some(to.0));
-    let stranger = room(Place::of("somebody"), "somebody", &wires, None);
+    let second = start_node(Place::of("second"), "second", &wires, Some(to.0));
+    let stranger = start_node(Place::of("somebody"), "somebody", &wires, None);
     let target = Target::Item(to.0, to.1);
     let named = ProfileEdit {
         display_name: Some("Somebody New".to_owned()),
@@ -314,7 +319,7 @@ async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
         waiting(&first, to.0) == 43 && waiting(&second, to.0) == 43
     })
     .await;
-    let texts = |room: &Room| {
+    let texts = |room: &TestNode| {
         let thread = thread(&room.home, to.0, to.1).unwrap();
         let texts = thread.replies.into_iter();
         texts
@@ -330,7 +335,7 @@ async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
     assert_eq!(texts(&first).len(), 41);
     assert_eq!(texts(&first), texts(&second));
     compose::delete(&stranger.home, NOW + 5, &[reply]).unwrap();
-    let gone = |room: &Room| !texts(room).contains(&"I doubt it".to_owned());
+    let gone = |room: &TestNode| !texts(room).contains(&"I doubt it".to_owned());
     until("its end in both", || gone(&first) && gone(&second)).await;
     // The deleted reply does not reappear.
     let old = stranger.home.store().read().unwrap();
@@ -343,7 +348,7 @@ async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_an_ended_epoch_says_counts_for_nobody_who_knows_of_its_end() {
-    let author = room(Place::of("author"), "author", &Arc::default(), None);
+    let author = start_node(Place::of("author"), "author", &Arc::default(), None);
     let home = &author.home;
     let to = (home.account().unwrap(), post(home, "well?", Relation::Post));
     let [by_notice, by_row, by_feed] = ["a", "b", "c"].map(TestKey::named);

@@ -55,12 +55,12 @@ fn media(folder: &Path) {
 }
 
 /// A test environment that records every command's output.
-struct Asked {
+struct Recorder {
     place: Place,
     answers: Vec<(&'static str, Value)>,
 }
 
-impl Asked {
+impl Recorder {
     /// Runs `|`-separated arguments; the first names both the command and its schema.
     fn ask(&mut self, command: &str) -> Value {
         const NAMES: [&str; 9] = [
@@ -81,7 +81,7 @@ impl Asked {
 }
 
 /// Attaches every media type to one post and checks the metadata that readers see.
-fn post_media(asked: &mut Asked) {
+fn post_media(asked: &mut Recorder) {
     media(asked.place.folder());
     let id = asked.post(
         "All kinds|--original|--media|picture-0.webp|--alt|Bands|--media|sound.mp3\
@@ -108,7 +108,7 @@ fn post_media(asked: &mut Asked) {
     assert!(size(&parts[0]["original"]) > size(&parts[0]["variants"][0]));
 }
 
-fn ask_everything(asked: &mut Asked) {
+fn ask_everything(asked: &mut Recorder) {
     for command in ["timeline", "status", "profile"] {
         asked.ask(command);
     }
@@ -142,7 +142,7 @@ fn ask_everything(asked: &mut Asked) {
 
 #[test]
 fn every_answer_is_as_its_schema_says() {
-    let mut asked = Asked {
+    let mut asked = Recorder {
         place: Place::new(),
         answers: Vec::new(),
     };

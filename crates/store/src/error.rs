@@ -129,12 +129,12 @@ impl StoreError {
 }
 
 /// SQLITE_IOERR_SHMSIZE: the WAL index could not grow, which means the disk is full.
-const NO_ROOM_FOR_INDEX: i32 = 10 | (19 << 8);
+const IOERR_SHMSIZE: i32 = 10 | (19 << 8);
 
 impl From<rusqlite::Error> for StoreError {
     fn from(error: rusqlite::Error) -> Self {
         if let Some(failure) = error.sqlite_error()
-            && failure.extended_code == NO_ROOM_FOR_INDEX
+            && failure.extended_code == IOERR_SHMSIZE
         {
             return Self::Full;
         }

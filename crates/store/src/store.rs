@@ -37,9 +37,9 @@ use crate::{
 use crate::tables::carriers;
 
 /// How long compaction runs before yielding to other writers.
-const FREEING: Duration = Duration::from_secs(1);
+const COMPACTION_SLICE: Duration = Duration::from_secs(1);
 /// How long a reader waits for the write lock in order to migrate an older schema.
-const UPDATE: Duration = Duration::from_secs(20);
+const MIGRATION_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The store of one data directory. Share it by reference; all methods are thread-safe and
 /// blocking.
@@ -205,7 +205,7 @@ impl Store {
             let Some(number) = waiting.into_iter().find(|one| volumes.is_free(*one)) else {
                 return Ok(false);
             };
-            if begin.elapsed() >= FREEING {
+            if begin.elapsed() >= COMPACTION_SLICE {
                 return Ok(true);
             }
             rewrite(number)?;
@@ -229,7 +229,7 @@ impl Store {
         let conn = match schema::open_reader(&database) {
             // Only a writer can migrate the schema, so open one briefly.
             Err(StoreError::Older { found, .. }) => {
-                match Self::open_waiting(home, UPDATE) {
+                match Self::open_waiting(home, MIGRATION_TIMEOUT) {
                     // The disk may be read-only, or in use by a node of the released version.
                     Err(_) if schema::RELEASED.contains(&found) => oldest = found,
                     migrated => drop(migrated?),

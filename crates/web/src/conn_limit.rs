@@ -74,7 +74,7 @@ impl ConnLimit {
         loop {
             // Subscribe before checking, to avoid a lost wakeup.
             let changed = self.changed.notified();
-            if self.has_room() {
+            if self.try_acquire() {
                 return Slot::new(Arc::clone(self));
             }
             changed.await;
@@ -82,7 +82,7 @@ impl ConnLimit {
     }
 
     /// Takes a slot if one is free or can be freed by eviction.
-    fn has_room(&self) -> bool {
+    fn try_acquire(&self) -> bool {
         let mut table = locked(&self.table);
         if table.taken >= self.most {
             let Some((_, longest)) = table.idle.pop_first() else {
@@ -162,8 +162,8 @@ impl Slot {
     }
 
     /// Wraps the connection's stream to detect when a response is fully sent.
-    pub(crate) fn stream<S>(&self, stream: S) -> Told<S> {
-        Told {
+    pub(crate) fn stream<S>(&self, stream: S) -> TrackedStream<S> {
+        TrackedStream {
             stream,
             conn_limit: Arc::clone(&self.conn_limit),
             guest: Arc::clone(&self.guest),
@@ -171,12 +171,12 @@ impl Slot {
     }
 
     /// Whether the connection has received a request.
-    pub(crate) fn has_asked(&self) -> bool {
+    pub(crate) fn has_request(&self) -> bool {
         self.guest.asked.load(Ordering::Relaxed)
     }
 
     /// Waits until this connection is evicted.
-    pub(crate) async fn asked_to_leave(&self) {
+    pub(crate) async fn evicted(&self) {
         self.guest.leave.notified().await;
     }
 }
@@ -205,13 +205,13 @@ impl Drop for Turn {
 
 /// A stream that marks its connection's responses as sent when it is flushed.
 #[derive(Debug)]
-pub(crate) struct Told<S> {
+pub(crate) struct TrackedStream<S> {
     stream: S,
     conn_limit: Arc<ConnLimit>,
     guest: Arc<Connection>,
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Told<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for TrackedStream<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -221,7 +221,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Told<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Told<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for TrackedStream<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,

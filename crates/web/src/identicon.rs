@@ -18,7 +18,7 @@ use data_encoding::BASE64URL_NOPAD;
 use ourspace_protocol::{account::Account, hash::sha256};
 
 /// `Cache-Control` for immutable responses.
-const LASTING: &str = "public, max-age=31536000, immutable";
+const CACHE_IMMUTABLE: &str = "public, max-age=31536000, immutable";
 /// Squares in a row; the right half mirrors the left one.
 const SIDE: usize = 5;
 
@@ -26,7 +26,10 @@ pub(crate) async fn face(Path(account): Path<String>) -> Response {
     let Ok(account) = account.parse::<Account>() else {
         return StatusCode::NOT_FOUND.into_response();
     };
-    let headers = [(CONTENT_TYPE, "image/svg+xml"), (CACHE_CONTROL, LASTING)];
+    let headers = [
+        (CONTENT_TYPE, "image/svg+xml"),
+        (CACHE_CONTROL, CACHE_IMMUTABLE),
+    ];
     (headers, draw(&account)).into_response()
 }
 
@@ -36,7 +39,10 @@ pub(crate) async fn preview(Path(hash): Path<String>) -> Response {
     let Some(picture) = bytes.and_then(|hash| ourspace_media::preview(&hash).ok()) else {
         return StatusCode::NOT_FOUND.into_response();
     };
-    let headers = [(CONTENT_TYPE, "image/png"), (CACHE_CONTROL, LASTING)];
+    let headers = [
+        (CONTENT_TYPE, "image/png"),
+        (CACHE_CONTROL, CACHE_IMMUTABLE),
+    ];
     (headers, picture).into_response()
 }
 

@@ -18,10 +18,10 @@ use tokio::sync::{
 };
 
 /// Interval for rechecking an idle listener's authorization. Each event also triggers a check.
-const MAY_STILL: Duration = Duration::from_secs(10);
+const REAUTH_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Event data for "any account". Browsers drop events without data.
-const ANYBODY: &str = "*";
+const ANY_ACCOUNT: &str = "*";
 
 /// Streams `feed` events when a timeline may have changed, and `alerts` events when an account may
 /// have notifications. Each carries an account or `*`; the client fetches the changes.
@@ -38,15 +38,15 @@ pub(crate) fn events(
         Some(happened) => {
             let may = Arc::new(may);
             let messages = message_events(messages, Arc::clone(&may));
-            let told = told(happened.hear(), move || may())
+            let updates = node_events(happened.hear(), move || may())
                 .map(Some)
                 .chain(stream::iter([None]));
             // The stream ends with the node's events.
-            let told = stream::select(told, messages.map(Some))
+            let updates = stream::select(updates, messages.map(Some))
                 .scan((), |(), event| std::future::ready(event));
             let missed = after.is_some_and(|after| after != happened.mark());
-            let missed = missed.then(|| Ok(Event::default().event("alerts").data(ANYBODY)));
-            Sse::new(stream::iter(missed).chain(told))
+            let missed = missed.then(|| Ok(Event::default().event("alerts").data(ANY_ACCOUNT)));
+            Sse::new(stream::iter(missed).chain(updates))
                 .keep_alive(KeepAlive::default())
                 .into_response()
         }
@@ -65,19 +65,19 @@ fn message_events(
         let mut changes = changes?;
         changes.changed().await.ok().filter(|()| may())?;
         Some((
-            Ok(Event::default().event("messages").data(ANYBODY)),
+            Ok(Event::default().event("messages").data(ANY_ACCOUNT)),
             (Some(changes), may),
         ))
     })
 }
 
-fn told(
+fn node_events(
     happened: broadcast::Receiver<NodeEvent>,
     may: impl Fn() -> bool + Send + 'static,
 ) -> impl Stream<Item = Result<Event, Infallible>> {
     stream::unfold((happened, may), |(mut happened, may)| async {
         loop {
-            let next = tokio::time::timeout(MAY_STILL, happened.recv()).await;
+            let next = tokio::time::timeout(REAUTH_INTERVAL, happened.recv()).await;
             if !may() {
                 return None;
             }
@@ -89,7 +89,7 @@ fn told(
                 Ok(NodeEvent::Notices(account)) => ("alerts", account.to_string()),
                 Ok(NodeEvent::Waiting(_)) => continue,
                 // Events were dropped, so the page must refresh everything.
-                Err(RecvError::Lagged(_)) => ("feed", ANYBODY.to_owned()),
+                Err(RecvError::Lagged(_)) => ("feed", ANY_ACCOUNT.to_owned()),
                 Err(RecvError::Closed) => return None,
             };
             let event = Event::default().event(name).data(account);

@@ -27,7 +27,7 @@ const HEADER_TIME: Duration = Duration::from_secs(10);
 /// Grace period for in-flight responses at shutdown.
 const GRACE: Duration = Duration::from_secs(3);
 /// Grace period for an evicted connection to finish sending.
-const LEAVING: Duration = Duration::from_secs(1);
+const EVICTION_GRACE: Duration = Duration::from_secs(1);
 
 /// Serves `router` on `listener` until `stop` completes, then gives in-flight responses a few
 /// seconds to finish.
@@ -87,11 +87,11 @@ where
             }
             return;
         }
-        () = slot.asked_to_leave() => LEAVING,
+        () = slot.evicted() => EVICTION_GRACE,
         _ = stopped.changed() => GRACE,
     };
     // A connection that has sent no request is closed immediately.
-    if slot.has_asked() {
+    if slot.has_request() {
         connection.as_mut().graceful_shutdown();
         if timeout(rest, connection).await.is_err() {
             tracing::debug!("graceful shutdown timed out; connection closed");

@@ -17,13 +17,13 @@ use ourspace_protocol::time::Millis;
 /// Subdirectory of the data directory.
 const FOLDER: &str = "uploads";
 /// Random characters in an ID, before the length.
-const LETTERS: usize = 20;
+const ID_CHARS: usize = 20;
 /// Maximum file size in bytes, larger than any video.
 pub(crate) const BYTES: u64 = 1 << 40;
 /// Maximum pending uploads.
-const MOST: usize = 128;
+const MAX_PENDING: usize = 128;
 /// Uploads that are inactive for this long are removed when the next one starts.
-const LASTS: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// Why an upload or chunk was rejected.
 #[derive(Debug, thiserror::Error)]
@@ -36,7 +36,9 @@ pub(crate) enum UploadError {
     Large,
     #[error("the upload exceeds its declared length of {length} bytes")]
     Longer { length: u64 },
-    #[error("{MOST} uploads are already waiting to be published; publish or delete some first")]
+    #[error(
+        "{MAX_PENDING} uploads are already waiting to be published; publish or delete some first"
+    )]
     Many,
     #[error("wrong upload offset: {here} bytes have been received; resume from there")]
     Elsewhere { here: u64 },
@@ -70,12 +72,12 @@ impl Upload {
         }
         let folder = home.join(FOLDER);
         fs::create_dir_all(&folder)?;
-        if tidy(&folder, now)? >= MOST {
+        if tidy(&folder, now)? >= MAX_PENDING {
             return Err(UploadError::Many);
         }
         let (_, path) = tempfile::Builder::new()
             .prefix("")
-            .rand_bytes(LETTERS)
+            .rand_bytes(ID_CHARS)
             .suffix(&format!(".{length}"))
             .tempfile_in(&folder)?
             .keep()
@@ -86,7 +88,7 @@ impl Upload {
     /// Looks up an upload by ID.
     pub(crate) fn find(home: &Path, id: &str) -> Result<Self, UploadError> {
         let named = id.split_once('.').filter(|(letters, _)| {
-            letters.len() == LETTERS && letters.bytes().all(|byte| byte.is_ascii_alphanumeric())
+            letters.len() == ID_CHARS && letters.bytes().all(|byte| byte.is_ascii_alphanumeric())
         });
         let length = named.and_then(|(_, length)| length.parse::<u64>().ok());
         let length = length.ok_or(UploadError::Absent)?;
@@ -160,7 +162,10 @@ fn tidy(folder: &Path, now: Millis) -> Result<usize, UploadError> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let touched = entry.metadata()?.modified()?;
-        match since.duration_since(touched).is_ok_and(|age| age > LASTS) {
+        match since
+            .duration_since(touched)
+            .is_ok_and(|age| age > IDLE_TIMEOUT)
+        {
             true => fs::remove_file(entry.path())?,
             false => there += 1,
         }
@@ -230,7 +235,7 @@ mod tests {
     fn ids_lead_nowhere_else() {
         let home = tempfile::tempdir().unwrap();
         fs::write(home.path().join("secret"), "x").unwrap();
-        let letters = "a".repeat(LETTERS);
+        let letters = "a".repeat(ID_CHARS);
         for id in [
             "../secret",
             "",

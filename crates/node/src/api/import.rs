@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The most subscriptions whose failure is named in a report.
-const NAMED: usize = 20;
+const MAX_REPORTED: usize = 20;
 
 /// The result of [`Node::import`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -62,7 +62,7 @@ impl Node {
             };
             match added {
                 Ok(added) => report.added += u64::from(added),
-                Err(error) if report.warnings.len() < NAMED => {
+                Err(error) if report.warnings.len() < MAX_REPORTED => {
                     report.warnings.push(format!("not followed: {error}"));
                 }
                 Err(_) => {}

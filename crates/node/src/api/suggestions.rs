@@ -19,9 +19,9 @@ use crate::{
 /// An account is popular if this many of the user's follows follow it.
 const POPULAR: u64 = 3;
 /// The followers that a suggestion names.
-const NAMED: usize = 3;
+const MAX_NAMED: usize = 3;
 /// The followers of an account that are examined.
-const EXAMINED: usize = 500;
+const MAX_EXAMINED: usize = 500;
 
 /// The list that a suggestion is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -161,7 +161,7 @@ impl Snapshot<'_> {
             self.suggestions(limit.saturating_mul(3))?,
             self.talked_about(limit)?,
         );
-        let followers = self.followers(self.own, EXAMINED)?;
+        let followers = self.followers(self.own, MAX_EXAMINED)?;
         let candidates = followed.iter().map(|one| (one.account, one.friends));
         let others = followers
             .iter()
@@ -212,8 +212,8 @@ impl Snapshot<'_> {
 
     fn followed_followers(&self, account: Account) -> Result<Vec<NamedAccount>, ReadError> {
         let mut named = Vec::new();
-        for account in self.followers(account, EXAMINED)? {
-            if named.len() < NAMED && self.follow(account)?.is_some() {
+        for account in self.followers(account, MAX_EXAMINED)? {
+            if named.len() < MAX_NAMED && self.follow(account)?.is_some() {
                 named.push(NamedAccount {
                     account,
                     display_name: read::name(&self.reader, account)?,

@@ -50,13 +50,13 @@ const SCRATCH: &str = ".backup-";
 /// Name suffix of an unfinished backup.
 const PARTIAL: &str = ".partial";
 /// Maximum number of archive entries.
-const ENTRIES: usize = 1_000_000;
+const MAX_ENTRIES: usize = 1_000_000;
 /// Maximum manifest size. Each entry takes about 60 bytes.
 const MANIFEST_BYTES: u64 = 128 << 20;
 /// The key files of a data directory.
 const KEYS: [&str; 3] = ["account.json", "device.json", "successor.json"];
 /// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
-const LEFT_OUT: [&str; 3] = [TOKENS, "web.key", automatic::SCHEDULE];
+const EXCLUDED_SETTINGS: [&str; 3] = [TOKENS, "web.key", automatic::SCHEDULE];
 /// The setting with the API tokens.
 pub(crate) const TOKENS: &str = "web.tokens";
 
@@ -322,7 +322,9 @@ impl Sources {
         clear_scratch(home.path());
         let scratch = scratch(home.path(), beside)?;
         let copy = scratch.path().join("store.db");
-        let kept = home.store().snapshot_without(&copy, media, &LEFT_OUT)?;
+        let kept = home
+            .store()
+            .snapshot_without(&copy, media, &EXCLUDED_SETTINGS)?;
         let database = File::open(&copy).map_err(BackupError::file("open", &copy))?;
         let mut files = vec![(entry("store.db", size(&copy)?), copy)];
         for name in KEYS {

@@ -13,8 +13,8 @@ use ourspace_store::{Store, StoreError, Writer};
 use ourspace_wallet::{backup as sealed, device, keystore, successor::Successor};
 
 use super::{
-    BackupError, ENTRIES, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, Manifest, TOKENS, VERSION, pipe,
-    republish, sync_folder,
+    BackupError, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, MAX_ENTRIES, Manifest, TOKENS, VERSION,
+    pipe, republish, sync_folder,
 };
 use crate::{
     account::{self, Place},
@@ -244,7 +244,7 @@ fn read_manifest(entry: tar::Entry<'_, impl Read>) -> Result<Manifest, BackupErr
             return Err(broken("its manifest lists an unexpected file"));
         }
     }
-    if manifest.entries.len() > ENTRIES || !seen.contains(&"store.db".to_owned()) {
+    if manifest.entries.len() > MAX_ENTRIES || !seen.contains(&"store.db".to_owned()) {
         return Err(broken("its manifest lists too many files or no database"));
     }
     Ok(manifest)

@@ -20,7 +20,7 @@ use crate::{
 
 /// Maximum deletions per feed version that need a notice. A larger delta might not fit in one, and
 /// its recipient would keep showing the deleted reply.
-const TOLD: usize = 100;
+const MAX_NOTIFIED: usize = 100;
 
 /// Atomically deletes items from the user's feed.
 ///
@@ -35,7 +35,7 @@ pub fn delete(home: &Home, now: Millis, ids: &[ItemId]) -> Result<Published, Pub
         let (mut told, mut rest) = (Vec::new(), Vec::new());
         for &id in ids.iter().collect::<BTreeSet<_>>() {
             let item = newest(&feed, id)?;
-            let apart = ids.len() > TOLD && !notice::concerned(&item).is_empty();
+            let apart = ids.len() > MAX_NOTIFIED && !notice::concerned(&item).is_empty();
             if apart { &mut told } else { &mut rest }.push(Tombstone { date: now, id });
         }
         let publish = |tombstones: &[Tombstone]| {
@@ -46,7 +46,7 @@ pub fn delete(home: &Home, now: Millis, ids: &[ItemId]) -> Result<Published, Pub
             publish_as(writer, &identity, When::at(now), None, |_| Ok(changes))
         };
         let mut published = publish(&rest)?;
-        for some in told.chunks(TOLD) {
+        for some in told.chunks(MAX_NOTIFIED) {
             published = publish(some)?;
         }
         Ok(published)

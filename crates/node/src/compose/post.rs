@@ -21,15 +21,15 @@ use super::{
 use crate::{
     home::Home,
     identity::{Identity, IdentityError},
-    mailbox::Desk,
+    mailbox::ItemReader,
     publish::{PublishError, When, publish_as},
     read::ReadError,
 };
 
 /// The setting that stores recent idempotency keys, newest last.
-const PUBLISHED: &str = "compose.keys";
+const KEYS_SETTING: &str = "compose.keys";
 /// Number of idempotency keys retained.
-const REMEMBERED: usize = 256;
+const MAX_KEYS: usize = 256;
 
 /// Idempotency keys and their items.
 type Published = Vec<(Key, ItemId)>;
@@ -119,7 +119,7 @@ fn hide_web_feed(home: &Home, draft: &mut Draft) -> Result<(), PublishError> {
 /// # Errors
 /// [`PublishError`] if the store fails or the key was used for different content.
 pub fn published(home: &Home, key: Option<Key>) -> Result<Option<ItemId>, PublishError> {
-    let all: Option<Published> = home.store().read()?.setting(PUBLISHED)?;
+    let all: Option<Published> = home.store().read()?.setting(KEYS_SETTING)?;
     under(&all.unwrap_or_default(), key)
 }
 
@@ -128,7 +128,7 @@ pub(crate) fn published_in(
     writer: &ourspace_store::Writer<'_>,
     key: Option<Key>,
 ) -> Result<Option<ItemId>, PublishError> {
-    under(&writer.setting(PUBLISHED)?.unwrap_or_default(), key)
+    under(&writer.setting(KEYS_SETTING)?.unwrap_or_default(), key)
 }
 
 /// Records the item that was published under a key.
@@ -138,10 +138,10 @@ pub(crate) fn remember(
     id: ItemId,
 ) -> Result<(), PublishError> {
     let Some(key) = key else { return Ok(()) };
-    let mut all: Published = writer.setting(PUBLISHED)?.unwrap_or_default();
+    let mut all: Published = writer.setting(KEYS_SETTING)?.unwrap_or_default();
     all.push((key, id));
-    all.drain(..all.len().saturating_sub(REMEMBERED));
-    Ok(writer.put_setting(PUBLISHED, &all)?)
+    all.drain(..all.len().saturating_sub(MAX_KEYS));
+    Ok(writer.put_setting(KEYS_SETTING, &all)?)
 }
 
 fn under(all: &Published, key: Option<Key>) -> Result<Option<ItemId>, PublishError> {
@@ -260,7 +260,7 @@ fn thread(home: &Home, own: Account, relation: &Relation) -> Result<Option<Targe
     if reader.private()?.is_private((*account, *id))? {
         return Err(options("a public item cannot refer to a friends-only post"));
     }
-    let here = Desk::new(&reader)
+    let here = ItemReader::new(&reader)
         .find(*account, *id)
         .map_err(|error| match error {
             ReadError::Home(error) => IdentityError::from(error).into(),

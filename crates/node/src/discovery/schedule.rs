@@ -16,18 +16,18 @@ const PAUSES: [Millis; 14] = [3, 3, 5, 8, 12, 20, 30, 60, 120, 300, 600, 600, 60
 /// The step at which retries become slow.
 const SLOW: usize = 7;
 /// Delay of the first search, in which remembered peers and ended circuits reconnect.
-const FIRST: Millis = 5 * SECOND;
+const FIRST_DELAY: Millis = 5 * SECOND;
 /// Delay of the first search after a follow, in which connected peers answer.
 const FIRST_REQUESTED: Millis = 1_500;
 /// Between searches for more mirrors.
-const THIN: Millis = 60 * MINUTE;
+const TOP_UP_INTERVAL: Millis = 60 * MINUTE;
 /// The budget: so many searches at once, then one in each interval.
 const BURST: Millis = 32;
 const INTERVAL: Millis = 4 * MINUTE;
 /// Slow retries leave so much of it to accounts that were just lost.
 const RESERVE: Millis = 8;
 /// Searches in flight.
-const AT_ONCE: usize = 3;
+const MAX_SEARCHES: usize = 3;
 
 /// An account, or none for any node of the network.
 pub(super) type Target = Option<Account>;
@@ -72,10 +72,10 @@ impl Schedule {
                 continue;
             }
             let (step, delay) = match need {
-                Need::Missing => (0, FIRST),
-                Need::Alone => (SLOW, FIRST),
-                Need::Thin if target.is_none() && old.is_none() => (SLOW, FIRST),
-                Need::Thin => (SLOW, THIN),
+                Need::Missing => (0, FIRST_DELAY),
+                Need::Alone => (SLOW, FIRST_DELAY),
+                Need::Thin if target.is_none() && old.is_none() => (SLOW, FIRST_DELAY),
+                Need::Thin => (SLOW, TOP_UP_INTERVAL),
             };
             let entry = Entry {
                 need: *need,
@@ -118,7 +118,7 @@ impl Schedule {
 
     /// Starts the most urgent search that is due.
     pub(super) fn start(&mut self, now: Millis) -> Option<Target> {
-        if self.entries.values().filter(|entry| entry.running).count() >= AT_ONCE {
+        if self.entries.values().filter(|entry| entry.running).count() >= MAX_SEARCHES {
             return None;
         }
         let all = self.entries.iter();
@@ -144,7 +144,7 @@ impl Schedule {
             let pause = PAUSES.get(entry.step).or(PAUSES.last());
             entry.due = match (entry.need, pause) {
                 (Need::Missing | Need::Alone, Some(pause)) => now + pause * SECOND,
-                _ => now + THIN,
+                _ => now + TOP_UP_INTERVAL,
             };
             entry.step += 1;
             entry.requested &= entry.step < SLOW;
@@ -188,13 +188,16 @@ mod tests {
         schedule.update(&missing(1), START);
         let searches = run(&mut schedule, START, START + 3 * HOUR);
         let early = searches.iter().filter(|(at, _)| *at <= MINUTE).count();
-        assert_eq!((searches[0].0, early), (FIRST, 7));
+        assert_eq!((searches[0].0, early), (FIRST_DELAY, 7));
         assert!((16..=20).contains(&searches.len()), "{searches:?}");
         // It is found, and later gets a new address.
         let thin = BTreeMap::from([(Some(account(0)), Need::Thin)]);
         schedule.update(&thin, START + 3 * HOUR);
         schedule.update(&missing(1), START + 4 * HOUR);
-        assert_eq!(schedule.next(account(0)), Some(START + 4 * HOUR + FIRST));
+        assert_eq!(
+            schedule.next(account(0)),
+            Some(START + 4 * HOUR + FIRST_DELAY)
+        );
     }
 
     #[test]

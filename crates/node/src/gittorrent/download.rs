@@ -20,7 +20,7 @@ use super::{
 };
 
 /// Packs that are downloaded at once.
-const AT_ONCE: usize = 6;
+const MAX_DOWNLOADS: usize = 6;
 
 /// Downloads an offered history, as an extension of `old` if it is one.
 pub(super) async fn download(
@@ -71,7 +71,7 @@ type Part = (Range<u64>, Option<(u64, Pack)>);
 impl Transfer<'_> {
     async fn run(&self) -> Result<()> {
         let parts = stream::iter(self.parts()).map(Ok);
-        let fetched = parts.try_for_each_concurrent(AT_ONCE, |(range, pack)| async move {
+        let fetched = parts.try_for_each_concurrent(MAX_DOWNLOADS, |(range, pack)| async move {
             match pack {
                 Some((start, pack)) => self.torrent(range, start, pack).await,
                 None => self.entries(range).await,

@@ -13,7 +13,7 @@ use ourspace_protocol::{
 
 use super::{
     Progress,
-    convert::{self, Ready, Workshop},
+    convert::{self, DraftConverter, Ready},
     draft::{Draft, Excluded, Media},
     error::ImportError,
     input::Meter,
@@ -25,9 +25,9 @@ use super::{
 };
 
 /// Maximum posts per import.
-const POSTS: u64 = 2_000_000;
+const MAX_POSTS: u64 = 2_000_000;
 /// Maximum bytes of text per import.
-const TEXT: u64 = 2 << 30;
+const MAX_TEXT_BYTES: u64 = 2 << 30;
 /// Posts between progress reports.
 const STEP: u64 = 256;
 
@@ -56,7 +56,7 @@ pub(super) struct Gathered {
 
 /// Options for reading a source.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct BasketConfig<'w> {
+pub(super) struct CollectorConfig<'w> {
     pub(super) account: Account,
     pub(super) now: Millis,
     pub(super) since: Option<Millis>,
@@ -70,23 +70,23 @@ pub(super) struct BasketConfig<'w> {
 }
 
 /// Converts drafts and collects the results.
-pub(super) struct Basket<'b> {
-    pub(super) workshop: Workshop,
-    config: BasketConfig<'b>,
+pub(super) struct Collector<'b> {
+    pub(super) workshop: DraftConverter,
+    config: CollectorConfig<'b>,
     meter: &'b Meter,
     progress: &'b mut dyn FnMut(Progress),
     bytes: u64,
     pub(super) gathered: Gathered,
 }
 
-impl<'b> Basket<'b> {
+impl<'b> Collector<'b> {
     pub(super) fn new(
-        config: BasketConfig<'b>,
+        config: CollectorConfig<'b>,
         meter: &'b Meter,
         progress: &'b mut dyn FnMut(Progress),
     ) -> Self {
         Self {
-            workshop: Workshop::new(config.account, config.now),
+            workshop: DraftConverter::new(config.account, config.now),
             config,
             meter,
             progress,
@@ -95,7 +95,7 @@ impl<'b> Basket<'b> {
         }
     }
 
-    pub(super) fn config(&self) -> BasketConfig<'b> {
+    pub(super) fn config(&self) -> CollectorConfig<'b> {
         self.config
     }
 
@@ -106,7 +106,7 @@ impl<'b> Basket<'b> {
     pub(super) fn take(&mut self, mut draft: Draft) -> Result<(), ImportError> {
         if let Some(why) = draft.excluded {
             self.exclude(why);
-            if (self.gathered.excluded.len() as u64) < POSTS {
+            if (self.gathered.excluded.len() as u64) < MAX_POSTS {
                 let post = self.workshop.item(draft, &mut Tally::default());
                 let name = post.map(|post| (post.item.id, post.bare));
                 self.gathered.excluded.extend(name);
@@ -159,9 +159,9 @@ impl<'b> Basket<'b> {
         self.bytes += post.item.text.len() as u64;
         ready.push(post);
         let too_much = |what, limit| Err(ImportError::TooMuch { what, limit });
-        match (ready.len() as u64 > POSTS, self.bytes > TEXT) {
-            (true, _) => too_much("posts", POSTS),
-            (_, true) => too_much("bytes of text", TEXT),
+        match (ready.len() as u64 > MAX_POSTS, self.bytes > MAX_TEXT_BYTES) {
+            (true, _) => too_much("posts", MAX_POSTS),
+            (_, true) => too_much("bytes of text", MAX_TEXT_BYTES),
             _ => Ok(()),
         }
     }

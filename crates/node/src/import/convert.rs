@@ -65,13 +65,13 @@ impl Ready {
 pub(super) const UNDATED: Millis = Millis::MAX;
 
 /// Converts drafts to items.
-pub(super) struct Workshop {
+pub(super) struct DraftConverter {
     account: Account,
     now: Millis,
     converter: Converter,
 }
 
-impl Workshop {
+impl DraftConverter {
     pub(super) fn new(account: Account, now: Millis) -> Self {
         Self {
             account,

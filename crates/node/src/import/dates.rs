@@ -10,7 +10,7 @@ use jiff::civil::DateTime;
 use ourspace_protocol::time::{MAX_MILLIS, Millis, parse_rfc3339};
 
 /// Maximum length of a date, in bytes.
-const LONGEST: usize = 160;
+const MAX_BYTES: usize = 160;
 
 /// Earlier dates are clamped to the Unix epoch, because feeds cannot represent them.
 const EPOCH: i64 = 0;
@@ -29,7 +29,7 @@ pub(super) fn is_early(text: &str) -> bool {
 /// Parses a date as signed milliseconds since the Unix epoch.
 fn signed(text: &str) -> Option<i64> {
     let text = text.trim();
-    if text.len() > LONGEST {
+    if text.len() > MAX_BYTES {
         return None;
     }
     let ours = parse_rfc3339(text).and_then(|at| i64::try_from(at).ok());

@@ -6,7 +6,7 @@ use crate::{attach::AttachError, home::HomeError, publish::PublishError, site::f
 use ourspace_store::StoreError;
 
 /// Hint that lists the supported formats.
-const TAKES: &str = "you can import an RSS, Atom or JSON feed, a Mastodon archive (packed or unpacked), an OPML list of subscriptions, or a folder created by `ourspace export`";
+const FORMATS_HINT: &str = "you can import an RSS, Atom or JSON feed, a Mastodon archive (packed or unpacked), an OPML list of subscriptions, or a folder created by `ourspace export`";
 
 /// An import failed. The data directory is unchanged.
 #[derive(Debug, thiserror::Error)]
@@ -53,11 +53,11 @@ pub enum ImportError {
     Truncated,
     /// The nesting limit is exceeded.
     #[error(
-        "the file is nested more than {0} levels deep, too deep for a feed; nothing was imported: {TAKES}"
+        "the file is nested more than {0} levels deep, too deep for a feed; nothing was imported: {FORMATS_HINT}"
     )]
     TooDeep(usize),
     /// The format is unsupported. Holds a description of the input.
-    #[error("{0}; nothing was imported: {TAKES}")]
+    #[error("{0}; nothing was imported: {FORMATS_HINT}")]
     NotAFeed(&'static str),
     /// An exported feed does not match its record.
     #[error(

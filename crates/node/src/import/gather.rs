@@ -8,7 +8,7 @@ use std::{
 
 use super::{
     Progress, Source,
-    basket::{Basket, BasketConfig, Gathered},
+    basket::{Collector, CollectorConfig, Gathered},
     error::ImportError,
     input::{Decoded, Meter},
     jsonfeed, mastodon, opml, site,
@@ -24,11 +24,11 @@ use super::{
 /// [`ImportError`].
 pub(super) fn gather(
     source: Source<'_>,
-    config: BasketConfig<'_>,
+    config: CollectorConfig<'_>,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Gathered, ImportError> {
     let meter = Meter::default();
-    let mut basket = Basket::new(config, &meter, progress);
+    let mut basket = Collector::new(config, &meter, progress);
     match source {
         Source::Path(path) if path.is_dir() => {
             let vault = Vault::folder(path, config.scratch)?;
@@ -59,7 +59,7 @@ pub(super) fn gather(
     Ok(finish(basket, &meter))
 }
 
-fn finish(basket: Basket<'_>, meter: &Meter) -> Gathered {
+fn finish(basket: Collector<'_>, meter: &Meter) -> Gathered {
     let mut gathered = basket.gathered;
     gathered.tally.encoding = meter.encoding_warnings();
     gathered
@@ -110,7 +110,7 @@ fn of_file(
     mut file: File,
     beside: Option<Vault>,
     meter: &Meter,
-    basket: &mut Basket<'_>,
+    basket: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
     let head = head(&mut file)?;
     if let Some(packing) = Packing::of(&head) {
@@ -155,7 +155,11 @@ const FEEDS: [&str; 6] = [
     "feed.rss",
 ];
 
-fn of_vault(mut vault: Vault, meter: &Meter, basket: &mut Basket<'_>) -> Result<(), ImportError> {
+fn of_vault(
+    mut vault: Vault,
+    meter: &Meter,
+    basket: &mut Collector<'_>,
+) -> Result<(), ImportError> {
     if vault.find("outbox.json")
         && let Some(outbox) = vault.open("outbox.json")?
     {

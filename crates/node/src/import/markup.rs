@@ -158,7 +158,7 @@ impl Converter {
         if depth(&tree) > DEPTH + 8 {
             return None;
         }
-        Some(mend(&self.html.tree_to_markdown(&tree)))
+        Some(unescape_urls(&self.html.tree_to_markdown(&tree)))
     }
 }
 
@@ -334,7 +334,7 @@ fn depth(tree: &std::rc::Rc<Node>) -> usize {
 }
 
 /// Unescapes underscores in bare URLs, where the backslashes would become part of the link.
-fn mend(markdown: &str) -> String {
+fn unescape_urls(markdown: &str) -> String {
     let mut out = String::with_capacity(markdown.len());
     let mut rest = markdown;
     while let Some(at) = rest.find("http") {

@@ -19,7 +19,7 @@ use ourspace_protocol::{
 use serde_json::{Map, Value};
 
 use super::{
-    basket::Basket,
+    basket::Collector,
     dates,
     draft::{Draft, Excluded, Media, Reference, Text},
     error::ImportError,
@@ -29,7 +29,7 @@ use super::{
 };
 
 /// Maximum files, tags and poll options read per post.
-const LIST: usize = 256;
+const MAX_LIST_LEN: usize = 256;
 
 /// Spellings of the public audience.
 const PUBLIC: [&str; 3] = [
@@ -45,7 +45,7 @@ const PUBLIC: [&str; 3] = [
 pub(super) fn read<R: BufRead>(
     outbox: R,
     meter: &Meter,
-    basket: &mut Basket<'_>,
+    basket: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
     let head = json::read(outbox, meter, &mut |activity, _| {
         let Value::Object(activity) = activity else {
@@ -140,7 +140,7 @@ fn of_note(note: &Map<String, Value>) -> Draft {
         about,
         media: list(note, "attachment")
             .filter_map(media)
-            .take(LIST)
+            .take(MAX_LIST_LEN)
             .collect(),
         chapters: Vec::new(),
         excluded: None,
@@ -180,7 +180,7 @@ fn body(note: &Map<String, Value>) -> Option<Text> {
     let mut html = content.or_else(other).unwrap_or_default();
     let choices: Vec<&Value> = list(note, "oneOf")
         .chain(list(note, "anyOf"))
-        .take(LIST)
+        .take(MAX_LIST_LEN)
         .collect();
     if !choices.is_empty() {
         html.push_str("<ul>");
@@ -210,7 +210,7 @@ fn hashtags(note: &Map<String, Value>) -> Vec<String> {
         .filter_map(|tag| tag.get("name"));
     names
         .filter_map(Value::as_str)
-        .take(LIST)
+        .take(MAX_LIST_LEN)
         .map(str::to_owned)
         .collect()
 }
@@ -220,7 +220,7 @@ fn media(attachment: &Value) -> Option<Media> {
     let url = text(map, "url")?;
     Some(Media {
         url: url.to_owned(),
-        local: Some(place(url)),
+        local: Some(archive_path(url)),
         mime: text(map, "mediaType").map(str::to_owned),
         alt: text(map, "name").unwrap_or_default().to_owned(),
         title: None,
@@ -230,7 +230,7 @@ fn media(attachment: &Value) -> Option<Media> {
 }
 
 /// Returns a file's path in the archive, without the prefix that servers add.
-fn place(url: &str) -> String {
+fn archive_path(url: &str) -> String {
     let from = url.find("media_attachments/").unwrap_or(0);
     url.get(from..)
         .unwrap_or(url)
@@ -239,13 +239,13 @@ fn place(url: &str) -> String {
 }
 
 /// Size limit for `actor.json`, in bytes; real ones are about 10 kB.
-const ACTOR: u64 = 4 << 20;
+const MAX_ACTOR_BYTES: u64 = 4 << 20;
 
 /// Reads the profile, if requested and present.
 ///
 /// # Errors
 /// [`ImportError::Syntax`], [`ImportError::Read`], [`ImportError::Archive`].
-pub(super) fn person(basket: &mut Basket<'_>) -> Result<(), ImportError> {
+pub(super) fn person(basket: &mut Collector<'_>) -> Result<(), ImportError> {
     let vault = basket.gathered.vault.as_ref();
     let Some(vault) = vault.filter(|_| basket.config().profile) else {
         return Ok(());
@@ -254,7 +254,7 @@ pub(super) fn person(basket: &mut Basket<'_>) -> Result<(), ImportError> {
         return Ok(());
     };
     let mut bytes = Vec::new();
-    let mut limited = file.take(ACTOR);
+    let mut limited = file.take(MAX_ACTOR_BYTES);
     limited.read_to_end(&mut bytes).map_err(ImportError::Read)?;
     let actor: Value = serde_json::from_slice(&bytes).map_err(json::syntax)?;
     let Value::Object(actor) = actor else {
@@ -270,7 +270,7 @@ pub(super) fn person(basket: &mut Basket<'_>) -> Result<(), ImportError> {
         bio: text(&actor, "summary").map(|html| basket.workshop.note(html)),
         links: list(&actor, "attachment")
             .filter_map(link)
-            .take(LIST)
+            .take(MAX_LIST_LEN)
             .collect(),
         avatar: picture("icon"),
         banner: picture("image"),

@@ -235,12 +235,12 @@ impl Planner<'_> {
 }
 
 /// Maximum reply depth to follow when finding a thread's root.
-const THREAD: usize = 10_000;
+const MAX_DEPTH: usize = 10_000;
 
 /// The first post of the thread that a post belongs to.
 fn root(parents: &HashMap<ItemId, ItemId>, id: ItemId) -> Option<ItemId> {
     let mut top = *parents.get(&id)?;
-    for _ in 0..THREAD {
+    for _ in 0..MAX_DEPTH {
         match parents.get(&top) {
             Some(above) => top = *above,
             None => return Some(top),

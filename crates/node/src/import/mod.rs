@@ -55,7 +55,7 @@ use ourspace_protocol::{
 use ourspace_store::Stage;
 
 use self::{
-    basket::{BasketConfig, Gathered},
+    basket::{CollectorConfig, Gathered},
     files::MediaImporter,
     merge::{Planned, Planner},
 };
@@ -149,7 +149,7 @@ pub(crate) fn import_or_list(
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Contents, ImportError> {
     let account = home.account()?;
-    let config = BasketConfig {
+    let config = CollectorConfig {
         account,
         now,
         since: options.since,
@@ -184,7 +184,7 @@ pub fn preview(
     source: Source<'_>,
     scratch: &Path,
 ) -> Result<Vec<Item>, ImportError> {
-    let config = BasketConfig {
+    let config = CollectorConfig {
         account,
         now,
         since: None,

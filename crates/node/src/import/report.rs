@@ -6,7 +6,7 @@ use ourspace_protocol::feed::model::ItemId;
 use serde::Serialize;
 
 /// Maximum warnings about individual posts or files.
-const NAMED: usize = 20;
+const MAX_WARNINGS: usize = 20;
 
 /// The result of an import or dry run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -62,7 +62,7 @@ pub(super) struct Tally {
 impl Tally {
     /// Adds a warning about one post or file.
     pub(super) fn warn(&mut self, text: String) {
-        if self.named.len() < NAMED {
+        if self.named.len() < MAX_WARNINGS {
             self.named.push(text);
         }
     }

@@ -17,7 +17,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    basket::Basket,
+    basket::Collector,
     convert::{Ready, UNDATED},
     error::ImportError,
     persona::Persona,
@@ -56,7 +56,7 @@ pub(super) fn is_ours(vault: &Vault) -> Result<bool, ImportError> {
 /// An archive or an export without a record is accepted unverified, with a warning.
 fn check(
     vault: &Vault,
-    basket: &mut Basket<'_>,
+    basket: &mut Collector<'_>,
 ) -> Result<(Option<Account>, Option<Millis>), ImportError> {
     let Some(path) = vault.path() else {
         basket.gathered.tally.unsigned = Some(match vault.has(RECORD) {
@@ -121,7 +121,7 @@ impl From<Fault<Self>> for ImportError {
 ///
 /// # Errors
 /// [`ImportError`].
-pub(super) fn read(vault: Vault, basket: &mut Basket<'_>) -> Result<(), ImportError> {
+pub(super) fn read(vault: Vault, basket: &mut Collector<'_>) -> Result<(), ImportError> {
     let (signed, at) = check(&vault, basket)?;
     let own = basket.config().account;
     let mut author = signed;
@@ -158,7 +158,7 @@ fn take(
     mut item: Item,
     vault: &Vault,
     (own, author): (Account, Account),
-    basket: &mut Basket<'_>,
+    basket: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
     if !basket.count(Some(item.date)) {
         return Ok(());
@@ -205,7 +205,7 @@ pub(crate) fn foreign(mut item: Item, own: Account, (author, now): (Account, Mil
 }
 
 /// Reads the account's tombstones, likes, profile and follows.
-fn traces(vault: &Vault, own: Account, basket: &mut Basket<'_>) -> Result<(), ImportError> {
+fn traces(vault: &Vault, own: Account, basket: &mut Collector<'_>) -> Result<(), ImportError> {
     let sources = Sources::of(vault, own);
     for path in sources.paths(TOMBSTONES)? {
         let tombstones = readable(sources.tombstones(&path))?;

@@ -12,7 +12,7 @@ use std::{
 use super::error::ImportError;
 
 /// Size of the copy buffer, in bytes.
-const PIECE: usize = 256 * 1024;
+const BUFFER_BYTES: usize = 256 * 1024;
 
 /// An empty temporary file and its directory.
 #[derive(Debug)]
@@ -63,7 +63,7 @@ impl Spool {
         input: &mut dyn Read,
         most: u64,
     ) -> Result<(File, u64), SpoolError> {
-        let mut buffer = vec![0; PIECE];
+        let mut buffer = vec![0; BUFFER_BYTES];
         let mut size = 0u64;
         loop {
             let read = match input.read(&mut buffer) {
@@ -120,7 +120,7 @@ mod tests {
     fn an_endless_input_ends_at_the_limit() {
         let folder = tempfile::tempdir().unwrap();
         let spool = Spool::new(folder.path()).unwrap();
-        let most = 3 * PIECE as u64;
+        let most = 3 * BUFFER_BYTES as u64;
         let result = spool.fill(&mut io::repeat(b'<'), most);
         assert!(matches!(result, Err(SpoolError::TooMuch)), "{result:?}");
     }

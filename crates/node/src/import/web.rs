@@ -13,7 +13,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    basket::{Basket, BasketConfig, Gathered},
+    basket::{Collector, CollectorConfig, Gathered},
     chapters::CHAPTERS,
     error::ImportError,
     input::{Decoded, Meter},
@@ -72,7 +72,7 @@ pub(crate) fn read(
         url,
         charset,
     } = fetched;
-    let config = BasketConfig {
+    let config = CollectorConfig {
         account,
         now,
         since: None,
@@ -84,7 +84,7 @@ pub(crate) fn read(
     };
     let meter = Meter::default();
     let mut silent = |_| {};
-    let mut basket = Basket::new(config, &meter, &mut silent);
+    let mut basket = Collector::new(config, &meter, &mut silent);
     let input = Decoded::served(Cursor::new(bytes), charset, &meter).map_err(ImportError::Read)?;
     basket.gathered.feed = match form(head(bytes)) {
         Form::Xml => xml::read(input, &meter, &mut |draft| basket.take(draft))?,

@@ -32,9 +32,9 @@ use crate::{
 /// The number of the recipient's mirrors that a notice is delivered to.
 const MIRRORS: u32 = 3;
 /// Maximum items per notice: each takes about 30 bytes of its delta.
-const MATTERS: usize = limits::DELTA_BYTES / 30;
+const MAX_ITEMS: usize = limits::DELTA_BYTES / 30;
 /// Maximum deletions of unknown items per notice. Each takes as much space as the whole notice.
-const ENDS: usize = 16;
+const MAX_DELETIONS: usize = 16;
 
 /// A notice as received from a peer.
 #[derive(Clone, Debug)]
@@ -83,7 +83,7 @@ pub(crate) type Concerned = BTreeSet<(Account, ItemId)>;
 pub(crate) fn concerned(feed: &Feed<'_>, changes: &Changes) -> Result<Concerned, StateError> {
     let mut all = Concerned::new();
     // Too many for one notice.
-    if changes.items.len() + changes.tombstones.len() > MATTERS {
+    if changes.items.len() + changes.tombstones.len() > MAX_ITEMS {
         return Ok(all);
     }
     let changed = changes.items.iter().map(|item| item.id);
@@ -118,7 +118,7 @@ pub(crate) fn note(
     let demo: Vec<Account> = writer.setting(super::DEMO_SETTING)?.unwrap_or_default();
     targets.retain(|target| !demo.contains(target));
     for target in targets {
-        let mut place = Place::open(writer, target)?;
+        let mut place = OpenMailbox::open(writer, target)?;
         for matter in notice.matters(target) {
             let is_there = matches!(matter.state, State::There { .. }) || matter.item == FOLLOW;
             if is_there || before.contains(&(target, matter.item)) {
@@ -143,7 +143,7 @@ pub(crate) fn take(
     (writer, memory): (&Writer<'_>, &NetworkStore),
     own: Account,
     handed: &Handed,
-    place: &mut Place,
+    place: &mut OpenMailbox,
     (known, now): (&mut KnownGrants, Millis),
 ) -> Result<Taken, ReadError> {
     let context = Context {
@@ -193,7 +193,7 @@ pub(crate) fn take(
 /// Stores an entry for each item in a notice, capacity permitting.
 fn put_all(
     writer: &Writer<'_>,
-    place: &mut Place,
+    place: &mut OpenMailbox,
     (notice, standing): (&Notice, Standing),
     now: Millis,
 ) -> Result<Taken, ReadError> {
@@ -208,7 +208,7 @@ fn put_all(
         let known = place.mailbox.get(&key).is_some() || writer.has_notice(place.target, key)?;
         if matter.state == State::Gone && !known {
             ends += 1;
-            if ends > ENDS {
+            if ends > MAX_DELETIONS {
                 continue;
             }
         }
@@ -270,14 +270,14 @@ fn entry(notice: &Notice, matter: &Matter, standing: Standing) -> Entry {
 }
 
 /// An account's mailbox, open for modification.
-pub(crate) struct Place {
+pub(crate) struct OpenMailbox {
     target: Account,
     mailbox: Mailbox,
     /// The last arrival time, used to keep arrival times unique.
     last: Millis,
 }
 
-impl Place {
+impl OpenMailbox {
     pub(crate) fn open(writer: &Writer<'_>, target: Account) -> Result<Self, StoreError> {
         Ok(Self {
             target,

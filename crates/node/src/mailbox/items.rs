@@ -19,12 +19,12 @@ use ourspace_store::{KeptNotice, Reader};
 use crate::read::ReadError;
 
 /// Reads notices and items.
-pub(crate) struct Desk<'r, 's> {
+pub(crate) struct ItemReader<'r, 's> {
     reader: &'r Reader<'s>,
     known: KnownGrants,
 }
 
-impl<'r, 's> Desk<'r, 's> {
+impl<'r, 's> ItemReader<'r, 's> {
     pub(crate) fn new(reader: &'r Reader<'s>) -> Self {
         Self {
             reader,

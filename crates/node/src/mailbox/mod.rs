@@ -8,8 +8,8 @@ mod book;
 mod items;
 
 pub use book::unheard;
-pub(crate) use book::{Concerned, Handed, Place, concerned, note, take};
-pub(crate) use items::Desk;
+pub(crate) use book::{Concerned, Handed, OpenMailbox, concerned, note, take};
+pub(crate) use items::ItemReader;
 
 use std::collections::BTreeSet;
 

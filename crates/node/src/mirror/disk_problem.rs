@@ -58,7 +58,9 @@ impl DiskProblem {
     /// # Errors
     /// [`ReadError`].
     pub fn noticed(home: &Home) -> Result<Option<Self>, ReadError> {
-        match home.room().was_disk_short() || Space::of(home.path()).is_some_and(Space::is_full) {
+        match home.reservations().was_disk_short()
+            || Space::of(home.path()).is_some_and(Space::is_full)
+        {
             true => Self::of(home),
             false => Ok(None),
         }

@@ -21,7 +21,7 @@ use super::error::MirrorError;
 use crate::home::Home;
 
 /// Maximum pages to render immediately when a tree is adopted.
-const AT_ONCE: usize = 64;
+const MAX_EAGER_PAGES: usize = 64;
 
 /// Indexes the pages of posts with new directories, or defers the work.
 pub(super) fn note(
@@ -29,7 +29,7 @@ pub(super) fn note(
     account: Account,
     posts: &[ItemId],
 ) -> Result<(), MirrorError> {
-    if posts.len() <= AT_ONCE {
+    if posts.len() <= MAX_EAGER_PAGES {
         return posts.iter().try_for_each(|id| page(writer, account, *id));
     }
     let all = ItemKey {

@@ -28,7 +28,7 @@ use super::{
     pool::there,
     quotas::Quotas,
     reservation::Reservation,
-    space::{Space, cut, make_room},
+    space::{Space, cut, evict_to_quota},
 };
 use crate::{disk, home::Home};
 
@@ -41,7 +41,7 @@ const POSTS: usize = 200;
 /// Bytes committed per transaction.
 const BATCH_BYTES: u64 = 16 << 20;
 /// Concurrent requests for small files (up to 1 MiB each).
-const AT_ONCE: usize = 16;
+const MAX_REQUESTS: usize = 16;
 
 /// The outcome of a media download.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -114,13 +114,13 @@ pub async fn media(
 type Wanted = (File, Cid, Millis);
 
 /// Files received but not yet committed.
-struct Come<'h> {
+struct Uncommitted<'h> {
     stage: Stage<'h>,
     files: Vec<Cid>,
     bytes: u64,
 }
 
-impl<'h> Come<'h> {
+impl<'h> Uncommitted<'h> {
     fn nothing(home: &'h Home) -> Result<Self, MirrorError> {
         Ok(Self {
             stage: home.store().stage()?,
@@ -233,8 +233,8 @@ impl<'h> MediaFetcher<'h, '_> {
         }
         let is_small = |(_, cid, _): &Wanted| cid.codec() == Codec::Raw;
         let (small, large): (Vec<Wanted>, Vec<Wanted>) = files.into_iter().partition(is_small);
-        let mut come = Come::nothing(self.home)?;
-        for some in small.chunks(AT_ONCE) {
+        let mut come = Uncommitted::nothing(self.home)?;
+        for some in small.chunks(MAX_REQUESTS) {
             self.small(some, &mut come, session).await?;
         }
         let roots: Vec<Cid> = large.iter().map(|(_, cid, _)| *cid).collect();
@@ -253,7 +253,7 @@ impl<'h> MediaFetcher<'h, '_> {
     async fn small(
         &mut self,
         files: &[Wanted],
-        come: &mut Come<'h>,
+        come: &mut Uncommitted<'h>,
         session: &mut dyn Session,
     ) -> Result<(), MirrorError> {
         self.go_on(come)?;
@@ -299,7 +299,7 @@ impl<'h> MediaFetcher<'h, '_> {
     async fn next(
         &mut self,
         session: &mut dyn Session,
-        come: &mut Come<'h>,
+        come: &mut Uncommitted<'h>,
         open: usize,
     ) -> Result<Arrival, MirrorError> {
         let mut next = session.next();
@@ -315,7 +315,7 @@ impl<'h> MediaFetcher<'h, '_> {
     async fn large(
         &mut self,
         (file, cid, date): Wanted,
-        come: &mut Come<'h>,
+        come: &mut Uncommitted<'h>,
         session: &mut dyn Session,
     ) -> Result<(), MirrorError> {
         self.go_on(come)?;
@@ -343,7 +343,7 @@ impl<'h> MediaFetcher<'h, '_> {
     }
 
     /// Commits received files and fails if the user has paused transfers.
-    fn go_on(&mut self, come: &mut Come<'h>) -> Result<(), MirrorError> {
+    fn go_on(&mut self, come: &mut Uncommitted<'h>) -> Result<(), MirrorError> {
         if is_paused(self.home)? {
             self.keep(come)?;
             return Err(MirrorError::Paused);
@@ -357,7 +357,7 @@ impl<'h> MediaFetcher<'h, '_> {
         self.reservation.take_back(size);
     }
 
-    fn came(&mut self, (cid, size): (Cid, u64), come: &mut Come<'h>) {
+    fn came(&mut self, (cid, size): (Cid, u64), come: &mut Uncommitted<'h>) {
         come.files.push(cid);
         come.bytes += size;
         self.done.files += 1;
@@ -366,8 +366,8 @@ impl<'h> MediaFetcher<'h, '_> {
 
     /// Reserves space for a file within the quotas and on the disk, which has `have` bytes of it.
     fn admit(&mut self, size: u64, have: u64, date: Millis) -> Result<bool, MirrorError> {
-        let under_way = *self.home.room().promised();
-        if !self.has_room(size, date)? {
+        let under_way = *self.home.reservations().promised();
+        if !self.try_reserve(size, date)? {
             self.done.left_out += 1;
             return Ok(false);
         }
@@ -382,7 +382,7 @@ impl<'h> MediaFetcher<'h, '_> {
 
     /// Tries to reserve space for a file whose post has this date. Older files are evicted only
     /// after it arrives, so advertising a file without serving it evicts nothing.
-    fn has_room(&mut self, size: u64, date: Millis) -> Result<bool, MirrorError> {
+    fn try_reserve(&mut self, size: u64, date: Millis) -> Result<bool, MirrorError> {
         let (quota, total) = self.quotas;
         if size <= self.left && (total == u64::MAX || self.reservation.add(size, total)?) {
             return Ok(true);
@@ -399,22 +399,22 @@ impl<'h> MediaFetcher<'h, '_> {
         if space.at(date) < self.reservation.bytes().saturating_add(size) {
             return Ok(false);
         }
-        let fits = self.reservation.add_within(size, space.under_way(date));
+        let fits = self.reservation.add_within(size, space.max_in_flight(date));
         self.over += if fits { size } else { 0 };
         Ok(fits)
     }
 
     /// Commits received files if the account is still mirrored. Skips files that are no longer
     /// allowed, and those whose post was deleted meanwhile, which would leak.
-    fn keep(&mut self, come: &mut Come<'h>) -> Result<(), MirrorError> {
+    fn keep(&mut self, come: &mut Uncommitted<'h>) -> Result<(), MirrorError> {
         if come.files.is_empty() {
             return Ok(());
         }
-        let Come {
+        let Uncommitted {
             stage,
             bytes,
             files,
-        } = std::mem::replace(come, Come::nothing(self.home)?);
+        } = std::mem::replace(come, Uncommitted::nothing(self.home)?);
         let own = self.home.account()?;
         self.home.store().write(|writer| {
             let stays = self.account == own || writer.follow(self.account)?.is_some();
@@ -433,7 +433,7 @@ impl<'h> MediaFetcher<'h, '_> {
         self.space = None;
         if self.over > 0 {
             self.over = 0;
-            let used = make_room(self.home, self.account, self.quotas)?;
+            let used = evict_to_quota(self.home, self.account, self.quotas)?;
             self.left = self.quotas.0.saturating_sub(used);
         }
         (self.watch)(self.done);

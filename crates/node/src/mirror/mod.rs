@@ -59,7 +59,7 @@ pub use rebuild::rebuild;
 pub(crate) use reservation::Reservation;
 pub use serve::Served;
 pub(crate) use serve::feed_block;
-pub(crate) use space::{Space, make_room};
+pub(crate) use space::{Space, evict_to_quota};
 pub use space::{evict, has_room_again, limit};
 pub use take::{Taken, take, wanted};
 pub use view::{MediaView, MirrorView, MirrorsView, StateView, mirrors};

@@ -17,11 +17,11 @@ use ourspace_store::{Aside, Reader, StoreError};
 use crate::home::Home;
 
 /// Maximum number of snapshots.
-const KEPT: usize = 6;
+const MAX_SNAPSHOTS: usize = 6;
 /// Lifetime of a snapshot.
-const AGE: Duration = Duration::from_secs(30 * 60);
+const MAX_AGE: Duration = Duration::from_secs(30 * 60);
 /// WAL size in bytes above which all snapshots are dropped.
-const LOG: u64 = 64 << 20;
+const MAX_WAL_BYTES: u64 = 64 << 20;
 
 /// A snapshot.
 #[derive(Debug)]
@@ -60,7 +60,7 @@ impl Past {
             since: Instant::now(),
             aside: Some(reader.put_aside()?),
         });
-        if self.all.len() > KEPT {
+        if self.all.len() > MAX_SNAPSHOTS {
             self.thin();
         }
         Ok(())
@@ -115,9 +115,9 @@ impl Past {
 
     /// Drops expired snapshots, or all of them if the WAL is too large.
     pub(super) fn tidy(&mut self, home: &Home) {
-        self.all.retain(|one| one.since.elapsed() < AGE);
+        self.all.retain(|one| one.since.elapsed() < MAX_AGE);
         let log = fs::metadata(home.path().join("store.db-wal"));
-        if log.is_ok_and(|log| log.len() > LOG) {
+        if log.is_ok_and(|log| log.len() > MAX_WAL_BYTES) {
             self.all.clear();
         }
     }

@@ -17,7 +17,7 @@ use ourspace_protocol::{
 use super::serve::Served;
 
 /// Pieces that are remembered; beyond this, all are forgotten.
-const REMEMBERED: usize = 16_384;
+const MAX_CACHED: usize = 16_384;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Piece {
@@ -47,7 +47,7 @@ impl PeerBlocks {
 
     fn remember(&self, cid: Cid, state: Piece) {
         let mut pieces = self.pieces();
-        if pieces.len() >= REMEMBERED {
+        if pieces.len() >= MAX_CACHED {
             pieces.clear();
         }
         pieces.insert(cid, state);

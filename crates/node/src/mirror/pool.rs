@@ -16,7 +16,7 @@ use super::{error::MirrorError, serve::made_again};
 use crate::home::Home;
 
 /// Maximum outstanding block requests: a few megabytes of directories.
-const AT_ONCE: usize = 128;
+const MAX_REQUESTS: usize = 128;
 
 /// A block source over newly fetched blocks, earlier fetches and the stored feed.
 pub(super) struct Pool<'h> {
@@ -157,12 +157,12 @@ impl BlockSource for Pool<'_> {
 }
 
 /// The blocks received for a set of wants, and the first unavailable one.
-pub(super) struct Came {
+pub(super) struct Received {
     pub(super) blocks: Vec<Block>,
     missing: Option<Cid>,
 }
 
-impl Came {
+impl Received {
     /// Fails if a block was missing. Call this after saving the received blocks.
     ///
     /// # Errors
@@ -174,8 +174,8 @@ impl Came {
 }
 
 /// Requests blocks until all arrive or one is missing, which cancels the rest.
-pub(super) async fn ask(session: &mut dyn Session, wants: Vec<Want>) -> Came {
-    let mut came = Came {
+pub(super) async fn ask(session: &mut dyn Session, wants: Vec<Want>) -> Received {
+    let mut came = Received {
         blocks: Vec::with_capacity(wants.len()),
         missing: None,
     };
@@ -183,7 +183,7 @@ pub(super) async fn ask(session: &mut dyn Session, wants: Vec<Want>) -> Came {
     let mut open = HashSet::new();
     loop {
         let mut next = Vec::new();
-        while open.len() < AT_ONCE
+        while open.len() < MAX_REQUESTS
             && let Some(want) = wants.next()
         {
             if open.insert(want.cid) {
@@ -216,7 +216,7 @@ pub(super) async fn ask(session: &mut dyn Session, wants: Vec<Want>) -> Came {
 /// Returns which blocks are available, requesting them concurrently.
 pub(super) async fn there(session: &mut dyn Session, cids: &[Cid]) -> HashSet<Cid> {
     let mut there = HashSet::new();
-    for some in cids.chunks(AT_ONCE) {
+    for some in cids.chunks(MAX_REQUESTS) {
         let mut open: HashSet<Cid> = some.iter().copied().collect();
         session.want(open.iter().copied().map(Want::block).collect());
         while !open.is_empty() {

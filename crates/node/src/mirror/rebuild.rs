@@ -28,7 +28,7 @@ use super::{
 use crate::home::Home;
 
 /// Maximum bytes of text to render: a few thousand posts.
-const TEXT: usize = 8 << 20;
+const MAX_TEXT_BYTES: usize = 8 << 20;
 
 /// Rebuilds a merge record's tree. Returns `false` if the root differs or the feed is too large.
 ///
@@ -128,7 +128,7 @@ fn all(feed: &dyn FeedState) -> Result<Option<Changes>, MirrorError> {
                 text += versions.iter().map(|one| one.text.len()).sum::<usize>();
                 changes.items.extend(versions);
             }
-            if text > TEXT {
+            if text > MAX_TEXT_BYTES {
                 return Ok(None);
             }
         }

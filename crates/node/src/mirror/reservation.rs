@@ -28,7 +28,7 @@ impl<'h> Reservation<'h> {
     /// Records that a file within the quotas did not fit on the disk.
     pub(crate) fn note_disk_short(&mut self) {
         self.disk_short = true;
-        self.home.room().note_disk_short();
+        self.home.reservations().note_disk_short();
     }
 
     pub(crate) fn is_disk_short(&self) -> bool {
@@ -42,7 +42,7 @@ impl<'h> Reservation<'h> {
     /// [`StoreError`].
     pub(crate) fn add(&mut self, size: u64, total: u64) -> Result<bool, StoreError> {
         let total = total.min(Quotas::of(self.home)?.total);
-        let mut promised = self.home.room().promised();
+        let mut promised = self.home.reservations().promised();
         // Files committed after this read are still reserved, so the estimate is conservative.
         let kept = self.home.store().read()?.kept()?.bytes;
         let all = kept.saturating_add(*promised).saturating_add(size);
@@ -56,13 +56,13 @@ impl<'h> Reservation<'h> {
 
     /// Reserves space unconditionally, for a file that evicts older ones on arrival.
     pub(crate) fn add_at_cost(&mut self, size: u64) {
-        *self.home.room().promised() += size;
+        *self.home.reservations().promised() += size;
         self.bytes += size;
     }
 
     /// Like `add_at_cost`, but limits all reservations together to `room`. Returns whether it fits.
     pub(crate) fn add_within(&mut self, size: u64, room: u64) -> bool {
-        let mut promised = self.home.room().promised();
+        let mut promised = self.home.reservations().promised();
         let fits = promised.saturating_add(size) <= room;
         if fits {
             *promised += size;
@@ -80,7 +80,7 @@ impl<'h> Reservation<'h> {
     pub(crate) fn take_back(&mut self, size: u64) {
         let size = size.min(self.bytes);
         self.bytes -= size;
-        let mut promised = self.home.room().promised();
+        let mut promised = self.home.reservations().promised();
         *promised = promised.saturating_sub(size);
     }
 }

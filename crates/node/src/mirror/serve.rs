@@ -28,7 +28,7 @@ use super::past::Past;
 use crate::home::{Home, HomeError};
 
 /// Size of the rendered block cache, in bytes. Peers usually request adjacent blocks.
-const HELD: usize = 8 << 20;
+const CACHE_BYTES: usize = 8 << 20;
 
 /// Serves the user's feed and all public mirrors to any peer. Never serves quiet follows or
 /// deny-listed blocks.
@@ -40,13 +40,13 @@ const HELD: usize = 8 << 20;
 pub struct Served {
     home: Arc<Home>,
     own: Account,
-    held: Mutex<Held>,
+    held: Mutex<BlockCache>,
     past: Mutex<Past>,
 }
 
 /// Cache of recently rendered blocks.
 #[derive(Debug, Default)]
-struct Held {
+struct BlockCache {
     /// Each feed's root and tombstone count at the last check.
     seen: HashMap<Account, (Option<Cid>, u64)>,
     blocks: HashMap<Cid, (Account, Arc<[u8]>)>,
@@ -54,7 +54,7 @@ struct Held {
     bytes: usize,
 }
 
-impl Held {
+impl BlockCache {
     fn forget(&mut self, account: Account) {
         self.blocks.retain(|_, (whose, _)| *whose != account);
         self.order.retain(|cid| self.blocks.contains_key(cid));
@@ -66,7 +66,7 @@ impl Held {
             self.order.push_back(cid);
             self.bytes += bytes.len();
         }
-        while self.bytes > HELD
+        while self.bytes > CACHE_BYTES
             && let Some(oldest) = self.order.pop_front()
         {
             let gone = self.blocks.remove(&oldest);

@@ -23,7 +23,7 @@ use super::{
 use crate::sources::{ARCHIVE, LIVE};
 
 /// Maximum bytes per account, so that endlessly diverging devices cannot fill the disk.
-const MOST: u64 = 32 << 20;
+const MAX_BYTES: u64 = 32 << 20;
 
 /// Whether the tree of another current head is stored.
 pub(super) fn is_beside(heads: &Heads, trees: &[Tree], root: Cid) -> bool {
@@ -71,7 +71,7 @@ pub(super) fn keep(
     account: Account,
     blocks: &[Block],
 ) -> Result<(), StoreError> {
-    if !blocks.is_empty() && writer.foreign_bytes(account)? > MOST {
+    if !blocks.is_empty() && writer.foreign_bytes(account)? > MAX_BYTES {
         writer.drop_foreign(account)?;
     }
     blocks

@@ -68,7 +68,7 @@ pub(super) fn media_of(reader: &Reader<'_>, account: Account) -> Result<Vec<Kept
 }
 
 /// An eviction candidate.
-struct Older {
+struct Evictable {
     cid: Cid,
     size: u64,
     /// The date of the newest post that uses it, in any feed.
@@ -83,8 +83,8 @@ struct Older {
 fn others(
     reader: &Reader<'_>,
     mirrors: &dyn Fn(Account) -> u32,
-) -> Result<Vec<Older>, MirrorError> {
-    let mut all: HashMap<Cid, Older> = HashMap::new();
+) -> Result<Vec<Evictable>, MirrorError> {
+    let mut all: HashMap<Cid, Evictable> = HashMap::new();
     for follow in reader.follows_and_web_feeds()? {
         if follow.pinned {
             continue;
@@ -92,7 +92,7 @@ fn others(
         let mirrors = mirrors(follow.account);
         for (cid, size, date) in media_of(reader, follow.account)? {
             let was_read = date <= follow.read;
-            let one = all.entry(cid).or_insert(Older {
+            let one = all.entry(cid).or_insert(Evictable {
                 cid,
                 size,
                 date,
@@ -104,7 +104,7 @@ fn others(
             one.mirrors = one.mirrors.max(mirrors);
         }
     }
-    let mut all: Vec<Older> = all.into_values().collect();
+    let mut all: Vec<Evictable> = all.into_values().collect();
     all.sort_unstable_by_key(|one| (!one.was_read, Reverse(one.mirrors), one.date, one.size));
     Ok(all)
 }
@@ -168,7 +168,7 @@ impl Space {
 
     /// Limit on the bytes in flight for all accounts. Pinned files are never evicted, so they must
     /// not count on space that others are filling. For other files, any excess is evicted later.
-    pub(super) fn under_way(&self, date: Millis) -> u64 {
+    pub(super) fn max_in_flight(&self, date: Millis) -> u64 {
         match self.pinned {
             true => self.in_all(date),
             false => u64::MAX,
@@ -187,7 +187,7 @@ pub(super) fn for_all(total: u64) -> u64 {
 ///
 /// # Errors
 /// [`MirrorError`].
-pub(crate) fn make_room(
+pub(crate) fn evict_to_quota(
     home: &Home,
     account: Account,
     (quota, total): (u64, u64),

@@ -77,7 +77,7 @@ pub enum NodeEvent {
 }
 
 /// Event buffer capacity. A lagging subscriber loses the oldest events.
-const KEPT: usize = 256;
+const EVENT_CAPACITY: usize = 256;
 
 /// Broadcasts node events to subscribers.
 #[derive(Clone, Debug)]
@@ -93,7 +93,7 @@ impl EventBus {
     #[must_use]
     pub fn new() -> Self {
         Self {
-            told: broadcast::channel(KEPT).0,
+            told: broadcast::channel(EVENT_CAPACITY).0,
             run: RandomState::new().hash_one(()),
             changes: Arc::default(),
         }

@@ -17,11 +17,11 @@ use crate::{
 };
 
 /// Concurrency limits for feed polls and for episode downloads.
-const ASKED: usize = 8;
-const FETCHED: usize = 4;
+const MAX_POLLS: usize = 8;
+const MAX_DOWNLOADS: usize = 4;
 
 /// Retry delay after a poll's result could not be stored.
-const LATER: Millis = 10 * 60 * 1000;
+const RETRY_DELAY: Millis = 10 * 60 * 1000;
 
 /// The polls and downloads in progress.
 #[derive(Clone, Debug)]
@@ -34,7 +34,7 @@ pub(super) struct Feeds {
 }
 
 /// Marks a feed as busy until dropped.
-struct Turn {
+struct BusyGuard {
     feeds: Feeds,
     account: Account,
     /// The earliest time of the next poll.
@@ -45,8 +45,8 @@ impl Feeds {
     pub(super) fn new(happened: EventBus) -> Self {
         Self {
             busy: Arc::default(),
-            asked: Arc::new(Semaphore::new(ASKED)),
-            fetched: Arc::new(Semaphore::new(FETCHED)),
+            asked: Arc::new(Semaphore::new(MAX_POLLS)),
+            fetched: Arc::new(Semaphore::new(MAX_DOWNLOADS)),
             happened,
         }
     }
@@ -61,7 +61,7 @@ impl Feeds {
             let busy = self.busy().get(&account).is_some_and(|until| *until > now);
             if !busy {
                 self.busy().insert(account, Millis::MAX);
-                let turn = Turn {
+                let turn = BusyGuard {
                     feeds: self.clone(),
                     account,
                     until: 0,
@@ -76,12 +76,12 @@ impl Feeds {
     }
 }
 
-impl Turn {
+impl BusyGuard {
     async fn take(mut self, parts: Adapters) {
         let clock = Arc::clone(&parts.clock);
         if let Err(error) = self.poll(parts).await {
             tracing::warn!(account = %self.account, %error, "could not refresh a web feed");
-            self.until = clock() + LATER;
+            self.until = clock() + RETRY_DELAY;
         }
     }
 
@@ -121,7 +121,7 @@ impl Turn {
     }
 }
 
-impl Drop for Turn {
+impl Drop for BusyGuard {
     fn drop(&mut self) {
         let mut busy = self.feeds.busy();
         match self.until {

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::jobs::{Done, Part, Queue, Retry, Tools};
 
 /// Maximum concurrent jobs per queue.
-const AT_ONCE: usize = 4;
+const MAX_JOBS: usize = 4;
 
 /// The queued and running jobs for either trees or media.
 #[derive(Debug, Default)]
@@ -43,7 +43,7 @@ impl Work {
     }
 
     /// Notifies an account's running job of an announcement.
-    pub(super) fn news(&self, account: &Account) {
+    pub(super) fn notify_job(&self, account: &Account) {
         if let Some((_, job)) = self.tried.get(account) {
             job.notify_one();
         }
@@ -52,7 +52,7 @@ impl Work {
     /// When the next job can start, or `None` if nothing is queued or all slots are busy.
     pub(super) fn wake(&self) -> Option<Millis> {
         let busy = |account: &Account| self.tried.contains_key(account);
-        let free = |line: &&Line| line.running.len() < AT_ONCE;
+        let free = |line: &&Line| line.running.len() < MAX_JOBS;
         let lines = [&self.trees, &self.media].into_iter().filter(free);
         lines.filter_map(|line| line.queue.wake(busy)).min()
     }
@@ -68,7 +68,7 @@ impl Work {
             (Part::Trees, &mut self.trees),
             (Part::Media, &mut self.media),
         ] {
-            while line.running.len() < AT_ONCE {
+            while line.running.len() < MAX_JOBS {
                 let busy = |account: &Account| self.tried.contains_key(account);
                 let Some((account, retry)) = line.queue.pop(now, busy) else {
                     break;

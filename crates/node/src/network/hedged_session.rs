@@ -10,7 +10,7 @@ use ourspace_protocol::{
 
 /// Idle time before the next transport is also tried. A provider lookup in two DHTs takes seconds
 /// if there is no provider, while a web host may have the feed.
-const SILENCE: Duration = Duration::from_millis(750);
+const HEDGE_DELAY: Duration = Duration::from_millis(750);
 
 /// A block session that hedges requests across several transports.
 pub(crate) struct HedgedSession {
@@ -123,7 +123,7 @@ impl HedgedSession {
             let (arrival, from, _) = next.await;
             return Some((arrival, from));
         }
-        let first = tokio::time::timeout(SILENCE, next).await.ok();
+        let first = tokio::time::timeout(HEDGE_DELAY, next).await.ok();
         first.map(|(arrival, from, _)| (arrival, from))
     }
 }
@@ -195,13 +195,13 @@ mod tests {
     use super::*;
 
     /// The blocks requested from a session.
-    type Asked = Arc<Mutex<Vec<Cid>>>;
+    type Requested = Arc<Mutex<Vec<Cid>>>;
 
     /// A mock session that returns its blocks and reports others missing, or stays silent.
     struct Scripted {
         has: Vec<Block>,
         silent: bool,
-        asked: Asked,
+        asked: Requested,
         waiting: VecDeque<Cid>,
     }
 
@@ -239,8 +239,8 @@ mod tests {
         Block::check(cid, bytes).unwrap()
     }
 
-    fn session(has: &[Block], silent: bool) -> (Box<dyn Session>, Asked) {
-        let asked = Asked::default();
+    fn session(has: &[Block], silent: bool) -> (Box<dyn Session>, Requested) {
+        let asked = Requested::default();
         let session = Scripted {
             has: has.to_vec(),
             silent,
@@ -267,7 +267,7 @@ mod tests {
         assert_eq!(*of_other.lock().unwrap(), [one.cid(), two.cid()]);
         // A block it lacks falls back to the first session, which never responds.
         chain.want(vec![Want::block(nowhere.cid())]);
-        let next = tokio::time::timeout(SILENCE * 2, chain.next()).await;
+        let next = tokio::time::timeout(HEDGE_DELAY * 2, chain.next()).await;
         assert!(next.is_err());
         assert_eq!(of_silent.lock().unwrap().last(), Some(&nowhere.cid()));
     }

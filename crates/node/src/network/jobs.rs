@@ -60,15 +60,15 @@ pub(super) struct Retry {
     at: Millis,
 }
 
-const FIRST: Millis = 3_000;
-const LAST: Millis = 15 * 60 * 1000;
+const MIN_BACKOFF: Millis = 3_000;
+const MAX_BACKOFF: Millis = 15 * 60 * 1000;
 /// After stalling for this long, a fetch is abandoned in favor of a newer tree.
-const STANDSTILL: Duration = Duration::from_secs(2);
+const STALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum posts for rebuilding a merge locally: before fetching, and if no peer has the tree.
-const AT_ONCE: u64 = 500;
-const AT_LAST: u64 = 2_000;
+const MAX_EAGER_POSTS: u64 = 500;
+const MAX_FALLBACK_POSTS: u64 = 2_000;
 /// Interval for checking that a running media download is still wanted.
-const WANTED_STILL: Duration = Duration::from_secs(1);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Retry {
     /// A first attempt, due immediately.
@@ -78,7 +78,7 @@ impl Retry {
 
     /// Backs off after a failure.
     fn later(self, now: Millis) -> Self {
-        let pause = LAST.min(FIRST << self.tries.min(16));
+        let pause = MAX_BACKOFF.min(MIN_BACKOFF << self.tries.min(16));
         Self {
             tries: self.tries + 1,
             at: now.saturating_add(pause),
@@ -167,7 +167,7 @@ impl Tools {
                 done.lacks_media = none.is_ok_and(|none| !none);
                 trees
             }
-            Part::Media => self.media_beside_news(account, &mut done).await,
+            Part::Media => self.media_and_new_trees(account, &mut done).await,
         };
         match result {
             // The user may have unfollowed or blocked the account meanwhile.
@@ -202,7 +202,7 @@ impl Tools {
             let wanted = wanted.filter(|head| !here.contains(&head.digest()));
             for (at, head) in wanted.enumerate() {
                 // Newest first. An unavailable tree must not block the others.
-                match self.tree_or_news(&head, own, at == 0).await {
+                match self.tree_unless_superseded(&head, own, at == 0).await {
                     Some(Ok(false)) => {}
                     Some(Err(error)) => failed = failed.or(Some(error)),
                     // Newer heads may have arrived.
@@ -245,7 +245,7 @@ impl Tools {
     /// Fetches one tree, or returns `None` if an announcement interrupts. The newest tree is
     /// abandoned only if it also stalls, as happens when a device merges and stops serving its
     /// earlier tree.
-    async fn tree_or_news(
+    async fn tree_unless_superseded(
         &self,
         head: &Verified<SignedRecord>,
         own: bool,
@@ -267,7 +267,7 @@ impl Tools {
                     };
                     late = !wanted.is_ok_and(is_first);
                 }
-                () = tokio::time::sleep(STANDSTILL), if late => {
+                () = tokio::time::sleep(STALL_TIMEOUT), if late => {
                     let now = moved.load(Ordering::Relaxed);
                     if now == seen {
                         return None;
@@ -295,13 +295,13 @@ impl Tools {
                 let merging = mirror::merge(&self.home, head, self.now, &mut session, &mut watch);
                 Ok(merging.await? != Merged::Here)
             }
-            false if mirror::rebuild(&self.home, head, AT_ONCE)? => Ok(true),
+            false if mirror::rebuild(&self.home, head, MAX_EAGER_POSTS)? => Ok(true),
             false => {
                 let fetching = mirror::fetch(&self.home, head, &mut session, &mut watch);
                 let fetched = fetching.await;
                 let missing = matches!(fetched, Err(MirrorError::Missing(_)));
                 self.say(head.record().account, (session.trouble(), missing))?;
-                if missing && mirror::rebuild(&self.home, head, AT_LAST)? {
+                if missing && mirror::rebuild(&self.home, head, MAX_FALLBACK_POSTS)? {
                     return Ok(true);
                 }
                 Ok(fetched? != Fetched::Here)
@@ -339,14 +339,14 @@ impl Tools {
 
     /// Fetches media, which can be slow, especially if some is unavailable. Also fetches trees
     /// announced in the meantime, and stops if the media is no longer wanted.
-    async fn media_beside_news(
+    async fn media_and_new_trees(
         &self,
         account: Account,
         done: &mut Done,
     ) -> Result<(), MirrorError> {
         let mut media = pin!(self.media(account));
         let mut lacks_trees = !mirror::wanted(&self.home, account)?.is_empty();
-        let (mut tried, mut pause) = (Instant::now(), Duration::from_millis(FIRST));
+        let (mut tried, mut pause) = (Instant::now(), Duration::from_millis(MIN_BACKOFF));
         loop {
             tokio::select! {
                 missing = &mut media => {
@@ -354,7 +354,7 @@ impl Tools {
                     return Ok(());
                 }
                 () = self.news.notified() => lacks_trees = self.trees_again(account, done).await,
-                () = tokio::time::sleep(WANTED_STILL) => {
+                () = tokio::time::sleep(RECHECK_INTERVAL) => {
                     if !mirror::wants_media(&self.home, account)? {
                         return Ok(());
                     }

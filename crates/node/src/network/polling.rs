@@ -31,15 +31,15 @@ use crate::{
 };
 
 /// Mean polling interval for a quiet follow, with 50% jitter.
-const QUIET_AGAIN: Millis = 15 * 60 * 1000;
+const QUIET_INTERVAL: Millis = 15 * 60 * 1000;
 /// Mean polling interval for a feed's user-supplied web hosts, with 50% jitter.
-const NAMED_AGAIN: Millis = 15 * 60 * 1000;
+const HINT_INTERVAL: Millis = 15 * 60 * 1000;
 /// Timeout for a lookup.
-const LONGEST: Duration = Duration::from_secs(30);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(30);
 /// Post pages indexed per batch.
 const PAGES: usize = 256;
 /// Interval between quota checks.
-const EVICT_AGAIN: Millis = 10 * 60 * 1000;
+const EVICT_INTERVAL: Millis = 10 * 60 * 1000;
 /// The name of the resolver that queries web hosts.
 const WEB: &str = "http";
 /// Maximum user-supplied locations per account.
@@ -170,7 +170,7 @@ impl Rounds {
                     }
                 }
             };
-            if tokio::time::timeout(LONGEST, listen).await.is_err() {
+            if tokio::time::timeout(LOOKUP_TIMEOUT, listen).await.is_err() {
                 tracing::debug!(%account, "lookup timed out");
             }
         });
@@ -180,7 +180,7 @@ impl Rounds {
     pub(super) fn go(&mut self, parts: &Adapters, now: Millis) -> Option<Account> {
         let due = self.quiet.iter_mut().find(|(_, at)| **at <= now);
         let quiet = due.map(|(account, at)| {
-            *at = now + QUIET_AGAIN / 2 + self.rng.below(QUIET_AGAIN);
+            *at = now + QUIET_INTERVAL / 2 + self.rng.below(QUIET_INTERVAL);
             *account
         });
         if let Some(account) = quiet {
@@ -188,7 +188,7 @@ impl Rounds {
         }
         let due = self.named.iter_mut().find(|(_, (_, at))| *at <= now);
         if let Some((account, (_, at))) = due {
-            *at = now + NAMED_AGAIN / 2 + self.rng.below(NAMED_AGAIN);
+            *at = now + HINT_INTERVAL / 2 + self.rng.below(HINT_INTERVAL);
             let account = *account;
             self.find(parts, (account, Vec::new()), now);
         }
@@ -204,7 +204,7 @@ impl Rounds {
         }
         let evicts = self.evict_at <= now;
         if evicts {
-            self.evict_at = now + EVICT_AGAIN;
+            self.evict_at = now + EVICT_INTERVAL;
         }
         let (home, busy) = (Arc::clone(&parts.home), Arc::clone(&self.busy));
         let (kept, inputs) = (Arc::clone(&self.kept), self.inputs.upgrade());
@@ -214,7 +214,7 @@ impl Rounds {
                 && let Err(error) = home.store().free_space()
             {
                 tracing::warn!(%error, "could not reclaim disk space");
-                free_at.store(now + EVICT_AGAIN, Ordering::Relaxed);
+                free_at.store(now + EVICT_INTERVAL, Ordering::Relaxed);
             }
             if let Err(error) = mirror::index_pages(&home, PAGES) {
                 tracing::warn!(%error, "could not index pages");

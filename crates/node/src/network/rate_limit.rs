@@ -24,7 +24,7 @@ const SHARE: Rate = Rate {
     second: 20_000,
 };
 /// Maximum charge per announcement, so that no debt lasts over a minute.
-const DEAREST: u64 = 1_000_000;
+const MAX_CHARGE: u64 = 1_000_000;
 /// How long records are held.
 const HOLD: Millis = 3_000;
 
@@ -61,12 +61,12 @@ impl Shares {
     /// Charges an account for processing an announcement.
     pub(super) fn charge(&mut self, account: Account, took: Duration, now: Millis) {
         if account != self.own && !self.owes(account, now) {
-            let micros = u64::try_from(took.as_micros()).unwrap_or(DEAREST);
+            let micros = u64::try_from(took.as_micros()).unwrap_or(MAX_CHARGE);
             let taken = self
                 .taken
                 .entry(account)
                 .or_insert_with(|| Bucket::new(SHARE));
-            taken.charge(micros.min(DEAREST), now);
+            taken.charge(micros.min(MAX_CHARGE), now);
         }
     }
 

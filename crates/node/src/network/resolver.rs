@@ -19,7 +19,7 @@ use tokio::{sync::mpsc, task::JoinSet};
 /// A resolver that is silent for this long is abandoned.
 const RESOLVER_TIMEOUT: Duration = Duration::from_secs(20);
 /// Capacity of the result channel.
-const WAITING: usize = 64;
+const RESULT_CAPACITY: usize = 64;
 
 /// A record found by a lookup.
 #[derive(Clone, Debug)]
@@ -69,7 +69,7 @@ pub fn resolve(
     (known, locations): (Heads, Vec<String>),
     now: Millis,
 ) -> mpsc::Receiver<ResolverKind> {
-    let (tell, told) = mpsc::channel(WAITING);
+    let (tell, told) = mpsc::channel(RESULT_CAPACITY);
     let ways = ways.to_vec();
     tokio::spawn(async move {
         let judge = Judge {
@@ -111,7 +111,7 @@ async fn run(
     tell: mpsc::Sender<ResolverKind>,
 ) {
     let mut tasks = JoinSet::new();
-    let (found, mut come) = mpsc::channel(WAITING);
+    let (found, mut come) = mpsc::channel(RESULT_CAPACITY);
     for way in ways {
         let source = way.name();
         let mut lookup = way.resolve(judge.account, locations);

@@ -17,24 +17,24 @@ use crate::{
 };
 
 /// Interval between lookups.
-const AGAIN: Duration = Duration::from_secs(10);
+const LOOKUP_INTERVAL: Duration = Duration::from_secs(10);
 /// How long to wait for the newest record, which a mirror of the user's feed sends on connecting.
-const HEARD: Duration = Duration::from_secs(15);
+const RECORD_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long to search for a mirror.
-const NOBODY: Duration = Duration::from_mins(2);
+const MIRROR_TIMEOUT: Duration = Duration::from_mins(2);
 /// How long to wait for a known tree that no peer serves.
-const LONGEST: Duration = Duration::from_mins(10);
+const TREE_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// The time of the last lookup, and since when a peer and a mirror have been connected. Time
 /// without peers does not count, since nothing can be learned then.
 #[derive(Debug, Default)]
-pub(super) struct Returning {
+pub(super) struct RestoreSync {
     last: Option<Instant>,
     connected: Option<Instant>,
     met: Option<Instant>,
 }
 
-impl Returning {
+impl RestoreSync {
     /// Starts a search if one is needed.
     ///
     /// # Errors
@@ -48,10 +48,15 @@ impl Returning {
     pub(super) fn is_due(&mut self) -> bool {
         let is_long = self
             .connected
-            .is_some_and(|since| since.elapsed() >= LONGEST);
-        let due = self
-            .last
-            .is_none_or(|last| last.elapsed() >= if is_long { LONGEST } else { AGAIN });
+            .is_some_and(|since| since.elapsed() >= TREE_TIMEOUT);
+        let due = self.last.is_none_or(|last| {
+            last.elapsed()
+                >= if is_long {
+                    TREE_TIMEOUT
+                } else {
+                    LOOKUP_INTERVAL
+                }
+        });
         if due {
             self.last = Some(Instant::now());
         }
@@ -67,9 +72,9 @@ impl Returning {
             Arc::clone(&parts.peers),
         );
         let since = |at: Option<Instant>, least| at.is_some_and(|at| at.elapsed() >= least);
-        let heard = since(self.met, HEARD);
-        let waited = heard || since(self.connected, NOBODY);
-        let enough = since(self.connected, LONGEST);
+        let heard = since(self.met, RECORD_TIMEOUT);
+        let waited = heard || since(self.connected, MIRROR_TIMEOUT);
+        let enough = since(self.connected, TREE_TIMEOUT);
         let look = move || -> Result<_, mirror::MirrorError> {
             let own = home.account()?;
             let mut is_behind = restore_guard::behind(&home)?.is_some();

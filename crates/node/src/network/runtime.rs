@@ -23,7 +23,7 @@ use super::{
     older,
     polling::Rounds,
     rate_limit::Shares,
-    restore_sync::Returning,
+    restore_sync::RestoreSync,
 };
 use crate::{
     HomeError, follows,
@@ -34,15 +34,15 @@ use crate::{
 };
 
 /// Polling interval for changes by commands that were killed before they could notify the node.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Announcements applied per batch.
-const TOGETHER: usize = 64;
+const APPLY_BATCH: usize = 64;
 /// Announcements read from the outbox per batch.
-const OUTGOING: usize = 64;
+const OUTBOX_BATCH: usize = 64;
 /// Maximum records buffered for retry after a failed write.
-const UNWRITTEN: usize = 4_096;
+const MAX_UNWRITTEN: usize = 4_096;
 /// Capacity of the input channel.
-const INPUTS: usize = 1024;
+const INPUT_CAPACITY: usize = 1024;
 
 /// The state of the node's event loop.
 #[derive(Debug)]
@@ -59,7 +59,7 @@ pub struct Runtime {
     /// Records that could not be written, newest last.
     unwritten: Vec<Verified<SignedRecord>>,
     /// The search for posts newer than a restored backup.
-    returning: Option<Returning>,
+    returning: Option<RestoreSync>,
 }
 
 impl Runtime {
@@ -68,11 +68,11 @@ impl Runtime {
     /// # Errors
     /// [`HomeError`].
     pub fn new(parts: Adapters) -> Result<(Self, mpsc::Sender<Input>, EventBus), HomeError> {
-        let (give, inputs) = mpsc::channel(INPUTS);
+        let (give, inputs) = mpsc::channel(INPUT_CAPACITY);
         let happened = EventBus::new();
         let own = parts.home.account()?;
         let runtime = Self {
-            returning: Returning::begin(&parts)?,
+            returning: RestoreSync::begin(&parts)?,
             parts,
             inputs,
             happened: happened.clone(),
@@ -93,7 +93,7 @@ impl Runtime {
     /// [`HomeError`] if the data directory cannot be read at startup.
     pub async fn run(mut self, stop: CancellationToken) -> Result<(), HomeError> {
         self.look().await?;
-        let mut look = tokio::time::interval(LOOK);
+        let mut look = tokio::time::interval(POLL_INTERVAL);
         look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             self.begin_jobs(&stop);
@@ -126,7 +126,7 @@ impl Runtime {
 
     fn until_job(&self) -> Duration {
         let wake = self.work.wake();
-        wake.map_or(LOOK, |at| {
+        wake.map_or(POLL_INTERVAL, |at| {
             Duration::from_millis(at.saturating_sub(self.now()))
         })
     }
@@ -145,7 +145,7 @@ impl Runtime {
                 }
                 Input::Find(account, locations) => self.find(account, locations),
             }
-            next = match news.len() < TOGETHER {
+            next = match news.len() < APPLY_BATCH {
                 true => self.inputs.try_recv().ok(),
                 false => None,
             };
@@ -209,7 +209,7 @@ impl Runtime {
             Err(error) => {
                 tracing::warn!(%account, %error, "could not apply an announcement");
                 if let MirrorError::Store(_) = error {
-                    let surplus = (self.unwritten.len() + 1).saturating_sub(UNWRITTEN);
+                    let surplus = (self.unwritten.len() + 1).saturating_sub(MAX_UNWRITTEN);
                     self.unwritten.drain(..surplus);
                     self.unwritten.push(news.record().clone());
                 }
@@ -219,7 +219,7 @@ impl Runtime {
         if self.joined.contains_key(&account) {
             self.parts.push.learnt(news).await;
         }
-        self.work.news(&account);
+        self.work.notify_job(&account);
         if shown {
             self.happened.tell(NodeEvent::Feed(account));
         }
@@ -444,7 +444,7 @@ fn look(home: &Home, seen: Option<Cid>, now: Millis) -> Result<Looked, HomeError
     }
     let (named, waiting) = {
         let reader = home.store().read()?;
-        (reader.locations()?, reader.outbox(OUTGOING)?)
+        (reader.locations()?, reader.outbox(OUTBOX_BATCH)?)
     };
     let outgoing = waiting.into_iter().filter_map(|outgoing| {
         // The stored record and delta matched when they were signed.

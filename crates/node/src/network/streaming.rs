@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Read-ahead, in chunks.
-const AHEAD: usize = 4;
+const READ_AHEAD: usize = 4;
 
 /// Opens files that are not downloaded yet.
 #[derive(Clone)]
@@ -125,7 +125,7 @@ impl Playing {
         let Some(first) = self.pieces.iter().position(holds) else {
             return Ok(None);
         };
-        let next = self.pieces.iter().skip(first).take(AHEAD);
+        let next = self.pieces.iter().skip(first).take(READ_AHEAD);
         let mut wants = Vec::new();
         for (cid, _, start) in next {
             if self.asked.insert(*cid) {

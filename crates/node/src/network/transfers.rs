@@ -87,7 +87,7 @@ impl Counted {
         };
         let transfers = Arc::clone(&self.transfers);
         transfers.accounts().entry(account).or_default().open += 1;
-        Box::new(Coming {
+        Box::new(CountingSession {
             session,
             account,
             way: self.transport.name(),
@@ -97,14 +97,14 @@ impl Counted {
 }
 
 /// A session that counts received bytes.
-struct Coming {
+struct CountingSession {
     session: Box<dyn Session>,
     account: Account,
     way: &'static str,
     transfers: Arc<Transfers>,
 }
 
-impl Session for Coming {
+impl Session for CountingSession {
     fn want(&mut self, wants: Vec<Want>) {
         self.session.want(wants);
     }
@@ -138,7 +138,7 @@ impl Session for Coming {
     }
 }
 
-impl Drop for Coming {
+impl Drop for CountingSession {
     fn drop(&mut self) {
         let mut accounts = self.transfers.accounts();
         if let Some(transfer) = accounts.get_mut(&self.account) {

@@ -19,7 +19,7 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, StoreError};
 
 /// Maximum notices per exchange. The rest follow in the next reconciliation.
-const AT_ONCE: usize = 256;
+const MAX_NOTICES: usize = 256;
 
 /// A mailbox's checksum, or `None` if it is empty.
 pub(super) fn sum(reader: &Reader<'_>, target: Account) -> Result<Option<Short>, StoreError> {
@@ -75,7 +75,7 @@ pub(super) fn exchange(
     let (missed, wanted) = mailbox.compare(parts, theirs);
     let mut out = notices(reader, target, missed, now)?;
     // Sample randomly, so that repeatedly rejected notices cannot starve the rest.
-    let wanted = Rng::new(now).take(wanted, AT_ONCE);
+    let wanted = Rng::new(now).take(wanted, MAX_NOTICES);
     if !wanted.is_empty() {
         let marks = wanted;
         out.push(Mail::Wanted { target, marks });
@@ -109,7 +109,7 @@ fn notices(
     let mut out = Vec::new();
     // One record may cover several items.
     let mut sent = BTreeSet::new();
-    for key in Rng::new(now).take(keys, AT_ONCE) {
+    for key in Rng::new(now).take(keys, MAX_NOTICES) {
         if let Some(kept) = reader.notice(target, key)?
             && sent.insert(sha256(&kept.record))
         {

@@ -9,10 +9,10 @@ use ourspace_protocol::{
 };
 use ourspace_store::Reader;
 
-use crate::{mailbox::Desk, read::ReadError};
+use crate::{mailbox::ItemReader, read::ReadError};
 
 /// Maximum responses examined per item.
-const MOST: usize = 500;
+const MAX_RESPONSES: usize = 500;
 
 /// An item's locally known reply and reaction counts. Never used for ranking.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub fn echo(
 ) -> Result<Echo, ReadError> {
     let mut echo = Echo::default();
     let mut fans = BTreeSet::new();
-    for answer in reader.answers(account, id, MOST)? {
+    for answer in reader.answers(account, id, MAX_RESPONSES)? {
         let (by, answer_id) = answer.by;
         let own = (by == own).then_some(answer_id);
         match answer.reason {
@@ -66,5 +66,5 @@ pub fn echo(
 /// # Errors
 /// [`ReadError`].
 pub fn known(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
-    Desk::new(reader).find(account, id)
+    ItemReader::new(reader).find(account, id)
 }

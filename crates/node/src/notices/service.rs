@@ -18,7 +18,7 @@ use ourspace_store::NetworkStore;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use self::{outgoing::Outgoing, owing::Owing, rounds::Rounds};
+use self::{outgoing::Outgoing, owing::Deliveries, rounds::Rounds};
 use crate::{
     HomeError,
     home::Home,
@@ -27,13 +27,13 @@ use crate::{
 };
 
 /// Interval for checking for pending work.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Interval for refreshing the set of mailboxes that this node holds.
-const KEPT_AGAIN: Millis = 10_000;
+const REFRESH_INTERVAL: Millis = 10_000;
 /// Capacity of the input channel.
-const LETTERS: usize = 1024;
+const INPUT_CAPACITY: usize = 1024;
 /// Messages processed per batch.
-const TOGETHER: usize = 256;
+const BATCH: usize = 256;
 
 /// An input to the notice service.
 #[derive(Clone, Debug)]
@@ -66,14 +66,14 @@ pub struct NoticeService {
     letters: mpsc::Receiver<Letter>,
     happened: EventBus,
     kept: BTreeSet<Account>,
-    owing: Owing,
+    owing: Deliveries,
     outgoing: Outgoing,
     rounds: Rounds,
-    desk: Arc<Desk>,
+    desk: Arc<IngestState>,
 }
 
 /// State for ingesting notices.
-struct Desk {
+struct IngestState {
     /// Stored DHT entries, used to detect revocations.
     memory: Arc<NetworkStore>,
     known: std::sync::Mutex<KnownGrants>,
@@ -100,7 +100,7 @@ impl NoticeService {
         clock: Clock,
         happened: EventBus,
     ) -> (Self, mpsc::Sender<Letter>) {
-        let (give, letters) = mpsc::channel(LETTERS);
+        let (give, letters) = mpsc::channel(INPUT_CAPACITY);
         let mut seed = [0; 8];
         // If this fails, the only harm is the same choices on every start.
         getrandom::fill(&mut seed).unwrap_or_default();
@@ -113,10 +113,10 @@ impl NoticeService {
             letters,
             happened,
             kept: BTreeSet::new(),
-            owing: Owing::default(),
+            owing: Deliveries::default(),
             outgoing: Outgoing::default(),
             rounds: Rounds::new(now, rng),
-            desk: Arc::new(Desk {
+            desk: Arc::new(IngestState {
                 memory,
                 known: KnownGrants::new().into(),
                 came: 0.into(),
@@ -127,7 +127,7 @@ impl NoticeService {
 
     /// Runs until canceled. Failures, such as a full disk, are retried.
     pub async fn run(mut self, stop: CancellationToken) {
-        let mut look = tokio::time::interval(LOOK);
+        let mut look = tokio::time::interval(POLL_INTERVAL);
         look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let mut letters = Vec::new();
         let mut happened = self.happened.hear();
@@ -135,7 +135,7 @@ impl NoticeService {
         loop {
             let done = tokio::select! {
                 () = stop.cancelled() => return,
-                came = self.letters.recv_many(&mut letters, TOGETHER) => match came {
+                came = self.letters.recv_many(&mut letters, BATCH) => match came {
                     0 => return,
                     _ => self.open(std::mem::take(&mut letters)).await,
                 },
@@ -161,7 +161,7 @@ impl NoticeService {
     async fn look(&mut self) -> Result<(), HomeError> {
         let now = self.now();
         if self.rounds.kept_at <= now {
-            self.rounds.kept_at = now + KEPT_AGAIN;
+            self.rounds.kept_at = now + REFRESH_INTERVAL;
             self.kept = kept(&self.home)?;
         }
         self.hand_over(now).await?;

@@ -12,10 +12,10 @@ use ourspace_protocol::{
 use ourspace_store::Reader;
 use serde::Serialize;
 
-use crate::{home::Home, mailbox::Desk, read::ReadError, view::ItemView};
+use crate::{home::Home, mailbox::ItemReader, read::ReadError, view::ItemView};
 
 /// Maximum replies shown per thread.
-const THREAD: usize = 1_000;
+const MAX_REPLIES: usize = 1_000;
 
 /// A thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -92,7 +92,7 @@ pub(crate) fn filtered_thread(
     shown: impl Fn(Account, &ourspace_protocol::feed::model::Item) -> bool,
 ) -> Result<ThreadView, ThreadError> {
     let root = first_of_thread(reader, account, id)?;
-    let mut desk = Desk::new(reader);
+    let mut desk = ItemReader::new(reader);
     let mut view = |(account, id)| {
         let item = desk.find(account, id)?;
         let item = item.filter(|item| (account, id) == root || shown(account, item));
@@ -144,7 +144,7 @@ pub fn first_of_thread(
     account: Account,
     id: ItemId,
 ) -> Result<Named, ReadError> {
-    let item = Desk::new(reader).find(account, id)?;
+    let item = ItemReader::new(reader).find(account, id)?;
     let about = item.filter(|item| item.kind != Kind::Quote);
     let about = about.and_then(|item| item.about);
     Ok(
@@ -162,7 +162,7 @@ type Answers = HashMap<Named, (Named, Millis)>;
 fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
     let mut found = Answers::new();
     let mut placed = HashSet::new();
-    for (parent, answer) in reader.answers_below(root, 2 * THREAD)? {
+    for (parent, answer) in reader.answers_below(root, 2 * MAX_REPLIES)? {
         if answer.by == root {
             continue;
         }
@@ -175,7 +175,7 @@ fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
     // For replies between strangers, a notice gives only the thread, not the parent.
     let loose = found.keys().filter(|key| !placed.contains(*key));
     let loose: Vec<Named> = loose.copied().collect();
-    let mut desk = Desk::new(reader);
+    let mut desk = ItemReader::new(reader);
     for key in loose {
         let about = desk.find(key.0, key.1)?.and_then(|item| item.about);
         if let Some(Target::Item(account, id)) = about.map(|about| about.target)

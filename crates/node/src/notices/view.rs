@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::{
     home::Home,
-    mailbox::Desk,
+    mailbox::ItemReader,
     read::{self, ReadError},
     view::ItemView,
 };
@@ -119,7 +119,7 @@ pub fn unread(home: &Home, limit: usize) -> Result<(Vec<NotificationView>, Milli
 }
 
 /// Maximum notices scanned for the unread count.
-const COUNTED: usize = 1_000;
+const MAX_SCANNED: usize = 1_000;
 
 /// Counts up to `most` unread notifications that `shown` accepts, given their reason and item.
 ///
@@ -133,7 +133,7 @@ pub fn count_unread<E: From<ReadError>>(
 ) -> Result<usize, E> {
     let unread = || {
         let read: Millis = reader.setting(READ)?.unwrap_or(0);
-        Ok::<_, ReadError>(reader.notices_since(own, read, COUNTED)?)
+        Ok::<_, ReadError>(reader.notices_since(own, read, MAX_SCANNED)?)
     };
     let mut count = 0;
     for kept in unread()? {
@@ -154,7 +154,7 @@ fn views(
     shown: &impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>,
 ) -> Result<Vec<NotificationView>, ReadError> {
     let circle = reader.circle(&[own])?;
-    let mut desk = Desk::new(reader);
+    let mut desk = ItemReader::new(reader);
     let mut views = Vec::new();
     for kept in all {
         // Friend requests are shown once they are decrypted.
@@ -210,6 +210,6 @@ pub fn mark_read(home: &Home, until: Option<Millis>) -> Result<(), ReadError> {
 /// [`ReadError`].
 pub fn item(home: &Home, account: Account, id: ItemId) -> Result<Option<ItemView>, ReadError> {
     let reader = home.store().read()?;
-    let item = Desk::new(&reader).find(account, id)?;
+    let item = ItemReader::new(&reader).find(account, id)?;
     Ok(item.map(|item| ItemView::new(account, &item)))
 }

@@ -18,7 +18,7 @@ use super::{
     error::PayError,
     model::{Asset, DAY, Status},
 };
-use crate::{chains::Chain, home::Home, mailbox::Desk, services::Online};
+use crate::{chains::Chain, home::Home, mailbox::ItemReader, services::Online};
 
 const TIPS: &str = "tip/";
 /// The arrival time of the last notice that was searched.
@@ -128,7 +128,7 @@ pub(crate) fn collect(home: &Home) -> Result<bool, PayError> {
     loop {
         let reader = home.store().read()?;
         let notices = reader.notices_since(own, reader.setting(COLLECTED)?.unwrap_or(0), BATCH)?;
-        let (mut desk, mut found) = (Desk::new(&reader), Vec::new());
+        let (mut desk, mut found) = (ItemReader::new(&reader), Vec::new());
         for notice in notices
             .iter()
             .filter(|one| matches!(one.reason, Some((Reason::Like, _))))

@@ -30,7 +30,7 @@ use super::{
 };
 
 /// Maximum bytes of an old page to load in order to preserve its blocks.
-const PAGE_MOST: u64 = 2 * limits::JSON_BYTES as u64;
+const MAX_PAGE_BYTES: u64 = 2 * limits::JSON_BYTES as u64;
 
 /// The result of an export.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -320,7 +320,7 @@ impl Export<'_, '_> {
     /// record.
     fn lend(&mut self, path: &str, size: u64) -> Result<(), ExportError> {
         // A file larger than any page did not come from an export.
-        if path.starts_with(".well-known/") || path == ABSOLUTE || size > PAGE_MOST {
+        if path.starts_with(".well-known/") || path == ABSOLUTE || size > MAX_PAGE_BYTES {
             return Ok(());
         }
         let Some(old) = self.folder.read(path, size)? else {

@@ -19,7 +19,7 @@ use rustix::{
 use crate::sources::Files;
 
 /// Temporary path for atomic writes. A crash leaves at most this file behind.
-const FRESH: &str = ".well-known/ourspace/new";
+const TEMP_PATH: &str = ".well-known/ourspace/new";
 
 /// A file operation failed.
 #[derive(Debug, thiserror::Error)]
@@ -111,7 +111,7 @@ impl Folder {
     /// [`FileError`] on I/O failure.
     pub fn find(&self, path: &str) -> Result<Found, FileError> {
         let fail = |errno| self.failed("read", path, errno);
-        let Some((parent, name)) = self.place(path).map_err(fail)? else {
+        let Some((parent, name)) = self.open_parent(path).map_err(fail)? else {
             return Ok(Found::Nothing);
         };
         // Without O_NONBLOCK, opening a pipe would block.
@@ -201,8 +201,8 @@ impl Folder {
     ) -> Result<(), FileError> {
         let fail = |errno| self.failed("write", path, errno);
         let (from, fresh) = self
-            .made(FRESH)
-            .map_err(|errno| self.barred(FRESH, errno))?;
+            .made(TEMP_PATH)
+            .map_err(|errno| self.barred(TEMP_PATH, errno))?;
         // Remove any file left by a crash or placed by another program.
         match fs::unlinkat(&from, fresh, AtFlags::empty()) {
             Ok(()) | Err(Errno::NOENT) => {}
@@ -260,7 +260,7 @@ impl Folder {
     /// [`FileError`] on I/O failure or if it is a folder.
     pub fn remove(&self, path: &str) -> Result<bool, FileError> {
         let fail = |errno| self.failed("remove", path, errno);
-        let Some((parent, name)) = self.place(path).map_err(fail)? else {
+        let Some((parent, name)) = self.open_parent(path).map_err(fail)? else {
             return Ok(false);
         };
         let there = match fs::unlinkat(&parent, name, AtFlags::empty()) {
@@ -270,7 +270,7 @@ impl Folder {
         };
         let mut at = split(path).0;
         while !at.is_empty() {
-            let Some((parent, name)) = self.place(at).map_err(fail)? else {
+            let Some((parent, name)) = self.open_parent(at).map_err(fail)? else {
                 break;
             };
             at = split(at).0;
@@ -349,7 +349,7 @@ impl Folder {
     }
 
     /// Opens a path's parent folder, if it exists, and returns it with the file name.
-    fn place<'p>(&self, path: &'p str) -> Result<Option<(OwnedFd, &'p str)>, Errno> {
+    fn open_parent<'p>(&self, path: &'p str) -> Result<Option<(OwnedFd, &'p str)>, Errno> {
         let (parent, name) = split(path);
         if !is_name(name) {
             return Err(Errno::INVAL);
@@ -357,7 +357,7 @@ impl Folder {
         Ok(self.below(parent, false)?.map(|parent| (parent, name)))
     }
 
-    /// Like [`place`](Self::place), but creates the folder.
+    /// Like [`open_parent`](Self::open_parent), but creates the folder.
     fn made<'p>(&self, path: &'p str) -> Result<(OwnedFd, &'p str), Errno> {
         let (parent, name) = split(path);
         if !is_name(name) {

@@ -21,7 +21,7 @@ use super::{
 };
 
 /// Paths held in memory at a time.
-const AT_ONCE: u64 = 200_000;
+const BATCH: u64 = 200_000;
 const TICK: std::time::Duration = std::time::Duration::from_millis(11);
 /// Maximum length of a valid line.
 const LINE: u64 = 4096;
@@ -81,7 +81,7 @@ impl<'f> Lists<'f> {
         &self,
         remove: &mut dyn FnMut(&str) -> Result<(), E>,
     ) -> Result<(), E> {
-        let parts = self.wanted / AT_ONCE + 1;
+        let parts = self.wanted / BATCH + 1;
         for part in 0..parts {
             let mut wanted = HashSet::new();
             lines::<E>(self.folder, NEW_LIST, &mut |path| {

@@ -48,7 +48,7 @@ pub const NO_JEKYLL: &str = ".nojekyll";
 /// The paths that an export wrote, one per line. The next export reads it.
 const LIST: &str = ".well-known/ourspace/files";
 /// Maximum bytes read from a record file.
-const RECORD_MOST: u64 = 4096;
+const MAX_RECORD_BYTES: u64 = 4096;
 /// The file list of an unfinished export.
 pub(crate) const NEW_LIST: &str = ".well-known/ourspace/files.new";
 

@@ -19,7 +19,7 @@ use ourspace_protocol::{
 use ourspace_store::{Feed, Reader};
 
 use super::{
-    RECORD, RECORD_MOST,
+    MAX_RECORD_BYTES, RECORD,
     error::{ExportError, Unknown},
     folder::{FileError, Folder},
     previous::Previous,
@@ -34,7 +34,7 @@ pub(super) fn admit(
     previous: Option<&Previous>,
 ) -> Result<(), ExportError> {
     let account = own.record().account;
-    let there = folder.read(RECORD, RECORD_MOST)?;
+    let there = folder.read(RECORD, MAX_RECORD_BYTES)?;
     let context = Context {
         now: MAX_MILLIS,
         highest_epoch: 0,

@@ -15,7 +15,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    LIST, RECORD, RECORD_MOST, block_path,
+    LIST, MAX_RECORD_BYTES, RECORD, block_path,
     blocks::each_entry_outside_posts,
     folder::{FileError, Folder},
     list,
@@ -37,7 +37,7 @@ impl Previous {
         folder: &Folder,
         (blocks, root): (&dyn BlockSource, Cid),
     ) -> Result<Option<Self>, FileError> {
-        let record = folder.read(RECORD, RECORD_MOST)?;
+        let record = folder.read(RECORD, MAX_RECORD_BYTES)?;
         let record = record.and_then(|bytes| SignedRecord::from_bytes(&bytes).ok());
         let (Some(record), Some(finished)) = (record, folder.stat(LIST)) else {
             return Ok(None);

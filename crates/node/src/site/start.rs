@@ -5,7 +5,7 @@ use std::{fs, path::Path};
 use ourspace_protocol::{account::Account, record::SignedRecord};
 
 use super::{
-    FOLDER, RECORD, RECORD_MOST,
+    FOLDER, MAX_RECORD_BYTES, RECORD,
     error::{BaseUrl, ExportError},
     export::{Export, Exported, Seen, Watch},
     folder::{FileError, Folder},
@@ -151,7 +151,7 @@ fn admit(folder: &Folder, account: Account) -> Result<(), ExportError> {
     let owner = match list::owner(folder)? {
         Some(owner) => Some(owner),
         None => folder
-            .read(RECORD, RECORD_MOST)?
+            .read(RECORD, MAX_RECORD_BYTES)?
             .and_then(|bytes| SignedRecord::from_bytes(&bytes).ok())
             .map(|signed| signed.record.account),
     };

@@ -21,7 +21,7 @@ use super::read::{
 };
 
 /// Items that are merged in one transaction.
-const AT_ONCE: usize = 2_000;
+const BATCH: usize = 2_000;
 
 /// The CIDs of a feed's source files, by path.
 pub(crate) type Listing = BTreeMap<String, Cid>;
@@ -75,7 +75,7 @@ pub(crate) fn rebuild<F: Files>(
             Ok(())
         };
         read().map_err(RebuildError::Source)?;
-        if changes.items.len() + changes.tombstones.len() >= AT_ONCE {
+        if changes.items.len() + changes.tombstones.len() >= BATCH {
             take(&std::mem::take(&mut changes))?;
         }
     }

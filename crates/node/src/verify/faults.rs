@@ -22,7 +22,7 @@ pub struct Fault {
 }
 
 /// Maximum number of web host files listed.
-const OF_HOST: usize = 20;
+const MAX_HOST_FILES: usize = 20;
 
 /// The errors found so far, sorted by path and truncated to the report's limit.
 #[derive(Debug, Default)]
@@ -113,7 +113,7 @@ impl Faults {
     /// Records an unsigned top-level file that a web host may need.
     pub(super) fn add_of_host(&mut self, name: &str) {
         self.of_host.insert(name.escape_debug().collect());
-        if self.of_host.len() > OF_HOST {
+        if self.of_host.len() > MAX_HOST_FILES {
             self.of_host.pop_last();
         }
     }

@@ -9,7 +9,7 @@ use super::HomeCheckError;
 use crate::home::Home;
 
 /// Maximum bytes read per check.
-const READ: u64 = 256 << 20;
+const MAX_READ_BYTES: u64 = 256 << 20;
 
 /// The result of a quick media check.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub struct Kept {
 pub fn kept(home: &Home) -> Result<Kept, HomeCheckError> {
     let reader = home.store().read()?;
     let mut kept = Kept::default();
-    let mut left = READ;
+    let mut left = MAX_READ_BYTES;
     reader.files::<StoreError>(|cid, size| {
         kept.files += 1;
         let whole = match reader.file(cid) {

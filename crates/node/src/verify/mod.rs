@@ -41,7 +41,7 @@ use crate::{
 const STORE: &str = "store.db";
 
 /// Maximum bytes read from `record.json`.
-const JSON_MOST: u64 = 64 * 1024;
+const MAX_JSON_BYTES: u64 = 64 * 1024;
 
 /// The result of a verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -272,7 +272,9 @@ fn check_json(
         }
         return Ok(false);
     }
-    let bytes = folder.read(RECORD_JSON, JSON_MOST)?.unwrap_or_default();
+    let bytes = folder
+        .read(RECORD_JSON, MAX_JSON_BYTES)?
+        .unwrap_or_default();
     let found: serde_json::Value = serde_json::from_slice(&bytes).unwrap_or_default();
     // An export writes this file before record.cbor.
     if found == record_value(record) || site::is_unfinished(folder)? {

@@ -20,7 +20,7 @@ use crate::site::{
 };
 
 /// Maximum links indexed, at 16 bytes each. Further files count as unknown.
-const MOST: usize = 4_000_000;
+const MAX_LINKS: usize = 4_000_000;
 
 /// All directory entries, keyed by name and size, then by CID.
 #[derive(Debug, Default)]
@@ -40,7 +40,7 @@ impl Named {
             let Some(cid) = cid.filter(|cid| cid.codec() == Codec::DagPb) else {
                 return Ok(());
             };
-            if links.len() >= MOST {
+            if links.len() >= MAX_LINKS {
                 return Ok(());
             }
             let path = format!("{BLOCKS}/{name}");
@@ -79,7 +79,11 @@ fn add_links(bytes: &[u8], links: &mut Vec<(u64, u64)>) {
         Ok(UnixFs::Shard(_)) => true,
         _ => return,
     };
-    for link in node.links.iter().take(MOST.saturating_sub(links.len())) {
+    for link in node
+        .links
+        .iter()
+        .take(MAX_LINKS.saturating_sub(links.len()))
+    {
         // Names in a shard have a two-character prefix.
         let name = match is_shard {
             true => link.name.get(2..).unwrap_or_default(),

@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// Maximum bytes read from the feed with absolute URLs.
-const MOST: u64 = limits::JSON_BYTES as u64;
+const MAX_FEED_BYTES: u64 = limits::JSON_BYTES as u64;
 
 /// An error loading the source files.
 enum Halt {
@@ -198,7 +198,7 @@ impl<'s> Sources<'s> {
     /// Checks the unsigned feed with absolute URLs by rendering it for the base URL that it
     /// declares.
     fn absolute(&self, feed: &ourspace_store::Feed<'_>, faults: &mut Faults) -> Result<(), Halt> {
-        let Some(bytes) = self.folder.read(ABSOLUTE, MOST)? else {
+        let Some(bytes) = self.folder.read(ABSOLUTE, MAX_FEED_BYTES)? else {
             return Ok(());
         };
         let text = String::from_utf8_lossy(&bytes);

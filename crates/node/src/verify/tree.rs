@@ -29,13 +29,13 @@ use crate::site::{
 };
 
 /// Read buffer size, in bytes.
-const PIECE: usize = limits::CHUNK_BYTES;
+const BUFFER_BYTES: usize = limits::CHUNK_BYTES;
 
 /// Size limit for a file whose signed size is unknown: 16 GiB.
-const MOST: u64 = 16 << 30;
+const MAX_FILE_BYTES: u64 = 16 << 30;
 
 /// Entries allowed in [`FOLDER`].
-const BESIDE: [&str; 7] = [
+const ALLOWED_ENTRIES: [&str; 7] = [
     "blocks",
     "files",
     "files.new",
@@ -243,7 +243,7 @@ impl<'t> Tree<'t> {
     }
 
     fn hash(&mut self, path: &str, mut file: File) -> Result<(FileDag, Nodes), FileError> {
-        self.buffer.resize(PIECE, 0);
+        self.buffer.resize(BUFFER_BYTES, 0);
         let mut builder = FileBuilder::new();
         let mut nodes = Nodes {
             pieces: !path.contains('/'),
@@ -374,7 +374,9 @@ impl<'t> Tree<'t> {
                 Found::Nothing => {}
                 Found::Other(what) => self.faults.add(&path, &format!("it is {what}")),
                 Found::Folder => self.collect(base, &path, files)?,
-                Found::File(_, size) if size > MOST => self.faults.add(&path, "it is too large"),
+                Found::File(_, size) if size > MAX_FILE_BYTES => {
+                    self.faults.add(&path, "it is too large")
+                }
                 Found::File(file, _) => {
                     let FileDag { cid, tsize, .. } = self.hash(&path, file)?.0;
                     let from = if base.is_empty() { 0 } else { base.len() + 1 };
@@ -390,7 +392,7 @@ impl<'t> Tree<'t> {
     fn beside(&mut self) -> Result<(), FileError> {
         let (folder, faults) = (self.folder, &mut *self.faults);
         folder.names(FOLDER, &mut |name, _| {
-            if !BESIDE.contains(&name) {
+            if !ALLOWED_ENTRIES.contains(&name) {
                 faults.add_extra(&join(FOLDER, name));
             }
             Ok(())

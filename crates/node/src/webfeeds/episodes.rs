@@ -18,7 +18,7 @@ use crate::{
     attach::{AttachError, Attacher, HEAD},
     home::Home,
     import::{CHAPTERS, chapters_of, web::Episode, written_chapters},
-    mirror::{Quotas, Reservation, Space, make_room},
+    mirror::{Quotas, Reservation, Space, evict_to_quota},
 };
 
 /// Number of recent posts whose episodes are downloaded.
@@ -61,19 +61,19 @@ pub(super) async fn fetch(
         let most = Space::of(home, feed.account, (quota, quotas.total))?.at(item.date);
         // It exists three times until it is stored.
         let most = most.min(crate::disk::available(home.path()) / 3);
-        if most == 0 || home.room().is_vain(post, most) {
+        if most == 0 || home.reservations().is_vain(post, most) {
             continue;
         }
         match download(home, web, (feed, episode), most.min(BYTES)).await? {
-            Came::File(file) => {
+            Outcome::File(file) => {
                 let item = with_chapters(web, (feed, episode), item).await;
                 match attach(home, (feed, item), file, (quota, quotas.total))? {
                     true => fetched.files += 1,
-                    false => home.room().came_in_vain(post, most),
+                    false => home.reservations().came_in_vain(post, most),
                 }
             }
-            Came::InVain => home.room().came_in_vain(post, most),
-            Came::Nothing => fetched.failed = true,
+            Outcome::InVain => home.reservations().came_in_vain(post, most),
+            Outcome::Nothing => fetched.failed = true,
         }
     }
     Ok(fetched)
@@ -118,7 +118,7 @@ async fn with_chapters(
 }
 
 /// The outcome of an episode download.
-enum Came {
+enum Outcome {
     /// The episode, as an anonymous temporary file in the data directory.
     File(File),
     /// The file exceeds the available space, or is not audio or video.
@@ -132,7 +132,7 @@ async fn download(
     web: &dyn Web,
     (feed, episode): (&WebFeed, &Episode),
     most: u64,
-) -> Result<Came, WebFeedError> {
+) -> Result<Outcome, WebFeedError> {
     let failed = |error: io::Error| match error.kind() {
         io::ErrorKind::StorageFull => StoreError::Full.into(),
         _ => WebFeedError::Attach(AttachError::Read {
@@ -141,7 +141,7 @@ async fn download(
         }),
     };
     let file = tempfile::tempfile_in(home.path()).map_err(failed)?;
-    let mut out = Played {
+    let mut out = SniffingWriter {
         out: io::BufWriter::with_capacity(256 * 1024, file),
         head: Vec::new(),
         is_none: false,
@@ -161,7 +161,7 @@ async fn download(
                 .out
                 .into_inner()
                 .map_err(|error| failed(error.into_error()))?;
-            Ok(Came::File(file))
+            Ok(Outcome::File(file))
         }
         Ok(answer) => {
             tracing::debug!(
@@ -169,27 +169,27 @@ async fn download(
                 status = answer.status,
                 "episode is not available"
             );
-            Ok(Came::Nothing)
+            Ok(Outcome::Nothing)
         }
         Err(error) => {
             tracing::debug!(url = episode.url, %error, "could not download an episode");
             Ok(match error.too_large || out.is_none {
-                true => Came::InVain,
-                false => Came::Nothing,
+                true => Outcome::InVain,
+                false => Outcome::Nothing,
             })
         }
     }
 }
 
 /// A writer that sniffs the file type and aborts the download if it is not media.
-struct Played<W> {
+struct SniffingWriter<W> {
     out: W,
     /// The first bytes, buffered for sniffing.
     head: Vec<u8>,
     is_none: bool,
 }
 
-impl<W: io::Write> io::Write for Played<W> {
+impl<W: io::Write> io::Write for SniffingWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let missing = HEAD as usize - self.head.len();
         if missing > 0 {
@@ -238,7 +238,7 @@ fn attach(
     item.edits = item.edits.saturating_add(1);
     keep(home, feed, item, attacher.finish())?;
     drop(reservation);
-    make_room(home, feed.account, (quota, total))?;
+    evict_to_quota(home, feed.account, (quota, total))?;
     Ok(true)
 }
 

@@ -5,13 +5,13 @@ use std::time::Duration;
 use ourspace_protocol::{account::Account, time::Millis};
 
 /// Default poll interval.
-const USUAL: Duration = Duration::from_secs(3600);
+const DEFAULT_INTERVAL: Duration = Duration::from_secs(3600);
 /// Minimum poll interval.
-const SHORTEST: Duration = Duration::from_secs(15 * 60);
+const MIN_INTERVAL: Duration = Duration::from_secs(15 * 60);
 /// Maximum poll interval for a working feed, regardless of its hints.
-const LONGEST: Duration = Duration::from_secs(24 * 3600);
+const MAX_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 /// Maximum backoff for a failing feed.
-const GIVEN_UP: Duration = Duration::from_secs(3 * 24 * 3600);
+const MAX_BACKOFF: Duration = Duration::from_secs(3 * 24 * 3600);
 
 /// The first retries of an onion service, whose circuits often fail once.
 const ONION_RETRIES: [u64; 3] = [5, 15, 60];
@@ -23,7 +23,9 @@ pub(super) fn after_answer(
     hints: &[Option<Duration>],
 ) -> Millis {
     let longest = hints.iter().flatten().max().copied();
-    let wait = longest.unwrap_or(USUAL).clamp(SHORTEST, LONGEST);
+    let wait = longest
+        .unwrap_or(DEFAULT_INTERVAL)
+        .clamp(MIN_INTERVAL, MAX_INTERVAL);
     now.saturating_add(apart(account, wait))
 }
 
@@ -33,8 +35,8 @@ pub(super) fn after_failure(
     failures: u32,
     options: Option<Duration>,
 ) -> Millis {
-    let doubled = SHORTEST.saturating_mul(1 << failures.saturating_sub(1).min(12));
-    let wait = doubled.max(options.unwrap_or_default()).min(GIVEN_UP);
+    let doubled = MIN_INTERVAL.saturating_mul(1 << failures.saturating_sub(1).min(12));
+    let wait = doubled.max(options.unwrap_or_default()).min(MAX_BACKOFF);
     now.saturating_add(apart(account, wait))
 }
 
@@ -48,7 +50,7 @@ pub(super) fn after_onion_failure(
         Some(seconds) => {
             let wait = Duration::from_secs(*seconds)
                 .max(wait.unwrap_or_default())
-                .min(GIVEN_UP);
+                .min(MAX_BACKOFF);
             whose.1.saturating_add(apart(whose.0, wait))
         }
         None => after_failure(whose, failures - ONION_RETRIES.len() as u32, wait),

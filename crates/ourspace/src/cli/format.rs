@@ -10,15 +10,15 @@ use ourspace_node::{Home, api::PostView, view::AttachmentView};
 use ourspace_protocol::{account::Account, feed::clean::push_size};
 
 /// Maximum line width, for readability.
-const WIDEST: usize = 96;
-const NARROWEST: usize = 24;
+const MAX_WIDTH: usize = 96;
+const MIN_WIDTH: usize = 24;
 
 /// Maximum lines per item in a timeline.
 const LINES: usize = 40;
 
 /// Output width in columns.
 fn width() -> usize {
-    textwrap::termwidth().clamp(NARROWEST, WIDEST)
+    textwrap::termwidth().clamp(MIN_WIDTH, MAX_WIDTH)
 }
 
 /// Sanitizes text for a terminal: removes bidi overrides and all control characters except line
@@ -40,11 +40,13 @@ pub(crate) fn local_date(rfc3339: &str) -> String {
 }
 
 /// Free bytes below which downloads may fail.
-const LITTLE: u64 = 64 << 20;
+const LOW_DISK_BYTES: u64 = 64 << 20;
 
 /// A warning, if the data directory's disk is nearly full.
-pub(crate) fn little_room(home: &Path) -> Option<String> {
-    let free = Home::free(home).ok().filter(|free| *free < LITTLE)?;
+pub(crate) fn low_disk_warning(home: &Path) -> Option<String> {
+    let free = Home::free(home)
+        .ok()
+        .filter(|free| *free < LOW_DISK_BYTES)?;
     Some(format!(
         "only {} free on the disk containing {}: larger files won't download until you free up \
          space",
@@ -204,7 +206,7 @@ mod tests {
         assert!(
             wrapped(&long, "  ")
                 .lines()
-                .all(|line| line.len() <= WIDEST)
+                .all(|line| line.len() <= MAX_WIDTH)
         );
     }
 }

@@ -190,7 +190,7 @@ pub(crate) fn peer(text: &str) -> Result<String, String> {
 }
 
 /// A feed location: a website or a peer address; empty for none.
-pub(crate) fn place(text: &str) -> Result<String, String> {
+pub(crate) fn location(text: &str) -> Result<String, String> {
     match text {
         "" => Ok(String::new()),
         _ if text.starts_with('/') => peer(text),

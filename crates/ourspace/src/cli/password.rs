@@ -20,7 +20,7 @@ use crate::{
 const VARIABLE: &str = "OURSPACE_PASSWORD";
 
 /// Maximum size of a password file, in bytes.
-const LONGEST: u64 = 64 * 1024;
+const MAX_FILE_BYTES: u64 = 64 * 1024;
 
 /// Password options.
 #[derive(Debug, Clone, Default, Args)]
@@ -108,7 +108,7 @@ fn read_file(path: &PathBuf) -> Result<Zeroizing<String>, Failure> {
         ))
     };
     let length = fs::metadata(path).map_err(|e| failed(e.to_string()))?.len();
-    if length > LONGEST {
+    if length > MAX_FILE_BYTES {
         return Err(failed(format!("too large ({length} bytes)")));
     }
     let text = fs::read_to_string(path).map_err(|e| failed(e.to_string()))?;

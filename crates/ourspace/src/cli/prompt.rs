@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 use crate::failure::Failure;
 
 /// Maximum input length, in bytes.
-const LONGEST: u64 = 64 * 1024;
+const MAX_INPUT_BYTES: u64 = 64 * 1024;
 
 /// Prompts for a line, with echo.
 pub(crate) fn line(question: &str) -> Result<Zeroizing<String>, Failure> {
@@ -17,7 +17,10 @@ pub(crate) fn line(question: &str) -> Result<Zeroizing<String>, Failure> {
     write!(err, "{question}")?;
     err.flush()?;
     let mut line = Zeroizing::new(String::new());
-    let read = io::stdin().lock().take(LONGEST).read_line(&mut line)?;
+    let read = io::stdin()
+        .lock()
+        .take(MAX_INPUT_BYTES)
+        .read_line(&mut line)?;
     if read == 0 {
         return Err(Failure::usage("input ended before the prompt was answered"));
     }
@@ -43,7 +46,10 @@ pub(crate) fn yes(question: &str) -> Result<bool, Failure> {
 /// Reads all of piped standard input; `what` describes it in errors.
 pub(crate) fn piped(what: &str) -> Result<Zeroizing<String>, Failure> {
     let mut bytes = Zeroizing::new(Vec::new());
-    io::stdin().lock().take(LONGEST).read_to_end(&mut bytes)?;
+    io::stdin()
+        .lock()
+        .take(MAX_INPUT_BYTES)
+        .read_to_end(&mut bytes)?;
     ourspace_wallet::pasted::text(&bytes).ok_or_else(|| {
         Failure::refused(format!(
             "could not read {what} from standard input: it is not valid UTF-8"

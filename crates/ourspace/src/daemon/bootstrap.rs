@@ -31,16 +31,16 @@ const WELL_KNOWN: [&str; 4] = [
     "router.bt.ouinet.work:6881",
 ];
 /// How often it is checked whether to announce: the first time, and later.
-const FIRST: Duration = Duration::from_millis(500);
-const CHECK: Duration = Duration::from_secs(5);
+const FIRST_CHECK: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Between announcements, and the least time between two when something has changed.
-const AGAIN: Duration = Duration::from_secs(5 * 60);
-const LEAST: Duration = Duration::from_secs(20);
+const ANNOUNCE_INTERVAL: Duration = Duration::from_secs(5 * 60);
+const MIN_INTERVAL: Duration = Duration::from_secs(20);
 /// How long a node on IPFS waits to learn whether its port is open before it announces it untested.
-const PROBES: Duration = Duration::from_secs(30);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Mirrored feeds to announce, in total and per round; a full cycle takes at most 30 minutes.
 const MIRRORS: usize = 18;
-const MIRRORS_AT_ONCE: usize = 3;
+const MIRROR_BATCH: usize = 3;
 /// Maximum number of addresses dialled per search.
 const DIALS: usize = 24;
 /// How long a search waits for one of the dialled addresses to connect.
@@ -162,11 +162,16 @@ impl Bootstrap {
         let started = Instant::now();
         let mut last: Option<(Option<Endpoint>, Instant)> = None;
         let mut turn = 0;
-        tokio::time::sleep(FIRST).await;
+        tokio::time::sleep(FIRST_CHECK).await;
         loop {
-            let endpoint = self.endpoint(started.elapsed() >= PROBES).await;
+            let endpoint = self.endpoint(started.elapsed() >= PROBE_TIMEOUT).await;
             let due = last.as_ref().is_none_or(|(before, at)| {
-                at.elapsed() >= if *before == endpoint { AGAIN } else { LEAST }
+                at.elapsed()
+                    >= if *before == endpoint {
+                        ANNOUNCE_INTERVAL
+                    } else {
+                        MIN_INTERVAL
+                    }
             });
             if let Some(endpoint) = endpoint.filter(|_| due)
                 && self.rendezvous.connect().await
@@ -178,7 +183,7 @@ impl Bootstrap {
                 last = Some((stored.then_some(endpoint), Instant::now()));
                 turn += 1;
             }
-            tokio::time::sleep(CHECK).await;
+            tokio::time::sleep(CHECK_INTERVAL).await;
         }
     }
 
@@ -219,8 +224,8 @@ impl Bootstrap {
             tracing::warn!(%error, "could not read the following list");
             Vec::new()
         });
-        let turns = all.chunks(MIRRORS_AT_ONCE).count().max(1);
-        let some = all.chunks(MIRRORS_AT_ONCE).nth(turn % turns);
+        let turns = all.chunks(MIRROR_BATCH).count().max(1);
+        let some = all.chunks(MIRROR_BATCH).nth(turn % turns);
         for account in some.unwrap_or_default() {
             if let Err(error) = self.rendezvous.announce(*account, port, now()).await {
                 tracing::debug!(%error, "could not announce a mirror on the Mainline DHT");

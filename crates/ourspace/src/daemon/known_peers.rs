@@ -10,10 +10,10 @@ use tokio_util::sync::CancellationToken;
 use crate::{clock::now, daemon::tor::save_peers};
 
 /// Number of saved peers to dial at startup.
-pub(crate) const REMEMBERED: usize = 32;
+pub(crate) const STARTUP_DIALS: usize = 32;
 /// The first and the longest interval between saves. It doubles each time.
-const REMEMBER_FIRST: Duration = Duration::from_secs(1);
-const REMEMBER_AGAIN: Duration = Duration::from_secs(10);
+const MIN_SAVE_INTERVAL: Duration = Duration::from_secs(1);
+const MAX_SAVE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Saves the connected peers periodically, so that they survive a crash, and drops expired snapshots
 /// of the user's feed.
@@ -24,17 +24,17 @@ pub(super) async fn keep_remembering(
     served: Arc<Served>,
     stop: CancellationToken,
 ) {
-    let mut wait = REMEMBER_FIRST;
+    let mut wait = MIN_SAVE_INTERVAL;
     let (mut noted, mut ipfs_peers) = (BTreeSet::new(), Vec::new());
     while tokio::time::timeout(wait, stop.cancelled()).await.is_err() {
         let before = noted.clone();
         remember(&node, &memory, &mut noted).await;
         if noted != before {
-            save_peers(Arc::clone(&home), Arc::clone(&memory), REMEMBERED).await;
+            save_peers(Arc::clone(&home), Arc::clone(&memory), STARTUP_DIALS).await;
         }
         remember_ipfs(&node, &memory, &mut ipfs_peers).await;
         served.tidy();
-        wait = (wait * 2).min(REMEMBER_AGAIN);
+        wait = (wait * 2).min(MAX_SAVE_INTERVAL);
     }
 }
 

@@ -24,7 +24,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     clock::now,
-    daemon::{known_peers::REMEMBERED, status::WayView, wiring::web},
+    daemon::{known_peers::STARTUP_DIALS, status::LookupStepView, wiring::web},
     egress::Egress,
     failure::Failure,
 };
@@ -32,9 +32,9 @@ use crate::{
 /// How long to wait for newer records after the first.
 const SETTLE: Duration = Duration::from_millis(1_500);
 /// Timeout for a lookup.
-const LONGEST: Duration = Duration::from_secs(20);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a temporary node waits for its first peer.
-const MEETING: Duration = Duration::from_secs(8);
+const FIRST_PEER_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// A lookup in progress. Dropping it cancels the lookup.
 pub(crate) struct Resolution {
@@ -62,11 +62,11 @@ impl Resolution {
         locations.extend(named.into_iter().flat_map(|named| named.urls));
         locations.extend(newest.unwrap_or_default());
         let followed = reader.follow(account)?.is_some();
-        let mut all: Vec<Arc<dyn Resolver>> = vec![Arc::new(Here(heads))];
+        let mut all: Vec<Arc<dyn Resolver>> = vec![Arc::new(LocalResolver(heads))];
         all.extend(ways.iter().cloned());
         Ok(Self {
             told: resolve(&all, account, (Heads::new(), locations), now()),
-            until: Instant::now() + LONGEST,
+            until: Instant::now() + LOOKUP_TIMEOUT,
             followed,
             inputs: None,
         })
@@ -78,7 +78,7 @@ impl Resolution {
     }
 
     /// The next step; `None` once the lookup has finished or settled.
-    pub(crate) async fn next(&mut self) -> Option<WayView> {
+    pub(crate) async fn next(&mut self) -> Option<LookupStepView> {
         let way = timeout_at(self.until, self.told.recv()).await.ok()??;
         if let ResolverKind::Found(found) = &way {
             self.until = self.until.min(Instant::now() + SETTLE);
@@ -89,27 +89,27 @@ impl Resolution {
                 tracing::debug!("could not pass a resolved record to the node");
             }
         }
-        Some(WayView::new(&way))
+        Some(LookupStepView::new(&way))
     }
 }
 
 /// A resolver for locally stored heads, queried first.
-struct Here(Heads);
+struct LocalResolver(Heads);
 
-impl Resolver for Here {
+impl Resolver for LocalResolver {
     fn name(&self) -> &'static str {
         "local"
     }
 
     fn resolve(&self, _: Account, _: &[String]) -> Box<dyn Lookup> {
         let records = self.0.iter().map(|head| head.get().to_bytes());
-        Box::new(Told(records.collect()))
+        Box::new(LocalRecords(records.collect()))
     }
 }
 
-struct Told(Vec<Vec<u8>>);
+struct LocalRecords(Vec<Vec<u8>>);
 
-impl Lookup for Told {
+impl Lookup for LocalRecords {
     fn next(&mut self) -> BoxFuture<'_, Option<Candidate>> {
         let next = self.0.pop().map(|bytes| Candidate {
             bytes,
@@ -121,14 +121,14 @@ impl Lookup for Told {
 
 /// A temporary node for one lookup. It has its own peer ID, and follows, stores and forwards
 /// nothing.
-pub(crate) struct Visitor {
+pub(crate) struct TemporaryNode {
     pub(crate) ways: Vec<Arc<dyn Resolver>>,
     pub(crate) node: Node,
     stop: CancellationToken,
     task: tokio::task::JoinHandle<()>,
 }
 
-impl Visitor {
+impl TemporaryNode {
     /// Bootstraps from saved and `named` peers, waiting a few seconds for one to respond.
     ///
     /// # Errors
@@ -144,7 +144,7 @@ impl Visitor {
         let mut peers = named.to_vec();
         // Saved peers are optional.
         if let Ok(memory) = NetworkStore::open(home) {
-            peers.extend(memory.nodes(REMEMBERED).unwrap_or_default());
+            peers.extend(memory.nodes(STARTUP_DIALS).unwrap_or_default());
         }
         let host = if local { "127.0.0.1" } else { "0.0.0.0" };
         let config = Config {
@@ -193,7 +193,7 @@ impl Visitor {
 
 /// Waits for a DHT peer. After a timeout, the lookup can still query web hosts.
 async fn meet(node: &Node) {
-    let until = Instant::now() + MEETING;
+    let until = Instant::now() + FIRST_PEER_TIMEOUT;
     while Instant::now() < until {
         match node.status().await {
             Ok(status) if status.routing > 0 && status.peers.iter().any(|peer| peer.speaks) => {

@@ -13,11 +13,11 @@ use tokio::sync::mpsc;
 use crate::clock::now;
 
 /// Maximum shutdown delay.
-const LONGEST: Duration = Duration::from_secs(4);
+const MAX_DELAY: Duration = Duration::from_secs(4);
 /// Interval between completion checks.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Older items have had time to propagate.
-const LATELY: Millis = 60 * 1000;
+const PROPAGATION_TIME: Millis = 60 * 1000;
 
 /// Waits for connected peers, if any, to receive items from the last minute. A second Ctrl-C
 /// cancels the wait.
@@ -25,14 +25,14 @@ pub(crate) async fn hand_over(home: &Home, node: &Node, inputs: &mpsc::Sender<In
     let Ok(status) = node.status().await else {
         return;
     };
-    let since = now().saturating_sub(LATELY);
+    let since = now().saturating_sub(PROPAGATION_TIME);
     if !status.peers.iter().any(|peer| peer.speaks) || !is_new(home, since).unwrap_or(false) {
         return;
     }
     tracing::info!("delivering recent posts before shutdown");
     tokio::select! {
         () = all(home, (node, inputs), since) => {}
-        () = tokio::time::sleep(LONGEST) => tracing::info!("delivery to some peers timed out"),
+        () = tokio::time::sleep(MAX_DELAY) => tracing::info!("delivery to some peers timed out"),
         _ = tokio::signal::ctrl_c() => {}
     }
 }
@@ -41,7 +41,7 @@ async fn all(home: &Home, (node, inputs): (&Node, &mpsc::Sender<Input>), since: 
     // A command may have just published something.
     drop(inputs.send(Input::Changed).await);
     while waits(home).unwrap_or(false) {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     let stored = async {
         if let Ok(account) = home.account()
@@ -52,7 +52,7 @@ async fn all(home: &Home, (node, inputs): (&Node, &mpsc::Sender<Input>), since: 
     };
     let told = async {
         while notices::unheard(home, since).unwrap_or(false) {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
     tokio::join!(stored, told);

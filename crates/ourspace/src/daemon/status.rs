@@ -95,7 +95,7 @@ impl NetworkView {
 
 /// A step of a lookup.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct WayView {
+pub(crate) struct LookupStepView {
     /// `found`, `refused` or `ended`.
     pub(crate) step: String,
     /// The resolver's name.
@@ -126,7 +126,7 @@ pub(crate) struct RecordView {
     pub(crate) signer: Account,
 }
 
-impl WayView {
+impl LookupStepView {
     pub(crate) fn new(way: &ResolverKind) -> Self {
         let empty = |step: &str, source: &str, elapsed: &std::time::Duration| Self {
             step: step.to_owned(),

@@ -30,7 +30,7 @@ use crate::{
         gittorrent::GitTorrentSwitch,
         internet::{NetworkOptions, Uplink, presence},
         invite_link::worth_dialling,
-        known_peers::{REMEMBERED, keep_remembering, remember, remember_ipfs},
+        known_peers::{STARTUP_DIALS, keep_remembering, remember, remember_ipfs},
         people::People,
         services, shutdown,
         tor::{TorSwitch, restore_peers, save_peers},
@@ -44,7 +44,7 @@ use crate::{
 pub(crate) const PORT: u16 = 4011;
 
 /// How long to wait for the node's listen addresses.
-const LISTENING: Duration = Duration::from_secs(5);
+const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A running node.
 pub(crate) struct Running {
@@ -141,7 +141,7 @@ fn config(
     getrandom::fill(&mut random).map_err(|error| Failure::refused(error.to_string()))?;
     let seed = memory.seed(|| random)?;
     let mut peers = options.peers.clone();
-    peers.extend(memory.nodes(REMEMBERED)?);
+    peers.extend(memory.nodes(STARTUP_DIALS)?);
     Ok(move |listen| Config {
         seed,
         listen,
@@ -208,11 +208,11 @@ pub(crate) fn web(egress: &Egress) -> Result<(Client, Arc<Sites>), Failure> {
 /// listen addresses.
 async fn dial_linked(node: Node, linked: Vec<String>) {
     let linked: Vec<Address> = linked.iter().filter_map(|text| text.parse().ok()).collect();
-    let until = Instant::now() + LISTENING;
+    let until = Instant::now() + LISTEN_TIMEOUT;
     let mut listen = Vec::new();
     while !linked.is_empty() && Instant::now() < until {
         match node.status().await {
-            Ok(status) if status.listen.is_empty() => tokio::time::sleep(LISTENING / 50).await,
+            Ok(status) if status.listen.is_empty() => tokio::time::sleep(LISTEN_TIMEOUT / 50).await,
             Ok(status) => {
                 listen = status.listen;
                 break;
@@ -298,7 +298,7 @@ fn listen(
 }
 
 /// Timeout for opening all sockets.
-const OPENING: Duration = Duration::from_secs(3);
+const BIND_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Running {
     /// Starts the tasks that find other nodes and remember them.
@@ -315,7 +315,10 @@ impl Running {
         let mut tasks = vec![
             tokio::spawn(uplink.meeting.clone().run(home(), stop.clone())),
             tokio::spawn(uplink.clone().discover(home(), stop.clone())),
-            tokio::spawn(dial_linked(node.clone(), memory.take_linked(REMEMBERED)?)),
+            tokio::spawn(dial_linked(
+                node.clone(),
+                memory.take_linked(STARTUP_DIALS)?,
+            )),
             tokio::spawn(keep_remembering(
                 home(),
                 node.clone(),
@@ -361,7 +364,7 @@ impl Running {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        if tokio::time::timeout(OPENING, open).await.is_err() {
+        if tokio::time::timeout(BIND_TIMEOUT, open).await.is_err() {
             tracing::warn!(?listen, "some sockets are not open yet");
         }
         let is_loopback = |one: &str| one.starts_with("/ip4/127.") || one.starts_with("/ip6/::1/");
@@ -374,7 +377,7 @@ impl Running {
         shutdown::hand_over(&self.parts.home, &self.node, &self.inputs).await;
         remember(&self.node, &self.memory, &mut BTreeSet::new()).await;
         let (home, memory) = (Arc::clone(&self.parts.home), Arc::clone(&self.memory));
-        save_peers(home, memory, REMEMBERED).await;
+        save_peers(home, memory, STARTUP_DIALS).await;
         remember_ipfs(&self.node, &self.memory, &mut Vec::new()).await;
         self.stop.cancel();
         for task in self.tasks {

@@ -15,7 +15,7 @@ use ourspace_protocol::{
 use crate::{
     blobs::{
         partial,
-        piece::{Output, Piece},
+        piece::{AlignedBuf, Output},
         volume::{Kind, VolumeId, Volumes},
         whole::{Whole, assemble},
     },
@@ -33,7 +33,7 @@ pub struct Incoming<'s> {
     path: PathBuf,
     output: Output,
     /// Buffer for the chunk being written.
-    room: Piece,
+    room: AlignedBuf,
     pieces: Vec<[u8; 32]>,
 }
 
@@ -66,7 +66,7 @@ impl<'s> Incoming<'s> {
             volume,
             output: Output::new(file, &path),
             path,
-            room: Piece::new(),
+            room: AlignedBuf::new(),
             pieces: Vec::new(),
         }
     }

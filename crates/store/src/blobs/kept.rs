@@ -138,7 +138,7 @@ pub(crate) fn open(
     let (kind, digests) = if cid.codec() == Codec::Raw {
         (Kind::Pack, vec![*cid.digest()])
     } else {
-        (Kind::Whole, pieces(conn, number, (cid, size))?)
+        (Kind::Whole, chunk_digests(conn, number, (cid, size))?)
     };
     let Some(file) = open_volume(folder, VolumeId { number, kind })? else {
         return Ok(Lookup::Gone);
@@ -169,7 +169,7 @@ fn open_volume(folder: &Path, volume: VolumeId) -> Result<Option<File>, StoreErr
 }
 
 /// Reads a large file's chunk digests, in order, from its inner nodes.
-fn pieces(
+fn chunk_digests(
     conn: &Connection,
     volume: i64,
     (root, size): (Cid, u64),

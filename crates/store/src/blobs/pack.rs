@@ -9,11 +9,11 @@ use crate::{
 };
 
 /// Write buffer size in bytes.
-const GATHERED: usize = 1 << 20;
+const BUFFER_BYTES: usize = 1 << 20;
 
 /// Location of a block in a pack.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Place {
+pub(crate) struct PackLocation {
     /// Pack number.
     pub(crate) number: i64,
     /// Byte offset.
@@ -81,7 +81,11 @@ fn pack(number: i64) -> VolumeId {
 
 impl PackWriter {
     /// Appends a block, which becomes readable after [`finish`](Self::finish).
-    pub(crate) fn append(&mut self, volumes: &Volumes, bytes: &[u8]) -> Result<Place, StoreError> {
+    pub(crate) fn append(
+        &mut self,
+        volumes: &Volumes,
+        bytes: &[u8],
+    ) -> Result<PackLocation, StoreError> {
         if self.open.as_ref().is_some_and(|o| o.size() >= PACK_BYTES) {
             self.close(volumes)?;
         }
@@ -92,17 +96,17 @@ impl PackWriter {
                 self.open.insert(Open {
                     written: pack.kept,
                     pack,
-                    gathered: Vec::with_capacity(2 * GATHERED),
+                    gathered: Vec::with_capacity(2 * BUFFER_BYTES),
                 })
             }
         };
-        let place = Place {
+        let place = PackLocation {
             number: open.pack.number,
             start: open.size(),
             length: bytes.len() as u64,
         };
         open.gathered.extend_from_slice(bytes);
-        if open.gathered.len() >= GATHERED {
+        if open.gathered.len() >= BUFFER_BYTES {
             open.write(volumes)?;
         }
         Ok(place)

@@ -20,13 +20,13 @@ const ALIGNMENT: usize = 4096;
 
 /// An aligned 1 MiB buffer.
 #[derive(Debug)]
-pub(crate) struct Piece {
+pub(crate) struct AlignedBuf {
     room: Vec<u8>,
     start: usize,
     filled: usize,
 }
 
-impl Piece {
+impl AlignedBuf {
     pub(crate) fn new() -> Self {
         let room = vec![0; CHUNK_BYTES + ALIGNMENT];
         // At worst the buffer is misaligned, and the OS rejects the direct write.
@@ -89,7 +89,7 @@ impl Output {
     }
 
     /// Appends a chunk.
-    pub(crate) fn push(&mut self, piece: &Piece) -> io::Result<()> {
+    pub(crate) fn push(&mut self, piece: &AlignedBuf) -> io::Result<()> {
         let bytes = piece.bytes();
         let done = self.past_the_cache(piece)?;
         if !done {
@@ -100,7 +100,7 @@ impl Output {
     }
 
     /// Tries a direct write. Returns false if the chunk needs a buffered write instead.
-    fn past_the_cache(&mut self, piece: &Piece) -> io::Result<bool> {
+    fn past_the_cache(&mut self, piece: &AlignedBuf) -> io::Result<bool> {
         let Some(direct) = self.direct.as_ref().filter(|_| piece.is_full()) else {
             return Ok(false);
         };
@@ -158,8 +158,8 @@ mod tests {
 
     use super::*;
 
-    fn piece(bytes: &[u8]) -> Piece {
-        let mut piece = Piece::new();
+    fn piece(bytes: &[u8]) -> AlignedBuf {
+        let mut piece = AlignedBuf::new();
         piece.fill(&mut &*bytes).unwrap();
         piece
     }

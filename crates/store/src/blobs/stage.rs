@@ -11,8 +11,8 @@ use ourspace_protocol::{
 use crate::{
     blobs::{
         incoming::Incoming,
-        pack::{PackWriter, Place},
-        piece::Piece,
+        pack::{PackLocation, PackWriter},
+        piece::AlignedBuf,
         volume::Volumes,
         whole,
         whole::Whole,
@@ -29,7 +29,7 @@ use crate::{
 #[derive(Debug)]
 pub struct Stage<'s> {
     volumes: &'s Volumes,
-    piece: Option<Piece>,
+    piece: Option<AlignedBuf>,
     pub(crate) files: Staged,
 }
 
@@ -38,7 +38,7 @@ pub struct Stage<'s> {
 pub(crate) struct Staged {
     pub(crate) packs: PackWriter,
     /// Single-block files, deduplicated by digest.
-    pub(crate) small: Vec<([u8; 32], Place)>,
+    pub(crate) small: Vec<([u8; 32], PackLocation)>,
     pub(crate) large: Vec<Whole>,
     seen: HashSet<[u8; 32]>,
 }
@@ -77,12 +77,12 @@ impl<'s> Stage<'s> {
     /// [`StoreError::Input`] if `input` fails; [`StoreError::Full`] or another disk error. Files
     /// added earlier remain staged.
     pub fn add(&mut self, input: &mut dyn Read) -> Result<FileDag, StoreError> {
-        let mut first = self.piece.take().unwrap_or_else(Piece::new);
+        let mut first = self.piece.take().unwrap_or_else(AlignedBuf::new);
         first.fill(input)?;
         if !first.is_full() {
             return self.add_small(first);
         }
-        let mut second = Piece::new();
+        let mut second = AlignedBuf::new();
         second.fill(input)?;
         if second.is_empty() {
             return self.add_small(first);
@@ -129,7 +129,7 @@ impl<'s> Stage<'s> {
         Ok(fits)
     }
 
-    fn add_small(&mut self, piece: Piece) -> Result<FileDag, StoreError> {
+    fn add_small(&mut self, piece: AlignedBuf) -> Result<FileDag, StoreError> {
         let bytes = piece.bytes();
         let cid = Cid::of(Codec::Raw, bytes);
         let digest = *cid.digest();

@@ -30,7 +30,7 @@ use crate::{
 /// Size at which a pack is full. Compaction copies at most half of this.
 pub(crate) const PACK_BYTES: u64 = 64 << 20;
 /// Backoff after a pack's compaction fails.
-const REST: Duration = Duration::from_secs(10 * 60);
+const COMPACTION_BACKOFF: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Kind {
@@ -293,7 +293,7 @@ impl Volumes {
     /// Whether a pack can be withdrawn.
     pub(crate) fn is_free(&self, number: i64) -> bool {
         let slots = self.slots();
-        let rests = |since: &Instant| since.elapsed() < REST;
+        let rests = |since: &Instant| since.elapsed() < COMPACTION_BACKOFF;
         let resting = slots.resting.get(&number).is_some_and(rests);
         self.used == Folder::Own && !slots.busy.contains(&number) && !resting
     }

@@ -18,7 +18,7 @@ use ourspace_protocol::{
 
 use crate::{
     blobs::{
-        piece::{Output, Piece},
+        piece::{AlignedBuf, Output},
         volume::{Kind, VolumeId, Volumes},
     },
     error::StoreError,
@@ -48,7 +48,7 @@ pub(crate) fn volume(number: i64) -> VolumeId {
 /// Writes the chunks in `begin` and the rest of `input` to a new volume.
 pub(crate) fn write(
     volumes: &Volumes,
-    begin: [Piece; 2],
+    begin: [AlignedBuf; 2],
     input: &mut dyn Read,
 ) -> Result<Whole, StoreError> {
     let (volume, file) = volumes.create(Kind::Whole)?;
@@ -64,7 +64,7 @@ pub(crate) fn write(
 fn write_to(
     volumes: &Volumes,
     (volume, file): (VolumeId, File),
-    begin: [Piece; 2],
+    begin: [AlignedBuf; 2],
     input: &mut dyn Read,
 ) -> Result<Whole, StoreError> {
     let path = volumes.path(volume);
@@ -114,9 +114,9 @@ fn stopped() -> io::Error {
 }
 
 /// A chunk and its index in the file.
-type Job = (usize, Piece);
+type Job = (usize, AlignedBuf);
 /// A chunk's index and digest, and its buffer for reuse.
-type Done = (usize, [u8; 32], Piece);
+type Done = (usize, [u8; 32], AlignedBuf);
 
 fn hash(jobs: &Mutex<Receiver<Job>>, report: &Sender<Done>) {
     loop {
@@ -149,7 +149,7 @@ impl Pump {
     fn run(
         &mut self,
         output: &mut Output,
-        begin: [Piece; 2],
+        begin: [AlignedBuf; 2],
         input: &mut dyn Read,
     ) -> Result<(), PumpError> {
         for piece in begin {
@@ -158,7 +158,7 @@ impl Pump {
         loop {
             let mut piece = if self.spare > 0 {
                 self.spare -= 1;
-                Piece::new()
+                AlignedBuf::new()
             } else {
                 self.one_done()?
             };
@@ -170,7 +170,7 @@ impl Pump {
         }
     }
 
-    fn piece(&mut self, output: &mut Output, piece: Piece) -> Result<(), PumpError> {
+    fn piece(&mut self, output: &mut Output, piece: AlignedBuf) -> Result<(), PumpError> {
         let at = self.digests.len();
         self.digests.push([0; 32]);
         // Hashing during the write would be faster, but a buffer has one owner. Instead, hashing
@@ -180,7 +180,7 @@ impl Pump {
         self.work.send((at, piece)).map_err(stopped)
     }
 
-    fn one_done(&mut self) -> Result<Piece, PumpError> {
+    fn one_done(&mut self) -> Result<AlignedBuf, PumpError> {
         let done = self.done.recv();
         let (at, digest, piece) = done.map_err(|_| PumpError::Write(stopped()))?;
         self.digests[at] = digest;

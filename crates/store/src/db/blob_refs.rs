@@ -18,7 +18,7 @@ use rusqlite::{Connection, OptionalExtension, params};
 use crate::{
     blobs::{
         kept::{self, Lookup},
-        pack::{Appended, Place},
+        pack::{Appended, PackLocation},
         stage::Stage,
         volume::{Kind, VolumeId},
         whole,
@@ -231,7 +231,7 @@ fn drop_whole(conn: &Connection, number: i64) -> Result<(), StoreError> {
 
 fn put_small(
     conn: &Connection,
-    small: &[([u8; 32], Place)],
+    small: &[([u8; 32], PackLocation)],
     touched: &mut BTreeSet<i64>,
 ) -> Result<(), StoreError> {
     let mut put = conn

@@ -10,7 +10,7 @@ use ourspace_protocol::dag::{Cid, Codec};
 use crate::{
     blobs::{
         changes::FileChanges,
-        pack::{PackWriter, Place},
+        pack::{PackLocation, PackWriter},
         stage::Staged,
         volume::{Volumes, read_at},
     },
@@ -133,7 +133,7 @@ fn copy(
     packs: &mut PackWriter,
     number: i64,
     rows: &[Row],
-) -> Result<Vec<Place>, StoreError> {
+) -> Result<Vec<PackLocation>, StoreError> {
     let path = volumes.path(pack(number));
     let mut places = Vec::with_capacity(rows.len());
     if rows.is_empty() {

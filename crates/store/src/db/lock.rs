@@ -24,7 +24,7 @@ use rustix::{
 use crate::error::StoreError;
 
 /// Polling interval while another process holds the lock.
-const ASK_AGAIN: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Write lock on a data directory, released on drop.
 #[derive(Debug)]
@@ -106,7 +106,7 @@ pub(crate) enum Turns {
 }
 
 /// A node yields to other writers after holding the lock this long.
-const LONG: Duration = Duration::from_millis(20);
+const YIELD_AFTER: Duration = Duration::from_millis(20);
 /// How long the node yields; longer than the polling interval.
 const PAUSE: Duration = Duration::from_millis(8);
 /// How long a running node waits for a command to release the write lock.
@@ -140,7 +140,7 @@ impl Turns {
 
 impl Drop for Turn<'_> {
     fn drop(&mut self) {
-        if self.since.elapsed() > LONG {
+        if self.since.elapsed() > YIELD_AFTER {
             let mut after = self.after.lock().unwrap_or_else(PoisonError::into_inner);
             *after = Instant::now() + PAUSE;
         }
@@ -152,7 +152,7 @@ fn lock(file: &File, wait: Duration) -> Result<(), Errno> {
     let begin = Instant::now();
     loop {
         match flock(file, FlockOperation::NonBlockingLockExclusive) {
-            Err(Errno::WOULDBLOCK) if begin.elapsed() < wait => thread::sleep(ASK_AGAIN),
+            Err(Errno::WOULDBLOCK) if begin.elapsed() < wait => thread::sleep(POLL_INTERVAL),
             result => return result,
         }
     }

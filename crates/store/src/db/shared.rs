@@ -10,7 +10,7 @@ use rusqlite::Connection;
 use crate::{
     db::schema,
     error::StoreError,
-    tables::{codec::Codec, tokenizer::Words, verified_cache::Known},
+    tables::{codec::Codec, tokenizer::Words, verified_cache::VerifiedCache},
 };
 
 /// Read connection pool size. Each connection caches up to 4 MiB of pages.
@@ -21,7 +21,7 @@ pub(crate) struct Shared {
     home: PathBuf,
     pub(crate) codec: Codec,
     pub(crate) words: Mutex<Words>,
-    known: Mutex<Known>,
+    known: Mutex<VerifiedCache>,
     readers: Mutex<Vec<Connection>>,
     /// The oldest layout that a new read connection accepts.
     pub(crate) oldest_layout: i64,
@@ -44,7 +44,7 @@ impl Shared {
     }
 
     /// Cache of recently verified records and grants.
-    pub(crate) fn known(&self) -> MutexGuard<'_, Known> {
+    pub(crate) fn known(&self) -> MutexGuard<'_, VerifiedCache> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

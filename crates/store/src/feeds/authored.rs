@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::{db::writer::Writer, error::StoreError};
 
 /// Maximum log length. Only the tail of a larger import is retained.
-const KEPT: u32 = 4096;
+const MAX_LOG_LEN: u32 = 4096;
 
 /// One log entry: part of a change.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -57,7 +57,7 @@ impl Writer<'_> {
             put.execute(params![item, body])?;
             Ok(())
         };
-        let surplus = changes.items.len().saturating_sub(KEPT as usize);
+        let surplus = changes.items.len().saturating_sub(MAX_LOG_LEN as usize);
         for item in changes.items.iter().skip(surplus) {
             let part = Part {
                 items: vec![item.clone()],
@@ -77,7 +77,7 @@ impl Writer<'_> {
         let mut thin = self.conn.prepare_cached(
             "DELETE FROM authored WHERE number <= (SELECT max(number) FROM authored) - ?",
         )?;
-        thin.execute([KEPT])?;
+        thin.execute([MAX_LOG_LEN])?;
         Ok(())
     }
 

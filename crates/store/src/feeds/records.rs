@@ -18,7 +18,7 @@ use crate::{
         writer::{Writer, number},
     },
     error::StoreError,
-    tables::verified_cache::Known,
+    tables::verified_cache::VerifiedCache,
 };
 
 use crate::tables::{
@@ -27,7 +27,7 @@ use crate::tables::{
 };
 
 /// Maximum queued announcements per account. Peers that miss older ones fetch the feed.
-const WAITING: i64 = 64;
+const MAX_QUEUED: i64 = 64;
 
 /// An announcement in the outbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ fn damaged(what: &'static str) -> impl FnOnce(Refusal) -> StoreError {
 pub(crate) fn heads(
     conn: &Connection,
     account: Account,
-    known: &mut Known,
+    known: &mut VerifiedCache,
 ) -> Result<Heads, StoreError> {
     let mut heads = Heads::new();
     let Some(number) = number(conn, account)? else {
@@ -71,7 +71,7 @@ pub(crate) fn heads(
 pub(crate) fn grants(
     conn: &Connection,
     account: Account,
-    known: &mut Known,
+    known: &mut VerifiedCache,
 ) -> Result<Vec<Verified<SignedGrant>>, StoreError> {
     let mut grants = Vec::new();
     let Some(number) = number(conn, account)? else {
@@ -96,7 +96,7 @@ pub(crate) fn grants(
 pub(crate) fn commitment(
     conn: &Connection,
     account: Account,
-    known: &mut Known,
+    known: &mut VerifiedCache,
 ) -> Result<Option<Commitment>, StoreError> {
     if let Some(pinned) = commitments::get(conn, account)? {
         return Ok(Some(pinned));
@@ -268,7 +268,7 @@ impl Writer<'_> {
                SELECT number FROM outbox WHERE account = ?1
                ORDER BY number DESC LIMIT 1 OFFSET ?2)",
         )?;
-        drop.execute(params![number, WAITING])?;
+        drop.execute(params![number, MAX_QUEUED])?;
         Ok(())
     }
 

@@ -23,7 +23,7 @@ use crate::{
         dir_blocks::{Digest, Shelf},
         listing,
         listing::Place,
-        pending::{CUT, Pending, bucket, cut, file_prefix},
+        pending::{BUCKETS_SETTING, Pending, bucket, cut, file_prefix},
         values,
     },
 };
@@ -252,11 +252,11 @@ fn put_unindexed(conn: &Connection, account: i64, date: i64, id: ItemId) -> Resu
 
 /// Builds the index for a database whose schema predates it.
 pub(crate) fn fill(conn: &Connection) -> Result<(), StoreError> {
-    if values::get::<(u32, i64)>(conn, CUT)?.is_some() {
+    if values::get::<(u32, i64)>(conn, BUCKETS_SETTING)?.is_some() {
         return Ok(());
     }
     let tx = conn.unchecked_transaction()?;
-    values::put(&tx, CUT, &(0, 0))?;
+    values::put(&tx, BUCKETS_SETTING, &(0, 0))?;
     for account in with_trees(&tx)? {
         let Some(root) = tree::root(&tx, account)? else {
             continue;

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// Maximum locations per account.
-const MOST: usize = 8;
+const MAX_LOCATIONS: usize = 8;
 
 /// The locations of one account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -56,7 +56,7 @@ impl Writer<'_> {
             [number],
             |row| row.get(0),
         )?;
-        if usize::try_from(known).unwrap_or(MOST) + urls.len() > MOST {
+        if usize::try_from(known).unwrap_or(MAX_LOCATIONS) + urls.len() > MAX_LOCATIONS {
             let mut drop = self
                 .conn
                 .prepare_cached("DELETE FROM location WHERE account = ?")?;
@@ -65,7 +65,7 @@ impl Writer<'_> {
         let mut put = self
             .conn
             .prepare_cached("INSERT OR IGNORE INTO location (account, url) VALUES (?, ?)")?;
-        for url in urls.iter().take(MOST) {
+        for url in urls.iter().take(MAX_LOCATIONS) {
             put.execute(params![number, url])?;
         }
         Ok(())

@@ -18,10 +18,10 @@ use rusqlite::{Connection, OptionalExtension as _, params};
 use crate::error::StoreError;
 
 /// Maximum remembered peers. The least recently seen are evicted first.
-const NODES: i64 = 512;
+const MAX_PEERS: i64 = 512;
 
 /// Maximum remembered Mainline DHT nodes.
-const MAINLINE: usize = 64;
+const MAX_DHT_NODES: usize = 64;
 
 const LAYOUT: &str = "
     CREATE TABLE IF NOT EXISTS row (key BLOB PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
@@ -106,7 +106,7 @@ impl NetworkStore {
         tx.execute(
             "DELETE FROM node WHERE address IN
              (SELECT address FROM node ORDER BY met DESC LIMIT -1 OFFSET ?)",
-            [NODES],
+            [MAX_PEERS],
         )?;
         tx.commit()?;
         Ok(())
@@ -163,7 +163,7 @@ impl NetworkStore {
         let mut conn = self.conn();
         let tx = conn.transaction()?;
         tx.execute("DELETE FROM mainline", [])?;
-        for address in addresses.iter().take(MAINLINE) {
+        for address in addresses.iter().take(MAX_DHT_NODES) {
             tx.prepare_cached("INSERT OR IGNORE INTO mainline (address) VALUES (?)")?
                 .execute([address.to_string()])?;
         }
@@ -301,7 +301,7 @@ mod tests {
             .put_mainline(&(2..=100).map(at).collect::<Vec<_>>())
             .unwrap();
         let known = store.mainline().unwrap();
-        assert_eq!(known.len(), MAINLINE);
+        assert_eq!(known.len(), MAX_DHT_NODES);
         assert!(known.contains(&at(2)) && !known.contains(&at(1)));
         assert_eq!(store.seed(|| [8; 32]).unwrap(), [7; 32]);
         assert_eq!(store.load(), [([1; 32], b"row".to_vec())]);

@@ -8,7 +8,7 @@
 /// Number of digest bits that are indexed.
 const PRECISION: u32 = 30;
 /// Log2 of the maximum bucket count.
-const MOST_BITS: u32 = 16;
+const MAX_BITS: u32 = 16;
 /// Average entries per bucket at which the bucket count doubles. A row is then half a kilobyte,
 /// which packs well into database pages.
 pub(crate) const FULL: u64 = 128;
@@ -25,7 +25,7 @@ pub(crate) struct Bits(u32);
 
 impl Bits {
     pub(crate) fn new(bits: u32) -> Self {
-        Self(bits.min(MOST_BITS))
+        Self(bits.min(MAX_BITS))
     }
 
     pub(crate) fn get(self) -> u32 {
@@ -39,7 +39,7 @@ impl Bits {
 
     /// Whether the bucket count should double to hold `entries`.
     pub(crate) fn are_full(self, entries: u64) -> bool {
-        self.0 < MOST_BITS && entries > FULL << self.0
+        self.0 < MAX_BITS && entries > FULL << self.0
     }
 
     pub(crate) fn bucket(self, prefix: u32) -> i64 {

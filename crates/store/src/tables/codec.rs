@@ -23,7 +23,7 @@ use zstd::{
     zstd_safe::{CCtx, DCtx, compress_bound, get_frame_content_size},
 };
 
-use crate::{error::StoreError, tables::search_buffer::Fresh};
+use crate::{error::StoreError, tables::search_buffer::SearchBuffer};
 
 const PLAIN: u8 = 0;
 const NO_DICTIONARY: u8 = 255;
@@ -33,7 +33,7 @@ const LEVEL: i32 = 3;
 /// Shorter sources do not compress without a dictionary.
 const SHORT: usize = 256;
 /// Upper bound on a source's size: its text, 32 alt texts and their metadata.
-const LONGEST: usize = 4 << 20;
+const MAX_SOURCE_BYTES: usize = 4 << 20;
 /// Training sample count and dictionary size. Raising them saves only a few bytes per post (2,000
 /// and 32 KiB: 79 bytes; 4,000 and 64 KiB: 76; 10,000: 75).
 pub(crate) const SAMPLES: usize = 4000;
@@ -205,7 +205,10 @@ impl Codec {
         let Ok(Some(size)) = get_frame_content_size(&whole) else {
             return Ok(None);
         };
-        let Some(size) = usize::try_from(size).ok().filter(|size| *size <= LONGEST) else {
+        let Some(size) = usize::try_from(size)
+            .ok()
+            .filter(|size| *size <= MAX_SOURCE_BYTES)
+        else {
             return Ok(None);
         };
         let mut json = Vec::with_capacity(size);
@@ -263,7 +266,7 @@ pub(crate) struct Encoder {
     missing: usize,
     buffer: Vec<u8>,
     /// Written posts that are not yet in the search index.
-    pub(crate) fresh: Fresh,
+    pub(crate) fresh: SearchBuffer,
     /// Detached files of removed carriers, to release when the transaction ends.
     pub(crate) unlisted: Vec<ourspace_protocol::dag::Cid>,
 }
@@ -287,7 +290,7 @@ impl Encoder {
             dictionary: None,
             missing: SAMPLES,
             buffer: Vec::new(),
-            fresh: Fresh::default(),
+            fresh: SearchBuffer::default(),
             unlisted: Vec::new(),
         };
         if let Some(number) = newest {
@@ -314,7 +317,7 @@ impl Encoder {
         let (form, packed) = match &self.dictionary {
             None if json.len() < SHORT => return framed(PLAIN, &json),
             None => {
-                self.make_room(json.len());
+                self.reserve(json.len());
                 (
                     NO_DICTIONARY,
                     self.context.compress(&mut self.buffer, &json, LEVEL),
@@ -338,7 +341,7 @@ impl Encoder {
         }
     }
 
-    fn make_room(&mut self, size: usize) {
+    fn reserve(&mut self, size: usize) {
         self.buffer.clear();
         self.buffer.reserve(compress_bound(size));
     }

@@ -43,7 +43,7 @@ pub struct Feed<'v> {
 type Uses = (Option<u64>, Option<u64>);
 
 /// An account row ID that matches no row.
-const NOBODY: i64 = -1;
+const NO_ACCOUNT: i64 = -1;
 
 /// The digest of the CID in `media/YYYY/MM/CID.ext`; empty where there is none.
 fn digest_of(path: &str) -> Vec<u8> {
@@ -61,7 +61,7 @@ impl Feed<'_> {
     }
 
     fn number(&self) -> i64 {
-        self.number.unwrap_or(NOBODY)
+        self.number.unwrap_or(NO_ACCOUNT)
     }
 
     fn encoder(&self) -> Result<&RefCell<Encoder>, StoreError> {

@@ -13,7 +13,7 @@ use ourspace_protocol::{
 use crate::{error::StoreError, tables::dir_blocks::Digest};
 
 /// File extensions of a page.
-const ENDINGS: [&str; 3] = ["json", "xml", "html"];
+const EXTENSIONS: [&str; 3] = ["json", "xml", "html"];
 
 /// The location of rendered content in a feed's tree.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -47,7 +47,7 @@ impl Place {
                     .iter()
                     .position(|other| other == list)
                     .unwrap_or(0);
-                let ending = ENDINGS
+                let ending = EXTENSIONS
                     .iter()
                     .position(|other| other == ending)
                     .unwrap_or(0);
@@ -73,7 +73,7 @@ impl Place {
                     id: ItemId(id.try_into().ok()?),
                 };
                 let list = List::ALL.get(number / 3)?;
-                Some(Self::Page(*list, key, ENDINGS.get(number % 3)?))
+                Some(Self::Page(*list, key, EXTENSIONS.get(number % 3)?))
             }
         }
     }
@@ -110,7 +110,7 @@ impl Folder {
             Self::Posts => name.parse().ok().map(Place::Post),
             Self::Pages(list) => {
                 let (key, ending) = name.split_once('.')?;
-                let ending = ENDINGS.into_iter().find(|other| *other == ending)?;
+                let ending = EXTENSIONS.into_iter().find(|other| *other == ending)?;
                 Some(Place::Page(list, key.parse().ok()?, ending))
             }
             Self::Media(_) => None,

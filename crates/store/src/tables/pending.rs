@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Setting key for the index's bucket bits and entry count: `[bits, entries]`.
-pub(crate) const CUT: &str = "store.served";
+pub(crate) const BUCKETS_SETTING: &str = "store.served";
 
 /// Buffered index insertions and removals.
 #[derive(Debug, Default)]
@@ -90,13 +90,13 @@ impl Pending {
         while bits.are_full(entries.unsigned_abs()) {
             bits = double(conn, bits)?;
         }
-        values::put(conn, CUT, &(bits.get(), entries))
+        values::put(conn, BUCKETS_SETTING, &(bits.get(), entries))
     }
 }
 
 /// The index's bucket bits and entry count.
 pub(crate) fn cut(conn: &Connection) -> Result<(Bits, i64), StoreError> {
-    let (bits, entries) = values::get(conn, CUT)?.unwrap_or((0, 0));
+    let (bits, entries) = values::get(conn, BUCKETS_SETTING)?.unwrap_or((0, 0));
     Ok((Bits::new(bits), entries))
 }
 

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Maximum candidates examined per call when index matches need further filtering.
-const LOOKED_AT: usize = 1024;
+const MAX_CANDIDATES: usize = 1024;
 /// Candidates per batch.
 const BATCH: usize = 64;
 
@@ -142,7 +142,7 @@ pub(crate) fn find(
     let batch = if exact { search.limit } else { BATCH };
     let mut before = search.from.map_or(i64::MAX, |from| from.0);
     let mut looked_at = 0;
-    while found.hits.len() < search.limit && looked_at < LOOKED_AT.max(search.limit) {
+    while found.hits.len() < search.limit && looked_at < MAX_CANDIDATES.max(search.limit) {
         let mut some = candidates(view, (&query.words, private), (before, batch))?;
         let Some(last) = some.last() else {
             return Ok(ordered(found));

@@ -9,16 +9,16 @@ use rusqlite::{Connection, params};
 use crate::error::StoreError;
 
 /// Buffer capacity in bytes.
-const HELD: usize = 8 << 20;
+const CAPACITY_BYTES: usize = 8 << 20;
 
 /// Text awaiting indexing, by post label.
 #[derive(Debug, Default)]
-pub(crate) struct Fresh {
+pub(crate) struct SearchBuffer {
     posts: BTreeMap<i64, String>,
     bytes: usize,
 }
 
-impl Fresh {
+impl SearchBuffer {
     /// Buffers a post. Its label must not be in the index yet.
     pub(crate) fn add(
         &mut self,
@@ -28,7 +28,7 @@ impl Fresh {
     ) -> Result<(), StoreError> {
         self.bytes += words.len();
         self.posts.insert(label, words);
-        if self.bytes > HELD {
+        if self.bytes > CAPACITY_BYTES {
             return self.write(conn);
         }
         Ok(())

@@ -274,13 +274,17 @@ impl Words {
             .map(|(number, _)| number)
             .collect();
         if !other.is_empty() {
-            good.append(&mut self.asked(phrases, &other)?);
+            good.append(&mut self.match_in_sqlite(phrases, &other)?);
         }
         Ok(good)
     }
 
     /// Slow path of `having`, which matches through SQLite.
-    fn asked(&self, phrases: &[Phrase], texts: &[(i64, &str)]) -> Result<Vec<i64>, StoreError> {
+    fn match_in_sqlite(
+        &self,
+        phrases: &[Phrase],
+        texts: &[(i64, &str)],
+    ) -> Result<Vec<i64>, StoreError> {
         self.fill(texts)?;
         let mut query = String::new();
         for Phrase { words, prefix } in phrases {
@@ -324,7 +328,11 @@ mod tests {
         ] {
             let phrases = words.query(query, true).unwrap().phrases;
             let ours = words.having(&phrases, &texts).unwrap();
-            assert_eq!(ours, words.asked(&phrases, &texts).unwrap(), "{query}");
+            assert_eq!(
+                ours,
+                words.match_in_sqlite(&phrases, &texts).unwrap(),
+                "{query}"
+            );
             assert!(!ours.is_empty(), "{query}");
         }
     }

@@ -24,14 +24,14 @@ const STORED: Context = Context {
 
 /// Recently verified records and grants.
 #[derive(Debug, Default)]
-pub(crate) struct Known {
+pub(crate) struct VerifiedCache {
     pub(crate) grants: KnownGrants,
     /// Keyed by the SHA-256 of the encoded record.
     records: HashMap<[u8; 32], Verified<SignedRecord>>,
     order: VecDeque<[u8; 32]>,
 }
 
-impl Known {
+impl VerifiedCache {
     /// Verifies a stored record, unless its bytes are cached.
     pub(crate) fn record(&mut self, bytes: &[u8]) -> Result<Verified<SignedRecord>, Refusal> {
         let key = sha256(bytes);

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     answer::{Answer, Problem},
     route, taking,
 };
@@ -94,7 +94,7 @@ impl From<AccessError> for Problem {
     }
 }
 
-pub(super) fn node(asked: &Asked) -> Result<&Node, Problem> {
+pub(super) fn node(asked: &ApiCall) -> Result<&Node, Problem> {
     match asked.access.admin {
         true => Ok(&asked.app.node),
         false => Err(Problem::forbidden(
@@ -103,44 +103,44 @@ pub(super) fn node(asked: &Asked) -> Result<&Node, Problem> {
     }
 }
 
-fn autostart(asked: &Asked) -> Result<&Autostart, Problem> {
+fn autostart(asked: &ApiCall) -> Result<&Autostart, Problem> {
     node(asked)?
         .daemon()
         .autostart()
         .ok_or_else(|| Problem::refused("this node cannot run as a service"))
 }
 
-fn switch(asked: &Asked) -> Result<Answer, Problem> {
+fn switch(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, Switch { lan, tor }) = (node(asked)?, asked.object()?);
     Answer::of(&node.set_phone_access(lan, tor)?)
 }
 
-fn revoke(asked: &Asked) -> Result<Answer, Problem> {
+fn revoke(asked: &ApiCall) -> Result<Answer, Problem> {
     node(asked)?.revoke_login(asked.path.get("login").ok_or_else(Problem::absent)?)?;
     Ok(Answer::done())
 }
 
-fn change_password(asked: &Asked) -> Result<Answer, Problem> {
+fn change_password(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, PasswordChange { current, new }) = (node(asked)?, asked.object()?);
     node.change_password(&current, &new, asked.session.browser.channel)?;
     Ok(Answer::done())
 }
 
-fn service(asked: &Asked) -> Result<Answer, Problem> {
+fn service(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&autostart(asked)?.status(true))
 }
 
-fn install(asked: &Asked) -> Result<Answer, Problem> {
+fn install(asked: &ApiCall) -> Result<Answer, Problem> {
     autostart(asked)?.install().map_err(Problem::refused)?;
     service(asked)
 }
 
-fn uninstall(asked: &Asked) -> Result<Answer, Problem> {
+fn uninstall(asked: &ApiCall) -> Result<Answer, Problem> {
     autostart(asked)?.uninstall().map_err(Problem::refused)?;
     Ok(Answer::done())
 }
 
-fn stop(asked: &Asked) -> Result<Answer, Problem> {
+fn stop(asked: &ApiCall) -> Result<Answer, Problem> {
     node(asked)?.daemon().stop();
     Ok(Answer::done())
 }

@@ -17,7 +17,7 @@ use ourspace_protocol::hash::sha256;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Asked, Route, method, routes};
+use super::{ApiCall, Route, method, routes};
 use crate::auth::Refusal;
 
 /// Serializes PATCH and DELETE requests, so that the `If-Match` check and the change are atomic.
@@ -153,7 +153,7 @@ impl From<Refusal> for Problem {
 }
 
 /// Runs a route's handler, which may block on disk I/O.
-pub(super) async fn answer(asked: Asked, route: &'static Route) -> Response {
+pub(super) async fn answer(asked: ApiCall, route: &'static Route) -> Response {
     let known = asked.headers.get(IF_NONE_MATCH).cloned();
     let done = tokio::task::spawn_blocking(move || {
         if !matches!(method(route), Method::PATCH | Method::DELETE) {
@@ -212,7 +212,7 @@ fn tag(body: &str) -> HeaderValue {
 }
 
 /// Rejects a change if the resource was modified since the caller read it (RFC 9110, 13.1.1).
-fn unchanged(asked: &Asked, route: &Route, wanted: &HeaderValue) -> Result<(), Problem> {
+fn unchanged(asked: &ApiCall, route: &Route, wanted: &HeaderValue) -> Result<(), Problem> {
     let mut reads = routes().filter(|one| method(one) == Method::GET);
     let Some(read) = reads.find(|one| one.path == route.path) else {
         return Ok(());
@@ -222,7 +222,7 @@ fn unchanged(asked: &Asked, route: &Route, wanted: &HeaderValue) -> Result<(), P
 }
 
 /// Checks `If-Match` for a resource that is read at another path. Call it after parsing the body.
-pub(super) fn as_read(asked: &Asked, now: &Answer) -> Result<(), Problem> {
+pub(super) fn as_read(asked: &ApiCall, now: &Answer) -> Result<(), Problem> {
     let wanted = asked.headers.get(IF_MATCH);
     wanted.map_or(Ok(()), |wanted| same(wanted, now))
 }

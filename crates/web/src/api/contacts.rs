@@ -9,7 +9,7 @@ use ourspace_node::{
 use serde::Deserialize;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     answer::{Answer, Problem},
     route, taking,
 };
@@ -127,7 +127,7 @@ fn region(code: Option<&str>) -> Result<Option<Region>, Problem> {
 }
 
 /// The node, for a caller that may use the address book.
-fn node(asked: &Asked) -> Result<&Node, Problem> {
+fn node(asked: &ApiCall) -> Result<&Node, Problem> {
     let why = "this API token has no access to the address book; create one that has in Settings";
     asked
         .access
@@ -136,18 +136,18 @@ fn node(asked: &Asked) -> Result<&Node, Problem> {
         .ok_or_else(|| Problem::forbidden(why))
 }
 
-fn identifier(asked: &Asked, region: Option<Region>) -> Result<Identifier, Problem> {
+fn identifier(asked: &ApiCall, region: Option<Region>) -> Result<Identifier, Problem> {
     Ok(node(asked)?.identifier(
         asked.path.get("identifier").map_or("", String::as_str),
         region,
     )?)
 }
 
-fn status(asked: &Asked) -> Result<Answer, Problem> {
+fn status(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&node(asked)?.contact_status()?)
 }
 
-fn be_findable(asked: &Asked) -> Result<Answer, Problem> {
+fn be_findable(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, sent): (_, Findable) = (node(asked)?, asked.object()?);
     node.be_findable(
         &identifier(asked, region(sent.region.as_deref())?)?,
@@ -156,16 +156,16 @@ fn be_findable(asked: &Asked) -> Result<Answer, Problem> {
     status(asked)
 }
 
-fn withdraw(asked: &Asked) -> Result<Answer, Problem> {
+fn withdraw(asked: &ApiCall) -> Result<Answer, Problem> {
     node(asked)?.withdraw_identifier(&identifier(asked, None)?)?;
     Ok(Answer::done())
 }
 
-fn book(asked: &Asked) -> Result<Answer, Problem> {
+fn book(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&node(asked)?.snapshot()?.address_book(usize::MAX)?)
 }
 
-fn import(asked: &Asked) -> Result<Answer, Problem> {
+fn import(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, sent): (_, BookFile) = (node(asked)?, asked.object()?);
     let file = BASE64
         .decode(sent.data.as_bytes())
@@ -173,26 +173,26 @@ fn import(asked: &Asked) -> Result<Answer, Problem> {
     Answer::of(&node.import_contacts(&file, region(sent.region.as_deref())?)?)
 }
 
-fn delete(asked: &Asked) -> Result<Answer, Problem> {
+fn delete(asked: &ApiCall) -> Result<Answer, Problem> {
     node(asked)?.delete_contacts(None)?;
     Ok(Answer::done())
 }
 
-fn remove(asked: &Asked) -> Result<Answer, Problem> {
+fn remove(asked: &ApiCall) -> Result<Answer, Problem> {
     node(asked)?.delete_contacts(Some(&identifier(asked, None)?))?;
     Ok(Answer::done())
 }
 
-fn search(asked: &Asked) -> Result<Answer, Problem> {
+fn search(asked: &ApiCall) -> Result<Answer, Problem> {
     node(asked)?.find_contacts()?;
     status(asked)
 }
 
-fn matches(asked: &Asked) -> Result<Answer, Problem> {
+fn matches(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&node(asked)?.snapshot()?.contact_matches()?)
 }
 
-fn look_up(asked: &Asked) -> Result<Answer, Problem> {
+fn look_up(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, sent): (_, Lookup) = (node(asked)?, asked.object()?);
     Answer::of(
         &node.find_contact(&node.identifier(&sent.identifier, region(sent.region.as_deref())?)?)?,

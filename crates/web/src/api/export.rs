@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use serde_json::json;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     answer::{Answer, Problem},
     route, taking,
 };
@@ -34,11 +34,11 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-fn status(asked: &Asked) -> Result<Answer, Problem> {
+fn status(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&json!({ "kept": asked.app.node.kept_export()? }))
 }
 
-fn keep(asked: &Asked) -> Result<Answer, Problem> {
+fn keep(asked: &ApiCall) -> Result<Answer, Problem> {
     let kept = asked
         .app
         .node
@@ -47,7 +47,7 @@ fn keep(asked: &Asked) -> Result<Answer, Problem> {
     Ok(status(asked)?.with("warnings", warnings.into()))
 }
 
-fn stop(asked: &Asked) -> Result<Answer, Problem> {
+fn stop(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.app.node.stop_exporting()?;
     Ok(Answer::done())
 }

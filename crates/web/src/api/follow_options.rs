@@ -29,14 +29,15 @@ impl From<SentOptions> for FollowOptions {
 /// Tells `null` from a missing field. JSON may write a whole number as `5.0`.
 fn given<'d, D: Deserializer<'d>>(from: D) -> Result<Option<Option<u64>>, D::Error> {
     let number: Option<f64> = Deserialize::deserialize(from)?;
-    let whole = |number: f64| match number.fract() == 0.0 && (0.0..=WHOLE).contains(&number) {
-        true => Ok(number as u64),
-        false => Err(D::Error::custom(
-            "the quota must be a whole number of bytes",
-        )),
-    };
+    let whole =
+        |number: f64| match number.fract() == 0.0 && (0.0..=MAX_SAFE_INTEGER).contains(&number) {
+            true => Ok(number as u64),
+            false => Err(D::Error::custom(
+                "the quota must be a whole number of bytes",
+            )),
+        };
     Ok(Some(number.map(whole).transpose()?))
 }
 
 /// The largest safe integer in JSON, 2^53 - 1.
-const WHOLE: f64 = 9_007_199_254_740_991.0;
+const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_991.0;

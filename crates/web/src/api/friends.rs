@@ -5,7 +5,7 @@ use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     answer::{Answer, Problem},
     route, taking,
 };
@@ -92,7 +92,7 @@ struct GroupChange {
     history: bool,
 }
 
-impl Asked {
+impl ApiCall {
     pub(super) fn needs_friends(&self) -> Result<(), Problem> {
         let why = "this API token has no access to friends and friends-only posts; create one that has in Settings";
         self.access
@@ -106,12 +106,12 @@ impl Asked {
     }
 }
 
-fn list(asked: &Asked) -> Result<Answer, Problem> {
+fn list(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     Answer::of(&asked.snapshot()?.friends()?)
 }
 
-fn add(asked: &Asked) -> Result<Answer, Problem> {
+fn add(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     let (node, Request { whom, history }) = (&asked.app.node, asked.object()?);
     let account = node.friend_target(&whom.parse()?)?;
@@ -125,7 +125,7 @@ fn add(asked: &Asked) -> Result<Answer, Problem> {
     .made())
 }
 
-fn remove(asked: &Asked) -> Result<Answer, Problem> {
+fn remove(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     let account = asked.account()?;
     asked
@@ -136,24 +136,24 @@ fn remove(asked: &Asked) -> Result<Answer, Problem> {
     Ok(Answer::done())
 }
 
-fn confirm(asked: &Asked) -> Result<Answer, Problem> {
+fn confirm(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     let Confirmation { accounts } = asked.sent()?;
     asked.app.node.confirm_friends(accounts.as_deref())?;
     Ok(Answer::done())
 }
 
-fn stats(asked: &Asked) -> Result<Answer, Problem> {
+fn stats(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     Answer::of(&asked.snapshot()?.friend_stats()?)
 }
 
-fn audiences(asked: &Asked) -> Result<Answer, Problem> {
+fn audiences(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     Answer::of(&asked.snapshot()?.audiences()?)
 }
 
-fn edit_group(asked: &Asked) -> Result<Answer, Problem> {
+fn edit_group(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     let GroupChange {
         add,
@@ -170,7 +170,7 @@ fn edit_group(asked: &Asked) -> Result<Answer, Problem> {
     audiences(asked)
 }
 
-fn delete_group(asked: &Asked) -> Result<Answer, Problem> {
+fn delete_group(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     asked.app.node.delete_group(asked.group())?;
     Ok(Answer::done())

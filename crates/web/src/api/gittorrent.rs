@@ -6,7 +6,7 @@ use serde::Deserialize;
 use tokio::runtime::Handle;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     answer::{Answer, Problem},
     route, taking,
 };
@@ -66,19 +66,19 @@ fn problem(error: GitTorrentError) -> Problem {
     }
 }
 
-fn status(asked: &Asked) -> Result<Answer, Problem> {
+fn status(asked: &ApiCall) -> Result<Answer, Problem> {
     let node = &asked.app.node;
     let report = Handle::current().block_on(node.daemon().connectivity());
     Answer::of(&node.gittorrent(&report).map_err(problem)?)
 }
 
-fn switch(asked: &Asked) -> Result<Answer, Problem> {
+fn switch(asked: &ApiCall) -> Result<Answer, Problem> {
     let Switch { enabled } = asked.object()?;
     asked.app.node.set_gittorrent(enabled).map_err(problem)?;
     status(asked)
 }
 
-fn magnets(asked: &Asked) -> Result<Answer, Problem> {
+fn magnets(asked: &ApiCall) -> Result<Answer, Problem> {
     let (Wanted { account, post }, node) = (asked.object()?, &asked.app.node);
     Answer::of(
         &node
@@ -87,6 +87,6 @@ fn magnets(asked: &Asked) -> Result<Answer, Problem> {
     )
 }
 
-fn addresses(asked: &Asked) -> Result<Answer, Problem> {
+fn addresses(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&asked.app.node.snapshot()?.addresses(asked.account()?)?)
 }

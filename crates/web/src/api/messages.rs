@@ -7,7 +7,7 @@ use ourspace_node::{
 use serde::Deserialize;
 
 use super::{
-    Access, Asked, Route,
+    Access, ApiCall, Route,
     answer::{Answer, Problem},
     asking, route, taking,
 };
@@ -156,7 +156,7 @@ pub(super) fn needs_messages(access: Access) -> Result<(), Problem> {
         .ok_or_else(|| Problem::forbidden(why))
 }
 
-impl Asked {
+impl ApiCall {
     fn needs_messages(&self) -> Result<(), Problem> {
         needs_messages(self.access)
     }
@@ -175,7 +175,7 @@ fn message_id(text: Option<&String>) -> Result<Option<MessageId>, Problem> {
         .transpose()
 }
 
-fn contacts(asked: &Asked) -> Result<Answer, Problem> {
+fn contacts(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_messages()?;
     Answer::of(
         &asked
@@ -184,7 +184,7 @@ fn contacts(asked: &Asked) -> Result<Answer, Problem> {
     )
 }
 
-fn add(asked: &Asked) -> Result<Answer, Problem> {
+fn add(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, to) = (&asked.app.node, asked.addressee()?);
     node.add_contact(to)?;
     Answer::of(
@@ -194,12 +194,12 @@ fn add(asked: &Asked) -> Result<Answer, Problem> {
     )
 }
 
-fn remove(asked: &Asked) -> Result<Answer, Problem> {
+fn remove(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.app.node.remove_contact(asked.addressee()?.peer)?;
     Ok(Answer::done())
 }
 
-fn list(asked: &Asked) -> Result<Answer, Problem> {
+fn list(asked: &ApiCall) -> Result<Answer, Problem> {
     let (peer, before) = (
         asked.addressee()?.peer,
         message_id(asked.query.get("before"))?,
@@ -212,12 +212,12 @@ fn list(asked: &Asked) -> Result<Answer, Problem> {
     )
 }
 
-fn send(asked: &Asked) -> Result<Answer, Problem> {
+fn send(asked: &ApiCall) -> Result<Answer, Problem> {
     let (to, NewMessage { text }) = (asked.addressee()?, asked.object()?);
     Ok(Answer::of(&asked.app.node.send_message(to, &text)?)?.made())
 }
 
-fn delete(asked: &Asked) -> Result<Answer, Problem> {
+fn delete(asked: &ApiCall) -> Result<Answer, Problem> {
     let (peer, only) = (
         asked.addressee()?.peer,
         message_id(asked.path.get("message_id"))?,
@@ -226,41 +226,41 @@ fn delete(asked: &Asked) -> Result<Answer, Problem> {
     Ok(Answer::done())
 }
 
-fn download(asked: &Asked, is_wanted: bool) -> Result<Answer, Problem> {
+fn download(asked: &ApiCall, is_wanted: bool) -> Result<Answer, Problem> {
     let peer = asked.addressee()?.peer;
     let id = message_id(asked.path.get("message_id"))?.ok_or_else(Problem::absent)?;
     Answer::of(&asked.app.node.download_file(peer, id, is_wanted)?)
 }
 
-fn call(asked: &Asked) -> Result<Answer, Problem> {
+fn call(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_messages()?;
     Answer::of(&serde_json::json!({ "call": asked.app.node.daemon().chat_status().call }))
 }
 
-fn hang_up(asked: &Asked) -> Result<Answer, Problem> {
+fn hang_up(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_messages()?;
     let ended = asked.app.node.daemon().hang_up();
     ended.map_err(|error| Problem::new(axum::http::StatusCode::NOT_FOUND, error))?;
     Ok(Answer::done())
 }
 
-fn mark_read(asked: &Asked) -> Result<Answer, Problem> {
+fn mark_read(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.app.node.mark_messages_read(asked.addressee()?.peer)?;
     Ok(Answer::done())
 }
 
-fn typing(asked: &Asked) -> Result<Answer, Problem> {
+fn typing(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.app.node.report_typing(asked.addressee()?.peer);
     Ok(Answer::done())
 }
 
-fn search(asked: &Asked) -> Result<Answer, Problem> {
+fn search(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_messages()?;
     let words = asked.query.get("words").map_or("", String::as_str);
     Answer::of(&asked.snapshot()?.search_messages(words, asked.limit()?)?)
 }
 
-fn status(asked: &Asked) -> Result<Answer, Problem> {
+fn status(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_messages()?;
     Answer::of(&asked.app.node.daemon().chat_status().tox)
 }

@@ -54,10 +54,10 @@ use axum::Extension;
 /// The API's base path.
 pub(crate) const ROOT: &str = "/api/v1";
 /// Maximum request body in bytes, sized for a post with inline files.
-const BODY: usize = 64 << 20;
+const MAX_BODY_BYTES: usize = 64 << 20;
 
 /// An API request.
-struct Asked {
+struct ApiCall {
     app: Arc<AppState>,
     path: BTreeMap<String, String>,
     query: BTreeMap<String, String>,
@@ -81,7 +81,7 @@ struct Route {
     takes: Option<&'static str>,
     /// Schema of the response body, if there is one.
     gives: Option<&'static str>,
-    handle: fn(&Asked) -> Result<Answer, Problem>,
+    handle: fn(&ApiCall) -> Result<Answer, Problem>,
 }
 
 /// A route with no request body, query parameters or headers.
@@ -89,7 +89,7 @@ const fn route(
     (method, path): (&'static str, &'static str),
     what: &'static str,
     gives: Option<&'static str>,
-    handle: fn(&Asked) -> Result<Answer, Problem>,
+    handle: fn(&ApiCall) -> Result<Answer, Problem>,
 ) -> Route {
     Route {
         method,
@@ -159,7 +159,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
             let path = path
                 .iter()
                 .map(|(name, value)| (name.to_owned(), value.to_owned()));
-            let asked = Asked {
+            let asked = ApiCall {
                 app,
                 path: path.collect(),
                 query,
@@ -175,7 +175,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
     router
         .fallback(|| async { Problem::absent().response() })
         .method_not_allowed_fallback(|| async { Problem::method().response() })
-        .layer(DefaultBodyLimit::max(BODY))
+        .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
         .layer(middleware::from_fn_with_state(Arc::clone(&app), auth))
         .with_state(app)
 }

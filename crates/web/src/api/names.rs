@@ -3,7 +3,7 @@
 use ourspace_node::api::ClaimError;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     answer::{Answer, Problem},
     route,
 };
@@ -16,7 +16,7 @@ pub(super) const ROUTES: &[Route] = &[route(
     check,
 )];
 
-fn check(asked: &Asked) -> Result<Answer, Problem> {
+fn check(asked: &ApiCall) -> Result<Answer, Problem> {
     let name = asked.path.get("domain").map_or("", String::as_str).parse();
     match asked
         .app

@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     answer::{Answer, Problem},
     asking, route,
     social::LIMIT,
@@ -87,17 +87,17 @@ impl From<PayError> for Problem {
     }
 }
 
-fn chains(asked: &Asked) -> Result<Answer, Problem> {
+fn chains(asked: &ApiCall) -> Result<Answer, Problem> {
     let all = asked.snapshot()?.chains()?;
     Answer::of(&all.iter().map(Chain::view).collect::<Vec<_>>())
 }
 
-fn balance(asked: &Asked) -> Result<Answer, Problem> {
+fn balance(asked: &ApiCall) -> Result<Answer, Problem> {
     let chain = asked.query.get("chain").map(String::as_str);
     Answer::of(&asked.app.node.wallet(chain, None)?)
 }
 
-fn list(asked: &Asked) -> Result<Answer, Problem> {
+fn list(asked: &ApiCall) -> Result<Answer, Problem> {
     let limit = asked.limit()?;
     asked.app.node.sync_payments(None)?;
     Answer::of(&asked.snapshot()?.payments(limit)?)
@@ -113,7 +113,7 @@ struct Draft {
     post: Option<String>,
 }
 
-fn prepare(asked: &Asked) -> Result<Answer, Problem> {
+fn prepare(asked: &ApiCall) -> Result<Answer, Problem> {
     let Draft {
         to,
         amount,
@@ -137,15 +137,15 @@ fn prepare(asked: &Asked) -> Result<Answer, Problem> {
     })
 }
 
-fn id(asked: &Asked) -> &str {
+fn id(asked: &ApiCall) -> &str {
     asked.path.get("payment_id").map_or("", String::as_str)
 }
 
-fn get(asked: &Asked) -> Result<Answer, Problem> {
+fn get(asked: &ApiCall) -> Result<Answer, Problem> {
     describe(asked, &asked.app.node.payment(id(asked))?)
 }
 
-fn discard(asked: &Asked) -> Result<Answer, Problem> {
+fn discard(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.app.node.discard_payment(id(asked))?;
     Ok(Answer::done())
 }
@@ -157,7 +157,7 @@ struct Transaction {
     proof: Option<String>,
 }
 
-fn attach(asked: &Asked) -> Result<Answer, Problem> {
+fn attach(asked: &ApiCall) -> Result<Answer, Problem> {
     let Transaction { tx_hash, proof } = asked.sent()?;
     let hash = tx_hash.parse().map_err(Problem::unreadable)?;
     asked
@@ -167,7 +167,7 @@ fn attach(asked: &Asked) -> Result<Answer, Problem> {
     get(asked)
 }
 
-fn describe(asked: &Asked, payment: &Payment) -> Result<Answer, Problem> {
+fn describe(asked: &ApiCall, payment: &Payment) -> Result<Answer, Problem> {
     let node = &asked.app.node;
     let answer = Answer::of(&PaymentView::sent(node.account(), payment))?;
     // A payment that is signed here is the user's to see, in the app or in the terminal.

@@ -5,15 +5,15 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{
-    Asked,
+    ApiCall,
     answer::{Answer, Problem},
 };
 use crate::i18n::Locale;
 
 /// Maximum accounts per list in a response.
-const MOST: usize = 10_000;
+const MAX_ACCOUNTS: usize = 10_000;
 
-pub(super) fn suggestions(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn suggestions(asked: &ApiCall) -> Result<Answer, Problem> {
     let snapshot = asked.snapshot()?;
     let all = snapshot.suggestions(asked.limit()?)?;
     let all = all
@@ -22,18 +22,18 @@ pub(super) fn suggestions(asked: &Asked) -> Result<Answer, Problem> {
     Answer::of(&json!({ "suggestions": all.collect::<Vec<_>>() }))
 }
 
-pub(super) fn followers(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn followers(asked: &ApiCall) -> Result<Answer, Problem> {
     let snapshot = asked.snapshot()?;
-    Answer::of(&json!({ "followers": snapshot.followers(asked.account()?, MOST)? }))
+    Answer::of(&json!({ "followers": snapshot.followers(asked.account()?, MAX_ACCOUNTS)? }))
 }
 
-pub(super) fn moderated(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn moderated(asked: &ApiCall) -> Result<Answer, Problem> {
     let snapshot = asked.snapshot()?;
     let hidden = snapshot.listings().into_iter();
     let hidden = hidden
         .map(|(subject, why)| json!({ "what": subject.uri(), "by": why.by, "reason": why.reason }));
     Answer::of(&json!({
-        "blocked": snapshot.blocked(MOST)?,
+        "blocked": snapshot.blocked(MAX_ACCOUNTS)?,
         "subscribed": snapshot.subscriptions()?,
         "exempt": snapshot.exemptions()?,
         "hidden": hidden.collect::<Vec<_>>(),
@@ -52,7 +52,7 @@ struct Treatment {
     advice: Option<String>,
 }
 
-pub(super) fn treat(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn treat(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, account) = (&asked.app.node, asked.account()?);
     let wanted: Treatment = asked.sent()?;
     if account == node.account() {

@@ -19,7 +19,7 @@ use serde_json::json;
 use tokio::runtime::Handle;
 
 use super::{
-    Asked,
+    ApiCall,
     answer::{Answer, Problem, as_read},
     read::page,
     write::File,
@@ -83,7 +83,7 @@ fn attach(
     Ok(taken)
 }
 
-pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn edit(asked: &ApiCall) -> Result<Answer, Problem> {
     let change: Change = asked.sent()?;
     let (home, now) = (asked.app.node.home(), asked.app.node.now());
     let mut attacher = Attacher::new(home, now)?;
@@ -114,12 +114,12 @@ pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
     profile(asked)
 }
 
-pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn profile(asked: &ApiCall) -> Result<Answer, Problem> {
     let node = &asked.app.node;
     Answer::of(&node.named_profile(read::profile_of(node.home(), node.account())?)?)
 }
 
-pub(super) fn bookmarks(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn bookmarks(asked: &ApiCall) -> Result<Answer, Problem> {
     let snapshot = asked.snapshot()?;
     let before = asked.query.get("before").map(|text| text.parse::<Millis>());
     let before = before.transpose().map_err(|_| {
@@ -137,14 +137,14 @@ pub(super) fn bookmarks(asked: &Asked) -> Result<Answer, Problem> {
     page(&items, next)
 }
 
-pub(super) fn bookmark(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn bookmark(asked: &ApiCall) -> Result<Answer, Problem> {
     let (account, id) = (asked.account()?, asked.id()?);
     asked.view(account, id)?;
     asked.app.node.bookmark((account, id), true)?;
     Ok(Answer::done())
 }
 
-pub(super) fn unmark(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn unmark(asked: &ApiCall) -> Result<Answer, Problem> {
     let post = (asked.account()?, asked.id()?);
     asked.app.node.bookmark(post, false)?;
     Ok(Answer::done())
@@ -202,7 +202,7 @@ impl Silence {
     }
 }
 
-pub(super) fn silences(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn silences(asked: &ApiCall) -> Result<Answer, Problem> {
     let snapshot = asked.snapshot()?;
     let muted = snapshot.mutes()?;
     let muted = muted
@@ -211,7 +211,7 @@ pub(super) fn silences(asked: &Asked) -> Result<Answer, Problem> {
     Answer::of(&json!({ "muted": muted.collect::<Vec<_>>() }))
 }
 
-pub(super) fn silence(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn silence(asked: &ApiCall) -> Result<Answer, Problem> {
     let wish = asked.object::<Silence>()?;
     let until = wish.until.as_deref().map(|text| {
         let at = ourspace_node::import::parse_date(text);
@@ -222,13 +222,13 @@ pub(super) fn silence(asked: &Asked) -> Result<Answer, Problem> {
     Ok(Answer::done())
 }
 
-pub(super) fn unsilence(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn unsilence(asked: &ApiCall) -> Result<Answer, Problem> {
     let muted = asked.object::<Silence>()?.muted()?;
     asked.app.node.unmute(&muted)?;
     Ok(Answer::done())
 }
 
-pub(super) fn all_lists(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn all_lists(asked: &ApiCall) -> Result<Answer, Problem> {
     let lists = asked.snapshot()?.lists()?;
     let one = |(name, accounts): (&String, &BTreeSet<Account>)| {
         json!({
@@ -247,7 +247,7 @@ struct Members {
     accounts: BTreeSet<Account>,
 }
 
-pub(super) fn put_list(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn put_list(asked: &ApiCall) -> Result<Answer, Problem> {
     let Members { name, accounts } = asked.object()?;
     let put = |lists: &mut Lists| {
         lists.insert(name.trim().to_owned(), accounts);
@@ -261,13 +261,13 @@ pub(super) fn put_list(asked: &Asked) -> Result<Answer, Problem> {
     }
 }
 
-pub(super) fn all_devices(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn all_devices(asked: &ApiCall) -> Result<Answer, Problem> {
     let now = asked.app.node.now();
     let all = devices::list(asked.app.node.home(), now).map_err(Problem::refused)?;
     Answer::of(&all)
 }
 
-pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn network(asked: &ApiCall) -> Result<Answer, Problem> {
     // Handlers run on a blocking thread.
     let Some(network) = Handle::current().block_on(asked.app.node.daemon().network()) else {
         return Err(Problem::refused("the node is not running"));
@@ -297,7 +297,7 @@ pub(super) fn network(asked: &Asked) -> Result<Answer, Problem> {
     }))
 }
 
-pub(super) fn invite(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn invite(asked: &ApiCall) -> Result<Answer, Problem> {
     let node = &asked.app.node;
     Answer::of(&node.named_invite(Handle::current().block_on(node.invite()))?)
 }

@@ -11,11 +11,11 @@ use ourspace_protocol::{
 use serde_json::json;
 
 use super::{
-    Asked,
+    ApiCall,
     answer::{Answer, Problem},
 };
 
-impl Asked {
+impl ApiCall {
     pub(super) fn snapshot(&self) -> Result<Snapshot<'_>, Problem> {
         let snapshot = self.app.node.snapshot()?;
         Ok(match self.access.friends {
@@ -80,7 +80,7 @@ pub(super) fn page(items: &[PostView], next: Option<String>) -> Result<Answer, P
     Answer::of(&body)
 }
 
-pub(super) fn timeline(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn timeline(asked: &ApiCall) -> Result<Answer, Problem> {
     let (before, limit) = (asked.before()?, asked.limit()?);
     let snapshot = asked.snapshot()?;
     posts(&snapshot, &snapshot.home_timeline(before, limit)?)
@@ -93,21 +93,21 @@ fn posts(snapshot: &Snapshot<'_>, found: &Timeline) -> Result<Answer, Problem> {
     )
 }
 
-pub(super) fn item(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn item(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&asked.view(asked.account()?, asked.id()?)?)
 }
 
-pub(super) fn thread(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn thread(asked: &ApiCall) -> Result<Answer, Problem> {
     let thread = asked.snapshot()?.thread(asked.account()?, asked.id()?)?;
     Answer::of(&thread)
 }
 
-pub(super) fn profile(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn profile(asked: &ApiCall) -> Result<Answer, Problem> {
     let node = &asked.app.node;
     Answer::of(&node.named_profile(read::profile_of(node.home(), asked.account()?)?)?)
 }
 
-pub(super) fn items(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn items(asked: &ApiCall) -> Result<Answer, Problem> {
     let query = AccountQuery {
         account: asked.account()?,
         limit: asked.limit()?,
@@ -118,7 +118,7 @@ pub(super) fn items(asked: &Asked) -> Result<Answer, Problem> {
     posts(&snapshot, &snapshot.account_timeline(query, |_| true)?)
 }
 
-pub(super) fn search(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn search(asked: &ApiCall) -> Result<Answer, Problem> {
     let query = asked.query.get("q").map_or("", String::as_str);
     let from = asked.query.get("from").map(|text| text.parse()).transpose();
     let from = from
@@ -136,12 +136,12 @@ pub(super) fn search(asked: &Asked) -> Result<Answer, Problem> {
     })
 }
 
-pub(super) fn notifications(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn notifications(asked: &ApiCall) -> Result<Answer, Problem> {
     let (before, limit) = (asked.before()?, asked.limit()?);
     Answer::of(&asked.snapshot()?.notifications(before, limit)?)
 }
 
-pub(super) fn follows(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn follows(asked: &ApiCall) -> Result<Answer, Problem> {
     let home = asked.app.node.home();
     let connectivity =
         tokio::runtime::Handle::current().block_on(asked.app.node.daemon().connectivity());

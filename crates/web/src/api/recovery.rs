@@ -10,7 +10,7 @@ use serde_json::json;
 use zeroize::Zeroizing;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     admin::node,
     answer::{Answer, Problem},
     route, taking,
@@ -197,11 +197,11 @@ struct RepairOptions {
     password: Option<Zeroizing<String>>,
 }
 
-fn moves(asked: &Asked) -> Result<Answer, Problem> {
+fn moves(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&asked.snapshot()?.moves()?)
 }
 
-fn decide(asked: &Asked) -> Result<Answer, Problem> {
+fn decide(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     if !asked.access.messages {
         return Err(Problem::forbidden(
@@ -217,12 +217,12 @@ fn decide(asked: &Asked) -> Result<Answer, Problem> {
     moves(asked)
 }
 
-fn unreadable(asked: &Asked) -> Result<Answer, Problem> {
+fn unreadable(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_friends()?;
     Answer::of(&asked.snapshot()?.unreadable_posts()?)
 }
 
-fn import(asked: &Asked) -> Result<Answer, Problem> {
+fn import(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, Import { until }) = (node(asked)?, asked.sent()?);
     let until = until
         .map(|date| parse_date(&date).ok_or_else(|| Problem::refused("`until` is not a date")));
@@ -233,29 +233,29 @@ fn import(asked: &Asked) -> Result<Answer, Problem> {
     )
 }
 
-fn approve(asked: &Asked) -> Result<Answer, Problem> {
+fn approve(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, Approval { approved }) = (node(asked)?, asked.object()?);
     node.approve_device(asked.account()?, approved)
         .map_err(Problem::refused)?;
     Answer::of(&devices::list(node.home(), node.now()).map_err(Problem::failed)?)
 }
 
-fn vault(asked: &Asked) -> Result<Answer, Problem> {
+fn vault(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&json!({ "state": node(asked)?.snapshot()?.vault()? }))
 }
 
-fn set_vault(asked: &Asked) -> Result<Answer, Problem> {
+fn set_vault(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, VaultSwitch { enabled, password }) = (node(asked)?, asked.object()?);
     let key = password.map(|password| node.unlock(&password, asked.session.browser.channel));
     node.set_vault(enabled, key.transpose()?.as_ref())?;
     vault(asked)
 }
 
-fn guardians(asked: &Asked) -> Result<Answer, Problem> {
+fn guardians(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&node(asked)?.snapshot()?.guardians()?)
 }
 
-fn set_guardians(asked: &Asked) -> Result<Answer, Problem> {
+fn set_guardians(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, choice): (_, Choice) = (node(asked)?, asked.object()?);
     let phrase = Mnemonic::parse(&choice.phrase)
         .map_err(|_| Problem::refused("invalid successor phrase"))?;
@@ -264,7 +264,7 @@ fn set_guardians(asked: &Asked) -> Result<Answer, Problem> {
     guardians(asked)
 }
 
-fn release(asked: &Asked) -> Result<Answer, Problem> {
+fn release(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, Release { in_person }) = (node(asked)?, asked.sent()?);
     Answer::of(
         &node
@@ -273,18 +273,18 @@ fn release(asked: &Asked) -> Result<Answer, Problem> {
     )
 }
 
-fn cancel_release(asked: &Asked) -> Result<Answer, Problem> {
+fn cancel_release(asked: &ApiCall) -> Result<Answer, Problem> {
     node(asked)?
         .cancel_release(asked.account()?)
         .map_err(Problem::refused)?;
     Ok(Answer::done())
 }
 
-fn backups(asked: &Asked) -> Result<Answer, Problem> {
+fn backups(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&node(asked)?.snapshot()?.backups()?)
 }
 
-fn schedule(asked: &Asked) -> Result<Answer, Problem> {
+fn schedule(asked: &ApiCall) -> Result<Answer, Problem> {
     let (
         node,
         Schedule {
@@ -309,12 +309,12 @@ fn schedule(asked: &Asked) -> Result<Answer, Problem> {
     backups(asked)
 }
 
-fn stop_backups(asked: &Asked) -> Result<Answer, Problem> {
+fn stop_backups(asked: &ApiCall) -> Result<Answer, Problem> {
     node(asked)?.stop_backups().map_err(Problem::failed)?;
     Ok(Answer::done())
 }
 
-fn repair(asked: &Asked) -> Result<Answer, Problem> {
+fn repair(asked: &ApiCall) -> Result<Answer, Problem> {
     let (node, RepairOptions { clock, password }) = (node(asked)?, asked.sent()?);
     let key = password
         .map(|password| node.unlock(&password, asked.session.browser.channel))

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     answer::{Answer, Problem},
     asking, route, taking,
 };
@@ -84,11 +84,11 @@ impl From<PackError> for Problem {
     }
 }
 
-fn people(asked: &Asked) -> Result<Answer, Problem> {
+fn people(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&asked.app.node.suggested_accounts(asked.limit()?)?)
 }
 
-fn preview(asked: &Asked) -> Result<Answer, Problem> {
+fn preview(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(
         &asked
             .app
@@ -101,11 +101,11 @@ fn preview(asked: &Asked) -> Result<Answer, Problem> {
     )
 }
 
-fn packs(asked: &Asked) -> Result<Answer, Problem> {
+fn packs(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&asked.snapshot()?.starter_packs(asked.limit()?)?)
 }
 
-fn share(asked: &Asked) -> Result<Answer, Problem> {
+fn share(asked: &ApiCall) -> Result<Answer, Problem> {
     let NewPack {
         title,
         description,
@@ -119,7 +119,7 @@ fn share(asked: &Asked) -> Result<Answer, Problem> {
     .made())
 }
 
-fn pack(asked: &Asked) -> Result<StarterPack, Problem> {
+fn pack(asked: &ApiCall) -> Result<StarterPack, Problem> {
     let id = asked
         .path
         .get("id")
@@ -128,7 +128,7 @@ fn pack(asked: &Asked) -> Result<StarterPack, Problem> {
     Ok(asked.app.node.starter_pack((asked.account()?, id))?)
 }
 
-fn follow(asked: &Asked) -> Result<Answer, Problem> {
+fn follow(asked: &ApiCall) -> Result<Answer, Problem> {
     let members: Vec<Account> = pack(asked)?
         .members
         .iter()

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use tokio::runtime::Handle;
 
 use super::{
-    Asked, Route,
+    ApiCall, Route,
     answer::{Answer, Problem},
     route, taking,
 };
@@ -34,12 +34,12 @@ struct Switch {
     enabled: bool,
 }
 
-fn status(asked: &Asked) -> Result<Answer, Problem> {
+fn status(asked: &ApiCall) -> Result<Answer, Problem> {
     let node = &asked.app.node;
     Answer::of(&node.tor(&Handle::current().block_on(node.daemon().connectivity()))?)
 }
 
-fn switch(asked: &Asked) -> Result<Answer, Problem> {
+fn switch(asked: &ApiCall) -> Result<Answer, Problem> {
     let Switch { enabled } = asked.object()?;
     match asked.app.node.set_tor(enabled) {
         Ok(()) => status(asked),

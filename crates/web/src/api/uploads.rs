@@ -26,10 +26,10 @@ use crate::{
 };
 
 const VERSION: &str = "1.0.0";
-const SPOKEN: HeaderName = HeaderName::from_static("tus-resumable");
+const TUS_RESUMABLE: HeaderName = HeaderName::from_static("tus-resumable");
 const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
 const LENGTH: HeaderName = HeaderName::from_static("upload-length");
-const PIECE: &str = "application/offset+octet-stream";
+const PATCH_TYPE: &str = "application/offset+octet-stream";
 
 /// Path for creating uploads.
 pub(super) const PATH: &str = "/uploads";
@@ -50,7 +50,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
 /// Refuses other versions of the protocol, and names this one in every response. A request without
 /// the header is accepted, for plain HTTP clients.
 async fn check_version(request: Request, next: Next) -> Response {
-    let version = request.headers().get(SPOKEN);
+    let version = request.headers().get(TUS_RESUMABLE);
     let mut response = match version.is_some_and(|version| version != VERSION) {
         true if request.method() != Method::OPTIONS => {
             let why = format!("only tus {VERSION} is supported");
@@ -60,7 +60,7 @@ async fn check_version(request: Request, next: Next) -> Response {
         _ => next.run(request).await,
     };
     let version = HeaderValue::from_static(VERSION);
-    response.headers_mut().insert(SPOKEN, version);
+    response.headers_mut().insert(TUS_RESUMABLE, version);
     response
 }
 
@@ -91,7 +91,7 @@ type Said = [(HeaderName, HeaderValue); 2];
 /// The tus version header and one additional header.
 fn said(name: HeaderName, value: impl Into<HeaderValue>) -> Said {
     [
-        (SPOKEN, HeaderValue::from_static(VERSION)),
+        (TUS_RESUMABLE, HeaderValue::from_static(VERSION)),
         (name, value.into()),
     ]
 }
@@ -152,8 +152,11 @@ async fn append(
     body: Body,
 ) -> Response {
     let appended = async {
-        if headers.get(CONTENT_TYPE).is_none_or(|kind| kind != PIECE) {
-            let why = format!("an upload chunk must have the content type `{PIECE}`");
+        if headers
+            .get(CONTENT_TYPE)
+            .is_none_or(|kind| kind != PATCH_TYPE)
+        {
+            let why = format!("an upload chunk must have the content type `{PATCH_TYPE}`");
             return Err(Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, why));
         }
         let (at, upload) = (number(&headers, &OFFSET)?, find(&app, &id)?);
@@ -182,7 +185,7 @@ fn usable(upload: &Upload) -> Result<(), Problem> {
 
 async fn remove(State(app): State<Arc<AppState>>, Path(id): Path<String>) -> Response {
     match find(&app, &id).and_then(|upload| upload.remove()) {
-        Ok(()) => (StatusCode::NO_CONTENT, [(SPOKEN, VERSION)]).into_response(),
+        Ok(()) => (StatusCode::NO_CONTENT, [(TUS_RESUMABLE, VERSION)]).into_response(),
         Err(error) => Problem::from(error).response(),
     }
 }
@@ -243,7 +246,7 @@ pub(super) fn described(problem: &Value) -> [(&'static str, Value); 2] {
                 "patch": {
                     "summary": "Upload the next chunk.",
                     "parameters": [offset],
-                    "requestBody": { "content": { PIECE: { "schema": { "type": "string", "format": "binary" } } } },
+                    "requestBody": { "content": { PATCH_TYPE: { "schema": { "type": "string", "format": "binary" } } } },
                     "responses": { "204": done("Chunk received."), "4XX": problem, "5XX": problem },
                 },
                 "delete": {

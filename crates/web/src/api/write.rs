@@ -14,7 +14,7 @@ use serde::{Deserialize, Deserializer, de::DeserializeOwned};
 use serde_json::json;
 
 use super::{
-    Asked,
+    ApiCall,
     answer::{Answer, Problem},
     follow_options::SentOptions,
 };
@@ -116,7 +116,7 @@ struct Named {
     how: SentOptions,
 }
 
-impl Asked {
+impl ApiCall {
     /// Parses the body as a JSON object. An empty body yields the default value.
     pub(super) fn sent<T: DeserializeOwned + Default>(&self) -> Result<T, Problem> {
         match self.body.trim_ascii_start().first() {
@@ -219,7 +219,7 @@ impl Draft {
     }
 }
 
-pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn publish(asked: &ApiCall) -> Result<Answer, Problem> {
     let (home, key) = (asked.app.node.home(), asked.key());
     // Check for a retry first: the original request's uploads may be gone.
     if let Some(id) = compose::published(home, key)? {
@@ -265,7 +265,7 @@ pub(super) fn publish(asked: &Asked) -> Result<Answer, Problem> {
     })
 }
 
-pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn edit(asked: &ApiCall) -> Result<Answer, Problem> {
     let (id, change): (_, Change) = (asked.own_id()?, asked.sent()?);
     let edit = Edit {
         text: change.text,
@@ -278,20 +278,20 @@ pub(super) fn edit(asked: &Asked) -> Result<Answer, Problem> {
     asked.shown(id)
 }
 
-pub(super) fn delete(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn delete(asked: &ApiCall) -> Result<Answer, Problem> {
     let id = asked.own_id()?;
     asked.app.node.delete(&[id])?;
     Ok(Answer::done())
 }
 
-pub(super) fn follow(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn follow(asked: &ApiCall) -> Result<Answer, Problem> {
     let target = FollowTarget::Account(asked.account()?);
     let options: SentOptions = asked.sent()?;
     asked.app.node.follow(&target, &options.into())?;
     Ok(Answer::done())
 }
 
-pub(super) fn follow_named(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn follow_named(asked: &ApiCall) -> Result<Answer, Problem> {
     let Named { whom, how } = asked.sent()?;
     let followed = asked.app.node.follow(&whom.parse()?, &how.into())?;
     let answer = Answer::of(&json!({ "account": followed.account }))?.made();
@@ -301,7 +301,7 @@ pub(super) fn follow_named(asked: &Asked) -> Result<Answer, Problem> {
     })
 }
 
-pub(super) fn unfollow(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn unfollow(asked: &ApiCall) -> Result<Answer, Problem> {
     let target = FollowTarget::Account(asked.account()?);
     match asked.app.node.unfollow(&target) {
         Err(FollowsError::IsFriend(_)) if !asked.access.friends => Err(Problem::forbidden(
@@ -311,12 +311,12 @@ pub(super) fn unfollow(asked: &Asked) -> Result<Answer, Problem> {
     }
 }
 
-pub(super) fn retry_follow(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn retry_follow(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.app.node.retry_follow(asked.account()?)?;
     Ok(Answer::done())
 }
 
-pub(super) fn read_notifications(asked: &Asked) -> Result<Answer, Problem> {
+pub(super) fn read_notifications(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.app.node.mark_notifications_read(None)?;
     Ok(Answer::done())
 }

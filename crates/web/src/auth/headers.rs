@@ -14,7 +14,7 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
     form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 /// Headers on every response. `no-referrer` would make browsers hide the origin of forms.
-const ALWAYS: [(&str, &str); 5] = [
+const COMMON_HEADERS: [(&str, &str); 5] = [
     ("x-content-type-options", "nosniff"),
     ("referrer-policy", "same-origin"),
     // Browsers would look up the hosts of links before any click, also onion addresses.
@@ -26,7 +26,7 @@ const ALWAYS: [(&str, &str); 5] = [
 /// Adds the security headers, keeping any CSP or `Cache-Control` that the response already has.
 pub(crate) fn safe(mut response: Response) -> Response {
     let headers = response.headers_mut();
-    for (name, value) in ALWAYS {
+    for (name, value) in COMMON_HEADERS {
         headers.insert(name, HeaderValue::from_static(value));
     }
     if !headers.contains_key(CONTENT_SECURITY_POLICY) {

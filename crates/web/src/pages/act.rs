@@ -58,7 +58,7 @@ pub(super) struct Sent {
 /// Delete confirmation page for browsers without JavaScript.
 #[derive(Template)]
 #[template(path = "sure.html")]
-struct Sure {
+struct ConfirmPage {
     shell: Shell,
     item: String,
     /// An excerpt of the post.
@@ -99,7 +99,7 @@ pub(super) async fn act(
                 let snapshot = request.snapshot()?;
                 let view = request.view(&snapshot)?;
                 let post = snapshot.item(account, id)?.ok_or_else(PageError::absent)?;
-                html(&Sure {
+                html(&ConfirmPage {
                     shell: request.shell(&view, "", request.words.t("delete"))?,
                     said: view.line(account, &post).excerpt,
                     item: sent.item,

@@ -19,7 +19,7 @@ use zeroize::Zeroizing;
 use super::{error::PageError, request::PageRequest};
 
 /// Chunk size in bytes.
-const PIECE: usize = 256 * 1024;
+const CHUNK_BYTES: usize = 256 * 1024;
 
 #[derive(Deserialize)]
 pub(super) struct Wanted {
@@ -66,15 +66,15 @@ pub(super) fn saved(file: &File, name: &str) -> io::Result<Response> {
             format!("attachment; filename=\"{name}\""),
         ),
     ];
-    let pieces = pieces(file.try_clone()?);
-    Ok((headers, Body::from_stream(pieces)).into_response())
+    let chunks = chunks(file.try_clone()?);
+    Ok((headers, Body::from_stream(chunks)).into_response())
 }
 
 /// Streams a file in chunks, reading each on a blocking thread.
-fn pieces(file: File) -> impl futures::Stream<Item = io::Result<Bytes>> {
+fn chunks(file: File) -> impl futures::Stream<Item = io::Result<Bytes>> {
     stream::try_unfold((file, 0), |(file, at)| async move {
         let read = tokio::task::spawn_blocking(move || {
-            let mut piece = vec![0; PIECE];
+            let mut piece = vec![0; CHUNK_BYTES];
             // Use positional reads: other requests may share the open file.
             let length = file.read_at(&mut piece, at)?;
             piece.truncate(length);

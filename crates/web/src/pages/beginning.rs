@@ -38,14 +38,14 @@ use super::{
 use crate::i18n::Locale;
 
 /// How long a browser waits for the node to start after account creation.
-const STARTING: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An account setup in progress.
 pub(crate) struct Beginning {
     home: PathBuf,
     clock: fn() -> Millis,
     draft: Mutex<Option<Draft>>,
-    asked: Mutex<Option<Asked>>,
+    asked: Mutex<Option<PendingSetup>>,
     /// The account that is being or has been created.
     ending: Mutex<Option<Account>>,
     made: mpsc::Sender<()>,
@@ -63,7 +63,7 @@ pub(super) struct Draft {
 }
 
 /// A setup that awaits the wallet's signature, in memory only.
-pub(super) struct Asked {
+pub(super) struct PendingSetup {
     pub(super) home: Home,
     pub(super) person: Newcomer,
     pub(super) grant: Grant,
@@ -165,7 +165,7 @@ impl Beginning {
     }
 
     /// The pending request to a browser wallet.
-    pub(super) fn asked(&self) -> MutexGuard<'_, Option<Asked>> {
+    pub(super) fn asked(&self) -> MutexGuard<'_, Option<PendingSetup>> {
         self.asked.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -247,7 +247,7 @@ impl Beginning {
     pub(super) async fn opened(&self) {
         let mut open = self.open.clone();
         let opened = open.wait_for(|open| *open);
-        drop(tokio::time::timeout(STARTING, opened).await);
+        drop(tokio::time::timeout(START_TIMEOUT, opened).await);
     }
 
     /// Runs the final step on a blocking thread and redirects to the app. On failure, shows the
@@ -312,7 +312,7 @@ impl Notice {
 }
 
 /// The user-facing message for an error.
-pub(super) fn told(error: PageError, words: Locale) -> String {
+pub(super) fn error_text(error: PageError, words: Locale) -> String {
     error.said(words).1
 }
 

@@ -14,7 +14,7 @@ use super::{
 const POSTS: usize = 20;
 
 #[derive(Debug, Deserialize)]
-pub(super) struct Where {
+pub(super) struct Params {
     before: Option<Millis>,
 }
 
@@ -25,7 +25,7 @@ struct Page {
     posts: Posts,
 }
 
-pub(super) async fn bookmarks(request: PageRequest, Query(place): Query<Where>) -> Response {
+pub(super) async fn bookmarks(request: PageRequest, Query(place): Query<Params>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;

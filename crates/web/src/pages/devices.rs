@@ -139,7 +139,7 @@ impl Fields {
 /// The consent page.
 #[derive(Template)]
 #[template(path = "consent.html")]
-struct Asked {
+struct ConsentPage {
     shell: Shell,
     what: What,
     device: Account,
@@ -175,7 +175,7 @@ pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Respo
             };
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
-            html(&Asked {
+            html(&ConsentPage {
                 shell: request.shell(&view, "settings", request.words.t("devices"))?,
                 what: wish.what,
                 device,

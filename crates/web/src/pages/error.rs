@@ -89,7 +89,7 @@ impl PageError {
     }
 
     /// Uses the localized message for `key` if given, or else the error's own text.
-    fn told(error: &impl std::fmt::Display, key: Option<&'static str>) -> Self {
+    fn localized(error: &impl std::fmt::Display, key: Option<&'static str>) -> Self {
         key.map_or_else(|| Self::refused(error), Self::known)
     }
 
@@ -147,7 +147,7 @@ macro_rules! known {
         impl From<$error> for PageError {
             fn from(error: $error) -> Self {
                 let key: fn(&$error) -> Option<&'static str> = $key;
-                Self::told(&error, key(&error))
+                Self::localized(&error, key(&error))
             }
         }
     )*};

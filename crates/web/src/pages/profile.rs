@@ -41,7 +41,7 @@ const MAX_GROWN: usize = 400;
 const FOLLOWERS: usize = 500;
 
 #[derive(Debug, Deserialize)]
-pub(super) struct Where {
+pub(super) struct Params {
     /// Cursors for the start and end of the page.
     before: Option<String>,
     until: Option<String>,
@@ -223,7 +223,7 @@ impl Tab {
 pub(super) async fn profile(
     request: PageRequest,
     Path(account): Path<String>,
-    Query(place): Query<Where>,
+    Query(place): Query<Params>,
 ) -> Response {
     request
         .answer(move |request| {
@@ -363,7 +363,7 @@ fn links(profile: &Profile) -> Vec<(String, String)> {
 fn posts(
     view: &View<'_>,
     account: Account,
-    (tab, place): (Tab, &Where),
+    (tab, place): (Tab, &Params),
 ) -> Result<Posts, PageError> {
     let key = |place: &Option<String>| -> Result<_, PageError> {
         let place = place.as_deref().map(|place| cursor(view.snapshot, place));

@@ -45,9 +45,9 @@ pub(super) const GIGABYTE: u64 = 1_000_000_000;
 /// Cap on the unread notification count.
 pub(super) const UNREAD: usize = 100;
 /// How long a post counts as just published.
-const JUST: Millis = 60_000;
+const RECENT_AGE: Millis = 60_000;
 /// Request header that asks for a page fragment.
-pub(super) const SWAPS: HeaderName = HeaderName::from_static("x-part");
+pub(super) const PART_HEADER: HeaderName = HeaderName::from_static("x-part");
 /// Request header that distinguishes navigations from other fetches.
 const MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
 
@@ -87,7 +87,7 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
         Ok(Self {
             app: Arc::clone(app),
             words: Locale::wanted(&parts.headers),
-            swaps: parts.headers.contains_key(SWAPS),
+            swaps: parts.headers.contains_key(PART_HEADER),
             visits: parts
                 .headers
                 .get(MODE)
@@ -251,7 +251,7 @@ impl PageRequest {
             return Ok(None);
         };
         let item = view.snapshot.item(self.own(), id)?;
-        let new = item.is_some_and(|item| item.date.saturating_add(JUST) > view.now);
+        let new = item.is_some_and(|item| item.date.saturating_add(RECENT_AGE) > view.now);
         Ok(new.then_some(Posted {
             words: self.words,
             account: self.own(),

@@ -26,10 +26,12 @@ use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore, mnemonic::Le
 use serde::Deserialize;
 
 use super::{
-    beginning::{Beginning, Draft, Newcomer, note_return, page, refused, told, wants_tor_only},
+    beginning::{
+        Beginning, Draft, Newcomer, error_text, note_return, page, refused, wants_tor_only,
+    },
     error::PageError,
     files,
-    request::{SWAPS, broken, go, lead},
+    request::{PART_HEADER, broken, go, lead},
     scan,
     upload::Form,
 };
@@ -78,7 +80,7 @@ struct Finish {
 
 pub(super) fn router() -> Router<Arc<Beginning>> {
     Router::new()
-        .route("/return", get(ways))
+        .route("/return", get(options_page))
         .route("/return/words", post(take_words).layer(files()))
         .route("/return/backup", post(take_backup).layer(files()))
         .route("/return/recover", post(take_successor).layer(files()))
@@ -102,7 +104,7 @@ impl Return {
     }
 }
 
-async fn ways(headers: HeaderMap) -> Response {
+async fn options_page(headers: HeaderMap) -> Response {
     page(&Return::new(&headers, "words", None))
 }
 
@@ -129,10 +131,10 @@ async fn take(
             return refused(&again(words.t("start-no-password")));
         }
         Ok(form) => form,
-        Err(error) => return refused(&again(told(error, words))),
+        Err(error) => return refused(&again(error_text(error, words))),
     };
     let making = Arc::clone(&beginning);
-    let step = move || step(&making, form).map_err(|error| told(error, words));
+    let step = move || step(&making, form).map_err(|error| error_text(error, words));
     beginning.end(step, again).await
 }
 
@@ -178,7 +180,7 @@ async fn take_successor(
             go("/words")
         }
         Err(error) => refused(&Return {
-            error: Some(told(error, page.words)),
+            error: Some(error_text(error, page.words)),
             ..page
         }),
     }
@@ -322,7 +324,7 @@ async fn scan_answer(
     headers: HeaderMap,
     body: Multipart,
 ) -> Response {
-    let (words, script) = (Locale::wanted(&headers), headers.contains_key(SWAPS));
+    let (words, script) = (Locale::wanted(&headers), headers.contains_key(PART_HEADER));
     let form = beginning.read(body).await;
     let found = tokio::task::spawn_blocking(move || scan::code(form?));
     let why = match found.await {
@@ -332,7 +334,7 @@ async fn scan_answer(
         }
         Ok(Ok(None)) if script => return StatusCode::NO_CONTENT.into_response(),
         Ok(Ok(None)) => words.t("scan-nothing"),
-        Ok(Err(error)) => told(error, words),
+        Ok(Err(error)) => error_text(error, words),
         Err(error) => return broken(&error),
     };
     if script {
@@ -352,7 +354,7 @@ async fn take_answer(
     let (joining, words) = (Arc::clone(&beginning), Locale::wanted(&headers));
     let why = move |error| match error {
         DevicesError::Join(_) => words.t("join-answer-wrong"),
-        error => told(error.into(), words),
+        error => error_text(error.into(), words),
     };
     let step = move || {
         let home = joining.begin().map_err(|error| error.to_string())?;

@@ -24,7 +24,7 @@ const STRANGERS: usize = 500;
 const NAMES: usize = 5;
 
 #[derive(Debug, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct Params {
     #[serde(default)]
     q: String,
     from: Option<i64>,
@@ -39,7 +39,7 @@ struct Page {
     posts: Posts,
 }
 
-pub(super) async fn search(request: PageRequest, Query(asked): Query<Asked>) -> Response {
+pub(super) async fn search(request: PageRequest, Query(asked): Query<Params>) -> Response {
     request
         .answer(move |request| {
             // Redirect a post's link to that post.
@@ -69,7 +69,7 @@ pub(super) async fn search(request: PageRequest, Query(asked): Query<Asked>) -> 
         .await
 }
 
-fn posts(view: &View<'_>, asked: &Asked) -> Result<Posts, PageError> {
+fn posts(view: &View<'_>, asked: &Params) -> Result<Posts, PageError> {
     let from = asked.from.map(SearchCursor);
     let (hits, next) = view.snapshot.search(&asked.q, from, POSTS)?;
     let query: String = url::form_urlencoded::byte_serialize(asked.q.as_bytes()).collect();
@@ -90,7 +90,7 @@ struct Names {
     people: Vec<Person>,
 }
 
-pub(super) async fn names(request: PageRequest, Query(asked): Query<Asked>) -> Response {
+pub(super) async fn names(request: PageRequest, Query(asked): Query<Params>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;

@@ -336,7 +336,7 @@ pub(super) async fn alerts(
 }
 
 /// The form's maximum storage limit in gigabytes.
-const MOST: u64 = 100_000;
+const MAX_GIGABYTES: u64 = 100_000;
 
 /// The storage settings form.
 #[derive(Debug, Deserialize)]
@@ -350,7 +350,7 @@ pub(super) struct Storage {
 pub(super) async fn storage(request: PageRequest, Fields(sent): Fields<Storage>) -> Response {
     request
         .answer(move |request| {
-            let quota = sent.quota.clamp(1, MOST).saturating_mul(GIGABYTE);
+            let quota = sent.quota.clamp(1, MAX_GIGABYTES).saturating_mul(GIGABYTE);
             let before = mirror::mirrors(request.home())?;
             if before.quota.div_ceil(GIGABYTE) != sent.quota {
                 request.node().set_storage_limit(quota)?;
@@ -384,7 +384,7 @@ pub(super) struct TokenForm {
 
 #[derive(Template)]
 #[template(path = "token.html")]
-struct Made {
+struct TokenPage {
     shell: Shell,
     token: String,
 }
@@ -419,7 +419,7 @@ pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>)
             )?;
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
-            html(&Made {
+            html(&TokenPage {
                 shell: request.shell(&view, "settings", request.words.t("token-made"))?,
                 token,
             })

@@ -21,7 +21,7 @@ use zeroize::Zeroizing;
 use super::{
     beginning::{Notice, page},
     error::PageError,
-    request::{SWAPS, broken, go},
+    request::{PART_HEADER, broken, go},
 };
 use crate::{
     assets,
@@ -81,7 +81,7 @@ pub(super) async fn guard(State(auth): State<Auth>, request: Request, next: Next
     } else if is_open || session.is_valid() {
         parts.extensions.insert(session);
         next.run(Request::from_parts(parts, body)).await
-    } else if parts.headers.contains_key(SWAPS) {
+    } else if parts.headers.contains_key(PART_HEADER) {
         (StatusCode::UNAUTHORIZED, words.t("door-locked")).into_response()
     } else {
         let wanted = parts.uri.path_and_query().map(ToString::to_string);

@@ -19,7 +19,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
-    beginning::{Beginning, Draft, Newcomer, Notice, page, refused, told, wants_tor_only},
+    beginning::{Beginning, Draft, Newcomer, Notice, error_text, page, refused, wants_tor_only},
     files, open, password,
     phrase_check::Check,
     request::go,
@@ -134,19 +134,19 @@ async fn make_words(
     };
     let mut form = match form {
         Ok(form) => form,
-        Err(error) => return wrong("", told(error, words)),
+        Err(error) => return wrong("", error_text(error, words)),
     };
     let password = Zeroizing::new(form.text("password").to_owned());
     let name = form.text("name").to_owned();
     let person = match Newcomer::of(&mut form) {
         Ok(person) => person,
-        Err(error) => return wrong(&name, told(error, words)),
+        Err(error) => return wrong(&name, error_text(error, words)),
     };
     if password.is_empty() {
         return wrong(&person.name, words.t("start-no-password"));
     }
     if let Err(error) = password::check_new(&form) {
-        return wrong(&person.name, told(error, words));
+        return wrong(&person.name, error_text(error, words));
     }
     let lists = || -> Result<_, MnemonicError> {
         let own = Mnemonic::generate(Length::default())?;

@@ -26,13 +26,13 @@ use crate::{
 };
 
 /// Default and maximum number of replies per page.
-const PART: usize = 20;
-const MOST: usize = 1_000;
+const DEFAULT_REPLIES: usize = 20;
+const MAX_REPLIES: usize = 1_000;
 /// Up to this many out-of-network replies to the user's post stay expanded, because a new user has
 /// no others yet.
 const FEW: usize = 3;
 /// Indentation levels that fit on a phone.
-const DEEPEST: usize = 3;
+const MAX_INDENT: usize = 3;
 
 #[derive(Template)]
 #[template(path = "thread.html")]
@@ -139,7 +139,7 @@ pub(super) async fn thread(
             let mut ranked = Ranked::new(&view, asked, outline)?;
             let from = part.from.as_deref().map(item).transpose()?;
             let start = ranked.start(&view, from)?;
-            let count = part.shown.unwrap_or(0).clamp(PART, MOST);
+            let count = part.shown.unwrap_or(0).clamp(DEFAULT_REPLIES, MAX_REPLIES);
             let answers = ranked.part(&view, (start, count), from.is_none())?;
             if request.swaps && from.is_some() {
                 return html(&answers);
@@ -247,7 +247,7 @@ impl Ranked {
         let at = all.position(is).unwrap_or(0);
         match (from, at) {
             (Some(_), _) => return Ok(at),
-            (None, ..PART) => return Ok(0),
+            (None, ..DEFAULT_REPLIES) => return Ok(0),
             (None, _) => {}
         }
         // Include its ancestors.
@@ -322,7 +322,7 @@ impl Ranked {
             };
             let advised = view.snapshot.listing(Subject::Item(whose, which));
             list.push(Answer {
-                depth: branch.depth.min(DEEPEST),
+                depth: branch.depth.min(MAX_INDENT),
                 post: view.post(whose, &item)?,
                 asked,
                 advised: advised.map(|why| advice(view, &why)).transpose()?,

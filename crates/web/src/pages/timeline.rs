@@ -27,11 +27,11 @@ use crate::{
 
 /// Posts per page, and the limit for a page that has grown while open.
 const POSTS: usize = 20;
-const GROWN: usize = 60;
+const MAX_GROWN: usize = 60;
 
 /// The timeline's query parameters.
 #[derive(Debug, Deserialize)]
-pub(super) struct Where {
+pub(super) struct Params {
     /// The [cursor](Cursor) after which the page starts.
     before: Option<String>,
     /// `ACCOUNT/ID` of its first post.
@@ -125,7 +125,7 @@ struct Fresh {
 }
 
 /// Renders the timeline, or its next fragment for infinite scrolling.
-pub(super) async fn timeline(request: PageRequest, Query(place): Query<Where>) -> Response {
+pub(super) async fn timeline(request: PageRequest, Query(place): Query<Params>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
@@ -195,7 +195,7 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
     })
 }
 
-fn posts(request: &PageRequest, view: &View<'_>, place: &Where) -> Result<Posts, PageError> {
+fn posts(request: &PageRequest, view: &View<'_>, place: &Params) -> Result<Posts, PageError> {
     let from = match (&place.before, &place.from) {
         (Some(place), _) => Some(cursor(view.snapshot, place)?),
         (None, Some(place)) => Some(cursor(view.snapshot, place)?.with_itself()),
@@ -205,7 +205,7 @@ fn posts(request: &PageRequest, view: &View<'_>, place: &Where) -> Result<Posts,
     let until = until
         .map(|place| cursor(view.snapshot, place))
         .transpose()?;
-    let most = if until.is_some() { GROWN } else { POSTS };
+    let most = if until.is_some() { MAX_GROWN } else { POSTS };
     let (mut found, more) = match &place.list {
         Some(name) => {
             let found = view.snapshot.list_timeline(name, from, most)?;
@@ -287,7 +287,7 @@ impl Posts {
 }
 
 /// Renders the newest posts as a fragment for an open page.
-pub(super) async fn newest(request: PageRequest, Query(place): Query<Where>) -> Response {
+pub(super) async fn newest(request: PageRequest, Query(place): Query<Params>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;

@@ -20,7 +20,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{
-    beginning::{Asked, Beginning, Newcomer, page, refused, told, wants_tor_only},
+    beginning::{Beginning, Newcomer, PendingSetup, error_text, page, refused, wants_tor_only},
     upload::Form,
 };
 use crate::{assets, i18n::Locale};
@@ -92,7 +92,7 @@ pub(super) async fn choose(
     };
     let form = match form {
         Ok(form) => form,
-        Err(error) => return wrong(told(error, words), String::new()),
+        Err(error) => return wrong(error_text(error, words), String::new()),
     };
     let name = form.text("name").to_owned();
     let drafting = Arc::clone(&beginning);
@@ -119,19 +119,19 @@ fn draft(
     beginning: &Beginning,
     mut form: Form,
     words: Locale,
-) -> Result<(Asked, Vec<&'static str>), String> {
+) -> Result<(PendingSetup, Vec<&'static str>), String> {
     let named = form.text("account");
     let wallet: Account = named.parse().map_err(|_| named.to_owned())?;
     let list = Mnemonic::generate(Length::default()).map_err(|error| error.to_string())?;
     let key = list.account_key().map_err(|error| error.to_string())?;
     let successor = Successor::of(&key);
-    let person = Newcomer::of(&mut form).map_err(|error| told(error, words))?;
-    let asked = || -> Result<Asked, InitError> {
+    let person = Newcomer::of(&mut form).map_err(|error| error_text(error, words))?;
+    let asked = || -> Result<PendingSetup, InitError> {
         let home = beginning.begin()?;
         tor::restrict(&home, person.tor_only)?;
         account::set_aside(&home)?;
         let grant = account::draft_elsewhere(&home, wallet, Some(successor), beginning.now())?;
-        Ok(Asked {
+        Ok(PendingSetup {
             home,
             person,
             grant,
@@ -176,7 +176,7 @@ pub(super) async fn sign(
     beginning.end(step, again).await
 }
 
-fn finish(beginning: &Beginning, asked: &Asked, signature: &str) -> Result<(), InitError> {
+fn finish(beginning: &Beginning, asked: &PendingSetup, signature: &str) -> Result<(), InitError> {
     account::wait_elsewhere(&asked.home, &asked.grant, Some(asked.successor))?;
     let finished = account::finish_elsewhere(&asked.home, signature, beginning.now());
     if finished.is_err() {

@@ -25,10 +25,10 @@ const OWN_PAGES: &str = "default-src 'none'; script-src 'self'; style-src 'self'
 /// CSP for other files when opened directly: nothing is allowed.
 const OTHER_FILES: &str = "default-src 'none'; sandbox";
 /// Caches immutable content for a year without revalidation.
-const LASTING: &str = "public, max-age=31536000, immutable";
+const CACHE_IMMUTABLE: &str = "public, max-age=31536000, immutable";
 
 /// Headers on every response.
-const ALWAYS: [(HeaderName, &str); 5] = [
+const COMMON_HEADERS: [(HeaderName, &str); 5] = [
     (X_CONTENT_TYPE_OPTIONS, "nosniff"),
     (REFERRER_POLICY, "no-referrer"),
     (HeaderName::from_static("x-dns-prefetch-control"), "off"),
@@ -87,7 +87,7 @@ fn file(request: &Parts, resource: Resource) -> Response {
     };
     put(ETAG, &tag);
     let caching = if resource.immutable {
-        LASTING
+        CACHE_IMMUTABLE
     } else {
         "no-cache"
     };
@@ -263,7 +263,7 @@ fn response(status: StatusCode, headers: HeaderMap, body: Body) -> Response {
     let mut response = Response::new(body);
     *response.status_mut() = status;
     *response.headers_mut() = headers;
-    for (name, value) in ALWAYS {
+    for (name, value) in COMMON_HEADERS {
         response
             .headers_mut()
             .insert(name, HeaderValue::from_static(value));

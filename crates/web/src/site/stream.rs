@@ -17,13 +17,13 @@ use tokio::sync::mpsc;
 use ourspace_node::friends::{Cipher, DecryptingStream, Decryptor};
 
 /// Chunk size in bytes.
-const PIECE: usize = 256 * 1024;
+const CHUNK_BYTES: usize = 256 * 1024;
 /// Chunks to read ahead.
-const AHEAD: usize = 2;
+const READ_AHEAD: usize = 2;
 
 /// A range of a stored file, or with a `cipher` a range of its plaintext.
 pub(crate) fn stored(mut file: KeptFile, cipher: Option<Cipher>, range: Range<u64>) -> Body {
-    let (sender, receiver) = mpsc::channel(AHEAD);
+    let (sender, receiver) = mpsc::channel(READ_AHEAD);
     tokio::task::spawn_blocking(move || {
         let (cid, length) = (file.cid(), range.end - range.start);
         let sent = match cipher {
@@ -38,7 +38,7 @@ pub(crate) fn stored(mut file: KeptFile, cipher: Option<Cipher>, range: Range<u6
             sender.blocking_send(Err(error)).ok();
         }
     });
-    Body::new(Pieces(receiver))
+    Body::new(Chunks(receiver))
 }
 
 fn send(
@@ -47,7 +47,9 @@ fn send(
     to: &mpsc::Sender<io::Result<Bytes>>,
 ) -> io::Result<()> {
     while rest > 0 {
-        let length = usize::try_from(rest).unwrap_or(PIECE).min(PIECE);
+        let length = usize::try_from(rest)
+            .unwrap_or(CHUNK_BYTES)
+            .min(CHUNK_BYTES);
         let mut piece = vec![0; length];
         file.read_exact(&mut piece)?;
         rest -= length as u64;
@@ -84,9 +86,9 @@ pub(crate) fn remote(file: Remote, range: Range<u64>) -> Body {
     Body::from_stream(pieces)
 }
 
-struct Pieces(mpsc::Receiver<io::Result<Bytes>>);
+struct Chunks(mpsc::Receiver<io::Result<Bytes>>);
 
-impl http_body::Body for Pieces {
+impl http_body::Body for Chunks {
     type Data = Bytes;
     type Error = io::Error;
 

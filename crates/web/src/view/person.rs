@@ -6,9 +6,9 @@ use ourspace_protocol::{account::Account, feed::model::Profile};
 use super::{View, media::Media};
 
 /// Minimum avatar width in pixels, to look sharp on high-density screens.
-const FACE: u32 = 96;
+const AVATAR_WIDTH: u32 = 96;
 /// The same for a banner.
-const BANNER: u32 = 900;
+const BANNER_WIDTH: u32 = 900;
 
 /// An account as shown on a page.
 #[derive(Clone, Debug)]
@@ -68,7 +68,7 @@ impl View<'_> {
         Ok(banner
             .transpose()?
             .filter(Media::here)
-            .map(|banner| banner.at_least(BANNER)))
+            .map(|banner| banner.at_least(BANNER_WIDTH)))
     }
 
     /// Builds view models for several accounts, in the given order.
@@ -102,7 +102,9 @@ impl View<'_> {
         let picture = picture.map(|picture| Media::new(self.snapshot, account, picture));
         let here = picture.transpose()?.filter(|picture| picture.here());
         let previewed = || self.preview_image(account, profile.avatar.value.as_ref()?);
-        let face = here.map(|here| here.at_least(FACE)).or_else(previewed);
+        let face = here
+            .map(|here| here.at_least(AVATAR_WIDTH))
+            .or_else(previewed);
         let face = face.unwrap_or_else(|| format!("/face/{account}"));
         Ok(Person {
             account,

@@ -21,7 +21,7 @@ use super::{
 use crate::sources::{ARCHIVE, FOLLOWS, LIVE, PROFILE, REACTIONS, TOMBSTONES};
 
 /// Files regenerated and stored per transaction.
-const TOGETHER: usize = 64;
+const BATCH: usize = 64;
 
 impl Fetcher<'_> {
     /// If both trees remain current, preserves the stored tree's files that the incoming one lacks.
@@ -60,7 +60,7 @@ impl Fetcher<'_> {
         let early = store.write(|writer| writer.take_early(account))?;
         self.pool.refresh();
         let made = differ
-            .chunks(TOGETHER)
+            .chunks(BATCH)
             .try_for_each(|some| self.keep_made(some));
         store.write(|writer| -> Result<(), StoreError> {
             // Do not restore them after an intervening unfollow or revocation.

@@ -22,7 +22,7 @@ const NODE_BYTES: u64 = 64 << 20;
 /// Additional directory bytes per item, for its directory in a shard, its page and its media.
 const NODE_BYTES_EACH: u64 = 4096;
 /// Branches visited per step.
-const TOGETHER: usize = 128;
+const BATCH: usize = 128;
 
 impl Fetcher<'_> {
     /// A link to the tree's root.
@@ -153,7 +153,7 @@ impl Fetcher<'_> {
                 self.branches = Some(branches);
                 return Ok(false);
             }
-            let at = branches.len().saturating_sub(TOGETHER);
+            let at = branches.len().saturating_sub(BATCH);
             let some = branches.split_off(at);
             let mut news = Vec::new();
             for branch in some {

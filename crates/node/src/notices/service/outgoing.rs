@@ -9,7 +9,7 @@ use ourspace_protocol::{message::Mail, time::Millis};
 /// largest still fits in the peer's send queue.
 const BURST: u64 = 200;
 /// Milliseconds per notice after the burst. A peer accepts 20 per second.
-const EACH: u64 = 60;
+const SEND_INTERVAL: u64 = 60;
 /// Delta bytes that count as one notice.
 const BYTES: usize = 3 * 1024;
 /// The number of tracked peers at which idle ones are pruned.
@@ -33,8 +33,8 @@ impl Outgoing {
             self.until.retain(|_, until| *until > now);
         }
         let until = self.until.entry(peer.to_owned()).or_insert(now);
-        let taken = (*until).max(now) + EACH * count;
-        if taken > now + BURST * EACH {
+        let taken = (*until).max(now) + SEND_INTERVAL * count;
+        if taken > now + BURST * SEND_INTERVAL {
             return false;
         }
         *until = taken;

@@ -16,26 +16,26 @@ use super::NoticeService;
 use crate::HomeError;
 
 /// Notices processed per batch.
-const AT_ONCE: usize = 64;
+const BATCH: usize = 64;
 /// Response timeout, after which other mirrors are tried.
-const ANSWER: Millis = 10_000;
+const RESPONSE_TIMEOUT: Millis = 10_000;
 /// Retry delays for a mirror that did not respond, no longer holds the mailbox, or was full. A
 /// mirror that stored the notice is not asked again during this run.
-const SILENT: Millis = 2 * 60 * 1000;
-const ELSEWHERE: Millis = 30 * 1000;
-const NO_ROOM: Millis = 60 * 60 * 1000;
+const SILENT_DELAY: Millis = 2 * 60 * 1000;
+const ELSEWHERE_DELAY: Millis = 30 * 1000;
+const FULL_DELAY: Millis = 60 * 60 * 1000;
 /// Initial and maximum retry backoff.
-const FIRST: Millis = 2_000;
-const LAST: Millis = 60 * 60 * 1000;
+const MIN_BACKOFF: Millis = 2_000;
+const MAX_BACKOFF: Millis = 60 * 60 * 1000;
 /// After this many failed deliveries, publish a provider record in the DHT.
-const VAIN: u32 = 3;
+const MAX_FAILURES: u32 = 3;
 
 /// Identifies a notice by its recipient and truncated record hash.
 pub(super) type Name = (Account, Short);
 
 /// Outstanding deliveries and their responses.
 #[derive(Debug, Default)]
-pub(super) struct Owing {
+pub(super) struct Deliveries {
     sent: BTreeMap<Name, Sent>,
     /// Recipients for which a provider record was published.
     words: BTreeSet<Account>,
@@ -68,7 +68,7 @@ impl Sent {
 impl NoticeService {
     /// Delivers the notices that are due.
     pub(super) async fn hand_over(&mut self, now: Millis) -> Result<(), HomeError> {
-        let due = self.home.store().read()?.owed(now, AT_ONCE)?;
+        let due = self.home.store().read()?.owed(now, BATCH)?;
         for owed in due {
             self.hand(owed, now, true).await?;
         }
@@ -77,7 +77,7 @@ impl NoticeService {
 
     /// Delivers an account's pending notices once one of its mirrors connects.
     pub(super) async fn hand_over_to(&mut self, target: Account) -> Result<(), HomeError> {
-        let owed = self.home.store().read()?.owed_to(target, AT_ONCE)?;
+        let owed = self.home.store().read()?.owed_to(target, BATCH)?;
         let now = self.now();
         for owed in owed {
             self.hand(owed, now, false).await?;
@@ -96,12 +96,12 @@ impl NoticeService {
         }
         members.retain(|member| {
             let asked = sent.asked.get(&member.peer);
-            asked.is_none_or(|at| *at <= now) && !owed.keepers.contains(&keeper(&member.peer))
+            asked.is_none_or(|at| *at <= now) && !owed.keepers.contains(&mirror_id(&member.peer))
         });
         let number = usize::try_from(owed.owed).unwrap_or(1);
         let chosen = sent.choose(self.rounds.rng.shuffle(members), number);
         for member in &chosen {
-            sent.asked.insert(member.peer.clone(), now + SILENT);
+            sent.asked.insert(member.peer.clone(), now + SILENT_DELAY);
             sent.origins.insert(member.origin);
         }
         let found = !chosen.is_empty();
@@ -117,13 +117,13 @@ impl NoticeService {
             self.mailer.send(member.peer, notice.clone()).await;
         }
         let pause = match found {
-            true => ANSWER,
+            true => RESPONSE_TIMEOUT,
             false => {
                 self.mailer.seek_members(target).await;
-                if owed.tries >= VAIN && self.owing.words.insert(target) {
+                if owed.tries >= MAX_FAILURES && self.owing.words.insert(target) {
                     self.mailer.leave_word(target, true).await;
                 }
-                LAST.min(FIRST << owed.tries.min(16))
+                MAX_BACKOFF.min(MIN_BACKOFF << owed.tries.min(16))
             }
         };
         self.note(move |writer| writer.owed_again(&owed, now + pause))
@@ -149,13 +149,13 @@ impl NoticeService {
         }
         *again = match answer {
             Answer::Kept => Millis::MAX,
-            Answer::Passed => now + NO_ROOM,
-            Answer::Elsewhere => now + ELSEWHERE,
+            Answer::Passed => now + FULL_DELAY,
+            Answer::Elsewhere => now + ELSEWHERE_DELAY,
         };
         if answer != Answer::Kept {
             return Ok(());
         }
-        let (target, marks, keeper) = (name.0, sent.marks.clone(), keeper(&peer));
+        let (target, marks, keeper) = (name.0, sent.marks.clone(), mirror_id(&peer));
         self.note(move |writer| {
             let mut marks = marks.iter();
             marks.try_for_each(|mark| writer.handed(target, *mark, &keeper))
@@ -185,7 +185,7 @@ impl NoticeService {
 }
 
 /// A short hash that identifies a mirror among those storing a notice.
-fn keeper(peer: &str) -> String {
+fn mirror_id(peer: &str) -> String {
     sha256(peer.as_bytes())
         .iter()
         .take(8)

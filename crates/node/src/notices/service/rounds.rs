@@ -15,18 +15,18 @@ use super::{super::compare, NoticeService};
 use crate::HomeError;
 
 /// Reconciliation delays for changed and unchanged mailboxes.
-const SOON: Millis = 10_000;
-const AGAIN: Millis = 60 * 60 * 1000;
+const CHANGED_DELAY: Millis = 10_000;
+const UNCHANGED_DELAY: Millis = 60 * 60 * 1000;
 /// Interval between lookups of nodes with notices for the user's account.
-const SENDERS: Millis = 10 * 60 * 1000;
+const LOOKUP_INTERVAL: Millis = 10 * 60 * 1000;
 /// Interval and initial delay of such lookups for followed accounts. Senders normally deliver to a
 /// mirror; this covers those that found none.
-const SENDERS_OF_OTHERS: Millis = 10 * 60 * 1000;
-const FIRST_OF_OTHERS: Millis = 60 * 1000;
+const MIRRORED_INTERVAL: Millis = 10 * 60 * 1000;
+const MIRRORED_DELAY: Millis = 60 * 1000;
 /// Startup delay, to let some peers be discovered.
-const FIRST: Millis = 3_000;
+const STARTUP_DELAY: Millis = 3_000;
 /// Interval between expiry runs.
-const EXPIRE: Millis = 60 * 60 * 1000;
+const EXPIRY_INTERVAL: Millis = 60 * 60 * 1000;
 
 /// The schedule of periodic work.
 #[derive(Debug)]
@@ -48,8 +48,8 @@ impl Rounds {
             rng,
             compare: BTreeMap::new(),
             kept_at: 0,
-            senders_at: now + FIRST,
-            others_at: now + FIRST_OF_OTHERS,
+            senders_at: now + STARTUP_DELAY,
+            others_at: now + MIRRORED_DELAY,
             last: None,
             expire_at: now,
         }
@@ -57,7 +57,7 @@ impl Rounds {
 
     /// Schedules an early reconciliation of a changed mailbox.
     pub(super) fn changed(&mut self, account: Account, now: Millis) {
-        let at = now + SOON + self.rng.below(2 * SOON);
+        let at = now + CHANGED_DELAY + self.rng.below(2 * CHANGED_DELAY);
         let next = self.compare.entry(account).or_insert(at);
         *next = at.min(*next);
     }
@@ -90,22 +90,23 @@ impl NoticeService {
     /// Runs the reconciliation, sender lookups and expiry that are due.
     pub(super) async fn go_round(&mut self, now: Millis) -> Result<(), HomeError> {
         if self.rounds.expire_at <= now {
-            self.rounds.expire_at = now + EXPIRE;
+            self.rounds.expire_at = now + EXPIRY_INTERVAL;
             self.expire(now).await?;
         }
         let all = self.rounds.compare.iter();
         let due = all.filter(|(_, at)| **at <= now).min_by_key(|(_, at)| **at);
         if let Some(account) = due.map(|(account, _)| *account) {
-            let again = now + AGAIN / 2 + self.rounds.rng.below(AGAIN);
+            let again = now + UNCHANGED_DELAY / 2 + self.rounds.rng.below(UNCHANGED_DELAY);
             self.rounds.compare.insert(account, again);
             self.compare(account).await?;
         }
         if self.rounds.senders_at <= now {
-            self.rounds.senders_at = now + SENDERS / 2 + self.rounds.rng.below(SENDERS);
+            self.rounds.senders_at =
+                now + LOOKUP_INTERVAL / 2 + self.rounds.rng.below(LOOKUP_INTERVAL);
             self.mailer.seek_senders(self.home.account()?).await;
         }
         if self.rounds.others_at <= now {
-            self.rounds.others_at = now + SENDERS_OF_OTHERS;
+            self.rounds.others_at = now + MIRRORED_INTERVAL;
             let after = |one: &&Account| self.rounds.last.is_none_or(|last| **one > last);
             let next = self.kept.iter().find(after).or(self.kept.first());
             if let Some(account) = next.copied() {
@@ -146,7 +147,7 @@ impl NoticeService {
             expired?;
         }
         for account in &self.kept {
-            let at = now + self.rounds.rng.below(AGAIN);
+            let at = now + self.rounds.rng.below(UNCHANGED_DELAY);
             self.rounds.compare.entry(*account).or_insert(at);
         }
         Ok(())

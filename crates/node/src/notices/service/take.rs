@@ -13,7 +13,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 
-use super::{super::compare, Desk, NoticeService};
+use super::{super::compare, IngestState, NoticeService};
 use crate::{
     HomeError,
     home::Home,
@@ -24,9 +24,9 @@ use crate::{
 };
 
 /// Notices up to this age are forwarded immediately; older ones spread by reconciliation.
-const FRESH: Millis = 10 * 60 * 1000;
+const MAX_FORWARD_AGE: Millis = 10 * 60 * 1000;
 /// Forwarding fanout.
-const FAN: usize = 4;
+const FANOUT: usize = 4;
 
 /// A message with its sender and the sender's subnet.
 pub(super) type Came = (String, u64, Mail);
@@ -79,7 +79,7 @@ impl NoticeService {
         for (from, target, notice) in outcome.fresh {
             let mut members = self.mailer.members(target).await;
             members.retain(|member| member.peer != from);
-            for member in self.rounds.rng.take(members, FAN) {
+            for member in self.rounds.rng.take(members, FANOUT) {
                 self.mailer.send(member.peer, notice.clone()).await;
             }
         }
@@ -96,7 +96,7 @@ impl NoticeService {
 
 struct Work {
     home: Arc<Home>,
-    desk: Arc<Desk>,
+    desk: Arc<IngestState>,
     kept: BTreeSet<Account>,
     me: String,
     now: Millis,
@@ -227,7 +227,7 @@ impl Work {
         let known = self.desk.known.lock();
         let mut known = known.unwrap_or_else(PoisonError::into_inner);
         let taken = self.home.store().write(|writer| {
-            let mut place = book::Place::open(writer, target)?;
+            let mut place = book::OpenMailbox::open(writer, target)?;
             let mut taken = Vec::with_capacity(notices.len());
             for (_, handed) in &notices {
                 let by = (&mut *known, self.now);
@@ -258,7 +258,7 @@ impl Work {
             }
             if let Some(date) = taken.new {
                 out.changed.insert(target);
-                if date.saturating_add(FRESH) >= self.now {
+                if date.saturating_add(MAX_FORWARD_AGE) >= self.now {
                     let notice = Mail::Notice {
                         target,
                         record: handed.record,

@@ -22,10 +22,10 @@ use crate::{
 };
 
 /// Tolerated clock skew, in milliseconds.
-const CLOCK: i64 = 2 * 60 * 1000;
+const MAX_CLOCK_SKEW: i64 = 2 * 60 * 1000;
 
 /// Size of the disk write test, in bytes.
-const SPACE: usize = 1 << 20;
+const WRITE_TEST_BYTES: usize = 1 << 20;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  ourspace doctor\n  ourspace doctor --json")]
@@ -224,10 +224,10 @@ fn keeps_to_itself(network: &NetworkView) -> bool {
 /// Checks that the disk is writable and has free space.
 fn disk(home: &Path) -> Finding {
     let written = tempfile::tempfile_in(home).and_then(|mut file| {
-        file.write_all(&[0; SPACE])?;
+        file.write_all(&[0; WRITE_TEST_BYTES])?;
         file.sync_data()
     });
-    let little = format::little_room(home);
+    let little = format::low_disk_warning(home);
     let text = match (&written, &little) {
         (Ok(()), None) => "enough disk space".to_owned(),
         (Ok(()), Some(little)) => little.clone(),
@@ -247,7 +247,7 @@ fn disk(home: &Path) -> Finding {
 fn clock(network: &NetworkView) -> Finding {
     let (ok, text) = match network.clock {
         None => (true, "not enough peers to compare clocks".to_owned()),
-        Some(ahead) if ahead.abs() <= CLOCK => (true, "in sync with peers".to_owned()),
+        Some(ahead) if ahead.abs() <= MAX_CLOCK_SKEW => (true, "in sync with peers".to_owned()),
         Some(ahead) => {
             let seconds = ahead.abs() / 1000;
             let which = if ahead > 0 { "behind" } else { "ahead of" };

@@ -28,9 +28,9 @@ use ourspace_node::{
 };
 
 /// Interval between progress checks.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Idle time after which to stop waiting, once the node has tried everything.
-const SETTLED: Duration = Duration::from_secs(3);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long to wait without download progress before reporting a failure.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -117,7 +117,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let shown = look(whom, &home)?;
     let mut said = text(&shown);
     let problem = DiskProblem::of(&home)?.map(|problem| problem.to_string());
-    if let Some(little) = problem.or_else(|| format::little_room(&context.home)) {
+    if let Some(little) = problem.or_else(|| format::low_disk_warning(&context.home)) {
         push(&mut said, format_args!("\n{little}"));
     }
     context.output.answer(&shown, said)?;
@@ -211,11 +211,11 @@ fn wait(whom: Option<Account>, home: &Home, context: &Context) -> Result<(), Fai
             return Ok(());
         }
         let quiet = last.1.elapsed();
-        if quiet >= SETTLED && shown.accounts.iter().all(settled) {
+        if quiet >= IDLE_TIMEOUT && shown.accounts.iter().all(settled) {
             bar.finish_and_clear();
             return Ok(());
         }
-        if quiet >= SETTLED && shown.paused {
+        if quiet >= IDLE_TIMEOUT && shown.paused {
             bar.finish_and_clear();
             return Err(Failure::refused(
                 "media downloads are paused; run `ourspace mirror --resume` to continue",
@@ -225,7 +225,7 @@ fn wait(whom: Option<Account>, home: &Home, context: &Context) -> Result<(), Fai
             bar.finish_and_clear();
             return Err(nothing_comes(shown));
         }
-        thread::sleep(LOOK);
+        thread::sleep(POLL_INTERVAL);
     }
 }
 

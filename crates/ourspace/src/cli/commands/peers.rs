@@ -24,7 +24,7 @@ use crate::{
 };
 
 /// Polling interval while waiting for a dialled peer.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long to wait for a dialled peer to connect.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -89,7 +89,7 @@ fn dial(node: &mut Client, address: &str) -> Result<NetworkView, Failure> {
         if here {
             return Ok(view);
         }
-        thread::sleep(LOOK);
+        thread::sleep(POLL_INTERVAL);
     }
     Err(Failure::refused(format!(
         "could not connect to {address}: the peer may be offline, have a different peer ID, or \

@@ -63,7 +63,7 @@ pub(crate) struct Arguments {
     #[arg(help_heading = "Profile options")]
     links: Option<Vec<Pair>>,
     /// Website or peer that also hosts your feed; shown publicly (repeatable)
-    #[arg(long = "at", value_name = "URL|MULTIADDR", value_parser = parse::place)]
+    #[arg(long = "at", value_name = "URL|MULTIADDR", value_parser = parse::location)]
     #[arg(help_heading = "Profile options")]
     places: Option<Vec<String>>,
     #[command(flatten)]

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// Polling interval while waiting for the node to erase purged data.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long to wait for the node to erase purged data.
 const ERASE_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -107,7 +107,7 @@ fn wait(node: &Node) -> Result<bool, Failure> {
         if Instant::now() >= until {
             return Ok(false);
         }
-        thread::sleep(LOOK);
+        thread::sleep(POLL_INTERVAL);
     }
     Ok(true)
 }

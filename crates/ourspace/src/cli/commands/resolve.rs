@@ -13,8 +13,8 @@ use crate::{
     cli::{context::Context, format, format::push, parse, person::Person},
     daemon::{
         control::{Client, Request},
-        resolve::{Resolution, Visitor},
-        status::{RecordView, WayView},
+        resolve::{Resolution, TemporaryNode},
+        status::{LookupStepView, RecordView},
         tor::CommandEgress,
     },
     failure::Failure,
@@ -52,13 +52,13 @@ struct Answer {
     addresses: Vec<FeedAddress>,
     source: String,
     elapsed_ms: f64,
-    trace: Vec<WayView>,
+    trace: Vec<LookupStepView>,
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let account = context.account_of(&arguments.account)?;
-    let mut steps: Vec<WayView> = Vec::new();
-    let mut take = |step: WayView| {
+    let mut steps: Vec<LookupStepView> = Vec::new();
+    let mut take = |step: LookupStepView| {
         if arguments.trace && !context.json {
             context.output.say(line(&step));
         }
@@ -112,7 +112,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 fn visit(
     (arguments, account): (&Arguments, Account),
     context: &Context,
-    take: &mut dyn FnMut(WayView),
+    take: &mut dyn FnMut(LookupStepView),
 ) -> Result<(), Failure> {
     let home = context.open_reader()?;
     let ways = CommandEgress::new(&context.home, arguments.local, None)?;
@@ -121,7 +121,7 @@ fn visit(
         return Err(Failure::refused(Explain::english().tor_status(&tor)));
     }
     ways.runtime.block_on(async {
-        let visitor = Visitor::enter(&context.home, &arguments.peers, &ways.egress).await?;
+        let visitor = TemporaryNode::enter(&context.home, &arguments.peers, &ways.egress).await?;
         let wanted = (account, arguments.locations.clone());
         let mut looking = Resolution::begin(&home, &visitor.ways, wanted)?;
         while let Some(step) = looking.next().await {
@@ -132,7 +132,7 @@ fn visit(
     })
 }
 
-fn line(step: &WayView) -> String {
+fn line(step: &LookupStepView) -> String {
     let mut text = format!(
         "{:9.1} ms  {:6} {}",
         step.elapsed_ms, step.source, step.step

@@ -38,7 +38,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let (own, limit) = (node.account(), arguments.limit);
     let before = match &arguments.before {
-        Some(before) => Some(place(&node, before)?),
+        Some(before) => Some(position(&node, before)?),
         None => None,
     };
     let author = context.optional_account(arguments.account.as_ref())?;
@@ -88,7 +88,7 @@ struct Before {
 }
 
 /// Resolves a date or item reference to a position.
-fn place(node: &Node, before: &str) -> Result<Before, Failure> {
+fn position(node: &Node, before: &str) -> Result<Before, Failure> {
     if let Ok(date) = parse::date(before) {
         let id = ItemId([0; 10]);
         return Ok(Before {

@@ -21,7 +21,7 @@ use crate::{
         bootstrap::MainlineOptions,
         control::{self, Request},
         gittorrent::{self, Directories, Found},
-        resolve::Visitor,
+        resolve::TemporaryNode,
     },
     egress::Egress,
     failure::Failure,
@@ -156,7 +156,7 @@ async fn ask_peers(home: PathBuf, account: Account, local: bool, found: mpsc::Se
         tor: ourspace_tor::Tor::default(),
     };
     // The node has to outlive its requests, so it runs until the helper exits.
-    if let Ok(visitor) = Visitor::enter(&home, &[], &egress).await {
+    if let Ok(visitor) = TemporaryNode::enter(&home, &[], &egress).await {
         Directories::among_mirrors(visitor.node.clone(), account, true, found).await;
         std::future::pending::<()>().await;
     }

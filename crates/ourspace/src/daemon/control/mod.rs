@@ -23,9 +23,9 @@ use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::{Deserialize, Serialize};
 
 /// Maximum request size, in bytes.
-const REQUEST: u64 = 16 * 1024;
+const MAX_REQUEST_BYTES: u64 = 16 * 1024;
 /// Longest portable Unix socket path.
-const LONGEST: usize = 100;
+const MAX_SOCKET_PATH: usize = 100;
 
 /// A request to the node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -79,9 +79,7 @@ pub(crate) enum Request {
     /// Get the bytes downloaded per account since startup.
     Came,
     /// Connect to a node.
-    Dial {
-        address: String,
-    },
+    Dial { address: String },
     /// Look for the newest records of an account.
     Resolve {
         account: Account,
@@ -89,9 +87,7 @@ pub(crate) enum Request {
         locations: Vec<String>,
     },
     /// Search for a followed account again at once.
-    Retry {
-        account: Account,
-    },
+    Retry { account: Account },
     /// Put the newest record of an account into the DHT, and announce it.
     Publish,
     /// Look up an account's newest records and fetch the missing parts of its feed.
@@ -126,7 +122,7 @@ pub(crate) enum Line {
 /// Path of a data directory's control socket.
 pub(crate) fn socket_path(home: &Path) -> PathBuf {
     let path = home.join("node.sock");
-    if path.as_os_str().len() <= LONGEST {
+    if path.as_os_str().len() <= MAX_SOCKET_PATH {
         return path;
     }
     let mut hasher = DefaultHasher::new();

@@ -23,7 +23,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use super::{Line, PeopleQuery, REQUEST, Request, socket_path};
+use super::{Line, MAX_REQUEST_BYTES, PeopleQuery, Request, socket_path};
 use crate::{
     daemon::{internet::Uplink, people::People, phone::PhoneServer, resolve::Resolution},
     failure::Failure,
@@ -104,7 +104,12 @@ impl Control {
         let mut read = BufReader::new(read);
         loop {
             let mut line = String::new();
-            if (&mut read).take(REQUEST).read_line(&mut line).await? == 0 {
+            if (&mut read)
+                .take(MAX_REQUEST_BYTES)
+                .read_line(&mut line)
+                .await?
+                == 0
+            {
                 return Ok(());
             }
             let (tell, mut told) = mpsc::channel(16);

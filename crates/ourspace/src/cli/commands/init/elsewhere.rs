@@ -71,7 +71,7 @@ pub(super) fn run(arguments: &Arguments, wallet: Account, context: &Context) -> 
         None => None,
     };
     let home = super::begin(context, arguments.tor_only)?;
-    let asking = Asking {
+    let asking = SigningFlow {
         arguments,
         context,
         home: &home,
@@ -101,14 +101,14 @@ pub(crate) fn signature(text: &str) -> Result<String, Failure> {
 }
 
 /// The signing flow for an external wallet.
-struct Asking<'a> {
+struct SigningFlow<'a> {
     arguments: &'a Arguments,
     context: &'a Context,
     home: &'a Home,
     asks: bool,
 }
 
-impl Asking<'_> {
+impl SigningFlow<'_> {
     /// Creates and shows the grant and successor, then saves the pending grant.
     fn begin(&self, wallet: Account) -> Outcome {
         account::set_aside(self.home)?;

@@ -75,7 +75,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let lists = arguments.source.lists(context, asks, &arguments.password)?;
     if asks && place == Place::Free {
         context.output.say(WELCOME);
-        password = Some(arguments.password.new_password(context, QUESTION)?);
+        password = Some(arguments.password.new_password(context, PASSWORD_PROMPT)?);
     }
     let made = Making {
         arguments,
@@ -144,7 +144,7 @@ impl Making<'_> {
             None => {
                 self.context.output.say(WELCOME);
                 let password = &self.arguments.password;
-                password.new_password(self.context, QUESTION)?
+                password.new_password(self.context, PASSWORD_PROMPT)?
             }
         };
         if lists.wallet.is_some() {
@@ -244,7 +244,7 @@ fn unfinished(failure: Failure) -> Failure {
     }
 }
 
-const QUESTION: &str = "Choose a password to encrypt your account key: ";
+const PASSWORD_PROMPT: &str = "Choose a password to encrypt your account key: ";
 
 const TOR_ONLY: &str = "\
 This data directory is Tor-only: it will never connect outside Tor. Backups and linked devices

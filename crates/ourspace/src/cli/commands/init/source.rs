@@ -124,7 +124,7 @@ impl Source {
         }
         match &self.mnemonic {
             None => Ok(Lists::default()),
-            Some(_) if asks => asked(),
+            Some(_) if asks => prompt_phrases(),
             Some(_) => piped(),
         }
     }
@@ -144,7 +144,7 @@ fn open(path: &Path, password: &str) -> Result<SecretKey, Failure> {
 }
 
 /// Prompts for both phrases.
-fn asked() -> Result<Lists, Failure> {
+fn prompt_phrases() -> Result<Lists, Failure> {
     let wallet = read_list("Recovery phrase (input hidden): ", false)?;
     let successor = loop {
         let successor = read_list(
