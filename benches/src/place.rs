@@ -26,7 +26,7 @@ use ourspace_wallet::device;
 pub const NOW: Millis = ourspace_testkit::signing::NOW;
 
 /// Batch size when populating a feed.
-const TOGETHER: usize = 20_000;
+const BATCH_SIZE: usize = 20_000;
 
 /// Creates a data directory in an empty folder, at [`NOW`].
 ///
@@ -126,7 +126,7 @@ impl Posts {
     /// If publishing fails.
     pub fn fill(&mut self, home: &Home, count: u64) -> Result<()> {
         while self.made < count {
-            let room = usize::try_from(count - self.made)?.min(TOGETHER);
+            let room = usize::try_from(count - self.made)?.min(BATCH_SIZE);
             let items = (0..room).map(|_| self.next_post()).collect();
             let changes = Changes {
                 items,

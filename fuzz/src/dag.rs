@@ -13,7 +13,7 @@ use ourspace_protocol::dag::{
 };
 
 /// Traversal limits, high enough to exercise every rule.
-const FEW: WalkLimits = WalkLimits {
+const LIMITS: WalkLimits = WalkLimits {
     entries: 4096,
     nodes: 4096,
 };
@@ -78,7 +78,7 @@ pub fn tree(bytes: &[u8]) {
             );
         }
     }
-    let walked = walk(&blocks, root, FEW, &mut |_| ControlFlow::Continue(()));
+    let walked = walk(&blocks, root, LIMITS, &mut |_| ControlFlow::Continue(()));
     drop((walked, read_file(&blocks, root.cid, 1 << 20)));
     let change = [("a/new", Some(root))];
     let mut new = HashMap::new();

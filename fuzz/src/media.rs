@@ -5,11 +5,11 @@ use std::io::Cursor;
 use ourspace_media::{Heif, clean as clean_stream, picture as make_picture, sniff};
 
 /// Larger images are left to the media crate's tests.
-const LARGEST: usize = 64 * 1024;
+const MAX_BYTES: usize = 64 * 1024;
 
 /// An image. The output must be an image of a size that feeds allow.
 pub fn picture(bytes: &[u8]) {
-    if bytes.len() > LARGEST {
+    if bytes.len() > MAX_BYTES {
         return;
     }
     if let Some(heif) = Heif::of(bytes) {

@@ -68,9 +68,9 @@ impl AsyncWrite for Host {
 }
 
 /// A mock network that connects every dial to `Host`.
-struct Nowhere(Vec<u8>);
+struct MockNetwork(Vec<u8>);
 
-impl Net for Nowhere {
+impl Net for MockNetwork {
     fn dial<'a>(&'a self, _: Dial<'a>) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         let host = Host {
             says: self.0.clone(),
@@ -95,7 +95,7 @@ fn body_of(bytes: &[u8]) -> Option<Vec<u8>> {
     let runtime = builder.enable_time().build().ok()?;
     runtime.block_on(async {
         let url = Url::parse("http://a.example/").ok()?;
-        let client = Client::new(Arc::new(Nowhere(bytes.to_vec())), &[]).ok()?;
+        let client = Client::new(Arc::new(MockNetwork(bytes.to_vec())), &[]).ok()?;
         let answer = client
             .get(Ask::new(&url, Limits::bytes(LIMIT)))
             .await

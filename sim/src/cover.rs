@@ -19,7 +19,7 @@ use crate::{
 
 const FOLLOWS: usize = 500;
 /// Nodes sampled per network size.
-const TRIED: u64 = 100;
+const SAMPLES: u64 = 100;
 
 /// How the follows of one node are covered.
 #[derive(Clone, Copy, Debug)]
@@ -87,10 +87,10 @@ pub fn cover(accounts: u64, dice: &mut Rng) -> Cover {
 #[must_use]
 pub fn report() -> Report {
     let title =
-        format!("A node of {FOLLOWS} follows and {CONNECTIONS} neighbours, mean of {TRIED}");
+        format!("A node of {FOLLOWS} follows and {CONNECTIONS} neighbours, mean of {SAMPLES}");
     let mut report = Report::new(&title, &["10,000 accounts", "1 million", "100 million"]);
     let mut dice = Rng::new(11);
-    let tried = |accounts| (0..TRIED).map(|_| cover(accounts, &mut dice)).collect();
+    let tried = |accounts| (0..SAMPLES).map(|_| cover(accounts, &mut dice)).collect();
     let all: [Vec<Cover>; 3] = [10_000, 1_000_000, 100_000_000].map(tried);
     let mut line = |what: &str, of: fn(&Cover) -> usize| {
         let values = |some: &Vec<Cover>| some.iter().map(|one| of(one) as f64).collect::<Values>();

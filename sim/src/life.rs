@@ -20,10 +20,10 @@ use crate::{
 };
 
 /// Providers that a node dials at once, as in production.
-const ASKED: usize = 4;
+const DIAL_FANOUT: usize = 4;
 /// Providers remembered per feed, and their lifetime, as in production.
-const KEEPERS: usize = 20;
-const KEEPERS_LIVE: Millis = 48 * 60 * 60 * 1000;
+const MAX_PROVIDERS: usize = 20;
+const PROVIDER_TTL: Millis = 48 * 60 * 60 * 1000;
 /// Mean interval between an author's posts.
 const POST: Millis = 12 * 60 * 60 * 1000;
 /// Interval between sample lookups.
@@ -187,9 +187,9 @@ impl World {
     fn provide(&mut self, id: Id, author: u32) {
         let now = self.now();
         let keepers = self.open.keepers.entry(author).or_default();
-        keepers.retain(|(keeper, at)| *keeper != id && now < at + KEEPERS_LIVE);
+        keepers.retain(|(keeper, at)| *keeper != id && now < at + PROVIDER_TTL);
         keepers.push_back((id, now));
-        if keepers.len() > KEEPERS {
+        if keepers.len() > MAX_PROVIDERS {
             keepers.pop_front();
         }
     }
@@ -199,12 +199,12 @@ impl World {
         self.tally.lookups[Why::Search as usize] += 1;
         let now = self.now();
         let keepers = self.open.keepers.get(&author).into_iter().flatten();
-        let alive = keepers.filter(|(_, at)| now < at + KEEPERS_LIVE);
+        let alive = keepers.filter(|(_, at)| now < at + PROVIDER_TTL);
         let keepers: Vec<Id> = alive.map(|(keeper, _)| *keeper).collect();
         let account = self.accounts.authors[author as usize].account;
         let upkeep = &mut self.node_mut(id).machines.upkeep;
         upkeep.kept_by(account, keepers.len());
-        for peer in keepers.into_iter().take(ASKED) {
+        for peer in keepers.into_iter().take(DIAL_FANOUT) {
             if peer != id && self.node(peer).online && !self.node(id).is_connected(peer) {
                 self.tally.dials += 1;
                 self.connect(id, peer);

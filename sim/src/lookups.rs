@@ -132,7 +132,7 @@ impl World {
         self.connect(by, ask.id);
         self.put_ahead(number, ask.id);
         let mut named = self.named(ask.id, target);
-        let told = row.and_then(|row| self.told(number, ask.id, &row));
+        let told = row.and_then(|row| self.stored_value(number, ask.id, &row));
         let node = self.node(ask.id);
         if node.kind == Kind::Honest {
             rows::thin_out(
@@ -185,7 +185,7 @@ impl World {
     }
 
     /// The value that a node returns for a DHT entry.
-    fn told(&self, number: u64, id: Id, row: &Key) -> Option<Vec<u8>> {
+    fn stored_value(&self, number: u64, id: Id, row: &Key) -> Option<Vec<u8>> {
         let node = self.node(id);
         if node.kind == Kind::Honest {
             return node.machines.rows.get(row).map(<[u8]>::to_vec);

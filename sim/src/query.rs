@@ -13,7 +13,7 @@ pub const PATHS: usize = 8;
 
 /// The state of a request to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Asked {
+enum RequestState {
     Waiting,
     Answered,
     Failed,
@@ -28,7 +28,7 @@ struct Heard {
     /// Responses needed to discover it.
     depth: u8,
     /// `None` until this path reaches it.
-    asked: Option<Asked>,
+    asked: Option<RequestState>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -69,26 +69,29 @@ impl Path {
         let there = self
             .heard
             .iter()
-            .filter(|one| one.asked != Some(Asked::Failed));
-        self.over = self.over || there.take(k).all(|one| one.asked == Some(Asked::Answered));
+            .filter(|one| one.asked != Some(RequestState::Failed));
+        self.over = self.over
+            || there
+                .take(k)
+                .all(|one| one.asked == Some(RequestState::Answered));
         let most = if self.in_vain >= PATHS { k } else { PATHS };
         if self.over || self.waiting >= most {
             return None;
         }
         let next = self.heard.iter_mut().find(|one| one.asked.is_none())?;
-        next.asked = Some(Asked::Waiting);
+        next.asked = Some(RequestState::Waiting);
         self.waiting += 1;
         Some(*next)
     }
 
-    fn ended(&mut self, far: u64, how: Asked) {
+    fn ended(&mut self, far: u64, how: RequestState) {
         if let Ok(at) = self.heard.binary_search_by_key(&far, |one| one.far)
             && let one = &mut self.heard[at]
-            && one.asked == Some(Asked::Waiting)
+            && one.asked == Some(RequestState::Waiting)
         {
             one.asked = Some(how);
             self.waiting -= 1;
-            self.in_vain += usize::from(how == Asked::Answered);
+            self.in_vain += usize::from(how == RequestState::Answered);
         }
     }
 }
@@ -124,7 +127,7 @@ pub struct Query<G> {
     replicas: usize,
     paths: Vec<Path>,
     turn: usize,
-    asked: HashMap<Id, (u64, Asked)>,
+    asked: HashMap<Id, (u64, RequestState)>,
 }
 
 impl<G> Query<G> {
@@ -171,10 +174,10 @@ impl<G> Query<G> {
             let Heard { far, id, depth, .. } = self.paths[path].next(self.replicas)?;
             // Another path's request to this node also counts for this path.
             match self.asked.get(&id) {
-                Some((_, Asked::Waiting)) => {}
+                Some((_, RequestState::Waiting)) => {}
                 Some((_, how)) => self.paths[path].ended(far, *how),
                 None => {
-                    self.asked.insert(id, (far, Asked::Waiting));
+                    self.asked.insert(id, (far, RequestState::Waiting));
                     self.requests += 1;
                     return Some(Ask {
                         path,
@@ -189,7 +192,7 @@ impl<G> Query<G> {
 
     /// Records a response and its referrals.
     pub fn answered(&mut self, ask: Ask, named: &[(Place, Id)]) {
-        self.ended(ask, Asked::Answered);
+        self.ended(ask, RequestState::Answered);
         let named = named.iter().copied().filter(|(_, id)| *id != self.by);
         let path = &mut self.paths[ask.path];
         if path.hear(named, ask.depth + 1, self.replicas) {
@@ -199,10 +202,10 @@ impl<G> Query<G> {
 
     /// Records that a node was unreachable.
     pub fn failed(&mut self, ask: Ask) {
-        self.ended(ask, Asked::Failed);
+        self.ended(ask, RequestState::Failed);
     }
 
-    fn ended(&mut self, Ask { id, far, .. }: Ask, how: Asked) {
+    fn ended(&mut self, Ask { id, far, .. }: Ask, how: RequestState) {
         self.asked.entry(id).and_modify(|(_, asked)| *asked = how);
         for path in self.paths.iter_mut().filter(|path| !path.over) {
             path.ended(far, how);
@@ -220,7 +223,7 @@ impl<G> Query<G> {
     pub fn nearest(&self) -> Vec<Id> {
         let answered = self.asked.iter();
         let mut all: Vec<(u64, Id)> = answered
-            .filter(|(_, (_, what))| *what == Asked::Answered)
+            .filter(|(_, (_, what))| *what == RequestState::Answered)
             .map(|(id, (far, _))| (*far, *id))
             .collect();
         all.sort_unstable();

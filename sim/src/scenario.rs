@@ -20,7 +20,7 @@ pub const HOUR: Millis = 60 * 60 * 1000;
 /// Hostile nodes placed around each DHT entry.
 const SYBILS: u64 = 40;
 /// Announcements needed for a swarm's broadcast tree to stabilize.
-const PIECES: usize = 12;
+const ANNOUNCEMENTS: usize = 12;
 
 /// Lookup statistics.
 #[derive(Clone, Debug, Default)]
@@ -241,7 +241,7 @@ pub fn news((nodes, degree): (usize, usize), delay: Delay) -> Result<(Spread, f6
     swarm.run(60_000);
     let idle = swarm.sent().bytes - before;
     let mut last = Spread::default();
-    for piece in 0..PIECES {
+    for piece in 0..ANNOUNCEMENTS {
         let news = accounts.news(0, BEGIN + piece as u64 + 1)?;
         last = swarm.publish(&news, 20_000, idle / 3);
     }

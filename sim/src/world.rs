@@ -36,7 +36,7 @@ impl Trips {
 }
 
 /// Timeout for an unresponsive node, as in libp2p's Kademlia.
-const SILENCE: Millis = 10_000;
+const REQUEST_TIMEOUT: Millis = 10_000;
 
 /// One-way latency.
 #[derive(Clone, Copy, Debug)]
@@ -214,7 +214,7 @@ impl World {
         if !self.node(b).online {
             // Half of the offline nodes' hosts refuse the connection; the rest time out.
             let silent = (a ^ b) & 1 == 0;
-            return if silent { SILENCE } else { trip };
+            return if silent { REQUEST_TIMEOUT } else { trip };
         }
         if self.node(a).is_connected(b) {
             return times(trip, self.rules.trips.ask);

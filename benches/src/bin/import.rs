@@ -17,7 +17,7 @@ use ourspace_store::Search;
 const POSTS: usize = 100_000;
 
 /// Short samples of real text: Debian's fortunes and paragraphs of its documentation.
-fn pieces() -> Result<Vec<String>> {
+fn text_samples() -> Result<Vec<String>> {
     let mut pieces = Vec::new();
     let sayings = "/usr/share/games/fortunes";
     read(Path::new(sayings), "\n%\n", &mut pieces)
@@ -84,7 +84,7 @@ fn html(n: usize, text: &str) -> String {
 }
 
 fn write_feed(path: &Path) -> Result<u64> {
-    let pieces = pieces()?;
+    let pieces = text_samples()?;
     let mut feed = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<rss version=\"2.0\"><channel><title>A life</title><link>https://blog.example/</link>\n".to_owned();
     for n in (0..POSTS).rev() {
         let text = html(n, &pieces[n % pieces.len()]);

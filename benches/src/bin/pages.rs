@@ -36,7 +36,7 @@ use ourspace_testkit::random::Random;
 use serde_json::{Value, json};
 
 const FOLLOWS: usize = 500;
-const EACH: usize = 2_000;
+const POSTS_EACH: usize = 2_000;
 /// Size of the pool that the follows publicly follow, and how many each of them follows.
 const ACCOUNTS: usize = 25_000;
 const FOLLOWEES: usize = 300;
@@ -75,7 +75,7 @@ fn thread(folder: &Path, home: &Path) -> Result<String> {
     let (thread, cost) = fill(home, now)?;
     println!(
         "{} posts by {FOLLOWS} accounts, taken in: {cost}",
-        FOLLOWS * EACH
+        FOLLOWS * POSTS_EACH
     );
     fs::write(name, &thread)?;
     Ok(thread)
@@ -139,7 +139,7 @@ fn fill(home: &Path, now: Millis) -> Result<(String, Cost)> {
         for who in friends().into_iter().take(FOLLOWS) {
             let account = somebody(who);
             follow(&home, now, account, quiet)?;
-            let mut items: Vec<Item> = (0..EACH).map(|_| posts.next_post()).collect();
+            let mut items: Vec<Item> = (0..POSTS_EACH).map(|_| posts.next_post()).collect();
             let (whose, thread) = first.get_or_insert_with(|| (account, items[0].clone()));
             if let (true, Some(item)) = (*whose != account, items.last_mut()) {
                 answer(item, Target::Item(*whose, thread.id));

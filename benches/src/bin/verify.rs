@@ -22,7 +22,7 @@ use secp256k1::{
 const RECORDS: usize = 2000;
 const ROUNDS: usize = 9;
 /// Records per round, which takes a few milliseconds.
-const TOGETHER: usize = 100;
+const BATCH_SIZE: usize = 100;
 const CONTEXT: Context = Context {
     now: NOW,
     highest_epoch: 0,
@@ -61,7 +61,9 @@ impl Work {
 
     /// Splits the records and raw signatures into equal rounds.
     fn rounds(&self) -> impl Iterator<Item = (&[Vec<u8>], &[Raw])> {
-        self.records.chunks(TOGETHER).zip(self.raw.chunks(TOGETHER))
+        self.records
+            .chunks(BATCH_SIZE)
+            .zip(self.raw.chunks(BATCH_SIZE))
     }
 }
 
@@ -89,7 +91,7 @@ fn main() -> Result<()> {
         let ((), again) = Cost::of(|| verify_all(records, &mut known))?;
         cold.push(first.cpu.as_secs_f64() / raw.cpu.as_secs_f64());
         warm.push(again.cpu.as_secs_f64() / raw.cpu.as_secs_f64());
-        rate.push(again.per_cpu_second(TOGETHER as u64));
+        rate.push(again.per_cpu_second(BATCH_SIZE as u64));
     }
     println!("{TABLE}");
     line(

@@ -8,7 +8,7 @@ use url::Url;
 use crate::{
     HttpError,
     client::{Ask, Client, Limits},
-    web::told,
+    web::to_web_error,
 };
 
 const LIMITS: Limits = Limits {
@@ -25,7 +25,7 @@ impl JsonHttp for Client {
         Box::pin(async move {
             send(self, request).await.map_err(|error| match error {
                 HttpError::Url { why, .. } => invalid(why),
-                error => told(&error),
+                error => to_web_error(&error),
             })
         })
     }

@@ -21,7 +21,11 @@ impl Web for Client {
         ask: WebAsk<'a>,
         body: &'a mut (dyn io::Write + Send),
     ) -> BoxFuture<'a, Result<WebAnswer, WebError>> {
-        Box::pin(async move { fetch(self, ask, body).await.map_err(|error| told(&error)) })
+        Box::pin(async move {
+            fetch(self, ask, body)
+                .await
+                .map_err(|error| to_web_error(&error))
+        })
     }
 }
 
@@ -80,7 +84,7 @@ fn charset(kind: &str) -> Option<String> {
     Some(name.trim().trim_matches('"').to_owned())
 }
 
-pub(crate) fn told(error: &HttpError) -> WebError {
+pub(crate) fn to_web_error(error: &HttpError) -> WebError {
     WebError {
         text: error.to_string(),
         wait: match error {

@@ -16,7 +16,7 @@ use crate::{
 
 pub(crate) const AVIF: &str = "an AVIF image";
 pub(crate) const HEIC: &str = "a HEIC image";
-const TAKEN: &str = "use JPEG, PNG, GIF or WebP for images; MP4, MOV or WebM for video; or MP3, M4A, AAC, OGG, Opus, FLAC or WAV for audio";
+const FORMAT_HINT: &str = "use JPEG, PNG, GIF or WebP for images; MP4, MOV or WebM for video; or MP3, M4A, AAC, OGG, Opus, FLAC or WAV for audio";
 const EXPORT_JPEG: &str = "export it as JPEG (on a phone: share it as \"most compatible\")";
 const EXPORT_PNG: &str = "export it as PNG, which cannot contain scripts";
 const EXPORT_MP4: &str = "export it as MP4 (H.264) or WebM, which browsers can play";
@@ -29,7 +29,7 @@ const EXPORT_MP4: &str = "export it as MP4 (H.264) or WebM, which browsers can p
 /// [`MediaError::NotTaken`], with advice for the user.
 pub fn sniff(head: &[u8]) -> Result<Type, MediaError> {
     if head.is_empty() {
-        return refuse("an empty file", TAKEN);
+        return refuse("an empty file", FORMAT_HINT);
     }
     let starts = |signature: &[u8]| head.starts_with(signature);
     if starts(&[0xFF, 0xD8, 0xFF]) {
@@ -74,7 +74,7 @@ fn riff(head: &[u8]) -> Result<Type, MediaError> {
         Some(b"WEBP") => Ok(Type::WEBP),
         Some(b"WAVE") => Ok(Type::WAV),
         Some(b"AVI ") => refuse("an AVI video", EXPORT_MP4),
-        _ => refuse("this kind of RIFF file", TAKEN),
+        _ => refuse("this kind of RIFF file", FORMAT_HINT),
     }
 }
 
@@ -89,7 +89,7 @@ fn ebml(head: &[u8]) -> Result<Type, MediaError> {
     match doctype.map(|text| text.split(|byte| *byte == 0).next().unwrap_or(text)) {
         // Chromium records H.264 in Matroska, of which WebM is a subset.
         Some(b"webm" | b"matroska") => Ok(Type::WEBM),
-        _ => refuse("this kind of EBML file", TAKEN),
+        _ => refuse("this kind of EBML file", FORMAT_HINT),
     }
 }
 
@@ -209,8 +209,8 @@ fn recording(bytes: &[u8]) -> Option<Type> {
 }
 
 /// Signatures of common unsupported formats, with advice for each.
-const KNOWN: [(&[u8], &str, &str); 18] = [
-    (b"\x1F\x8B", "a gzip file", TAKEN),
+const UNSUPPORTED: [(&[u8], &str, &str); 18] = [
+    (b"\x1F\x8B", "a gzip file", FORMAT_HINT),
     (
         b"%PDF",
         "a PDF document",
@@ -223,7 +223,11 @@ const KNOWN: [(&[u8], &str, &str); 18] = [
     (b"\0\0\0\x0CJXL ", "a JPEG XL image", EXPORT_JPEG),
     (b"\0\0\0\x0CjP  ", "a JPEG 2000 image", EXPORT_JPEG),
     (b"8BPS", "a Photoshop file", "export it as PNG or JPEG"),
-    (b"PK\x03\x04", "a ZIP archive or office document", TAKEN),
+    (
+        b"PK\x03\x04",
+        "a ZIP archive or office document",
+        FORMAT_HINT,
+    ),
     (
         b"\x30\x26\xB2\x75",
         "a Windows Media file",
@@ -265,9 +269,12 @@ fn unknown(head: &[u8]) -> Result<Type, MediaError> {
     }
     let pages: [&[u8]; 5] = [b"<!doctype html", b"<html", b"<head", b"<script", b"<?xml"];
     if pages.iter().any(|word| begins(word)) {
-        return refuse("a web page", TAKEN);
+        return refuse("a web page", FORMAT_HINT);
     }
-    if let Some((_, found, advice)) = KNOWN.iter().find(|(start, ..)| head.starts_with(start)) {
+    if let Some((_, found, advice)) = UNSUPPORTED
+        .iter()
+        .find(|(start, ..)| head.starts_with(start))
+    {
         return refuse(found, advice);
     }
     if head[0] == 0x47 && head.get(188) == Some(&0x47) {
@@ -279,5 +286,5 @@ fn unknown(head: &[u8]) -> Result<Type, MediaError> {
     if be16(head, 0).is_some_and(|word| word & 0xFFE0 == 0xFFE0) {
         return refuse("this audio format", "export it as MP3 (layer III) or M4A");
     }
-    refuse("this file type", TAKEN)
+    refuse("this file type", FORMAT_HINT)
 }

@@ -80,7 +80,7 @@ impl Track<'_> {
 const FTYP: &[u8] = b"\0\0\0\x18ftypisom\0\0\0\0isommp41";
 
 /// Builds an MP4. Offsets are from the start of the file; `data` begins at 32.
-fn film(data: &[u8], tracks: &[Track<'_>]) -> Vec<u8> {
+fn build_mp4(data: &[u8], tracks: &[Track<'_>]) -> Vec<u8> {
     let mut header = vec![0; 100];
     header[4..12].fill(0x77);
     header[12..16].copy_from_slice(&1000_u32.to_be_bytes());
@@ -134,7 +134,7 @@ fn tracks_of_places_and_hidden_bytes_are_left_behind() {
     };
     // AAAA, Secret (locations), BBBBBB, Secret (flight log), Secret (unreferenced), CC
     let data = b"AAAASecretBBBBBBSecretSecretCC";
-    let file = film(
+    let file = build_mp4(
         data,
         &[pictures(&[(32, 4), (42, 6), (60, 2)]), places, flight],
     );
@@ -161,7 +161,7 @@ fn tracks_of_places_and_hidden_bytes_are_left_behind() {
 #[test]
 fn tables_that_lie_are_refused() {
     let refused =
-        |chunks: &[(u32, u32)]| done(&film(b"AAAABBBB", &[pictures(chunks)])).unwrap_err();
+        |chunks: &[(u32, u32)]| done(&build_mp4(b"AAAABBBB", &[pictures(chunks)])).unwrap_err();
     assert!(matches!(
         refused(&[(32, 4), (36, 4_000_000)]),
         MediaError::CutOff { .. }
@@ -177,13 +177,13 @@ fn tables_that_lie_are_refused() {
         reference: 0,
         ..pictures(&[(32, 4)])
     };
-    let error = done(&film(b"AAAA", &[elsewhere])).unwrap_err();
+    let error = done(&build_mp4(b"AAAA", &[elsewhere])).unwrap_err();
     assert!(error.to_string().contains("self-contained"), "{error}");
     let locked = Track {
         entry: b"encv",
         ..pictures(&[(32, 4)])
     };
-    let error = done(&film(b"AAAA", &[locked])).unwrap_err();
+    let error = done(&build_mp4(b"AAAA", &[locked])).unwrap_err();
     assert!(error.to_string().contains("encrypted"), "{error}");
 }
 
@@ -248,16 +248,20 @@ fn fragments_that_lie_are_refused() {
     unknown[at + 3] = 7;
     let error = done(&unknown).unwrap_err();
     assert!(error.to_string().contains("unknown track"), "{error}");
-    let mixed = [film(b"AAAA", &[pictures(&[(32, 4)])]), part(b"moof", b"")].concat();
+    let mixed = [
+        build_mp4(b"AAAA", &[pictures(&[(32, 4)])]),
+        part(b"moof", b""),
+    ]
+    .concat();
     let error = done(&mixed).unwrap_err();
     assert!(error.to_string().contains("partly fragmented"), "{error}");
-    let alone = [film(b"AAAA", &[pictures(&[])]), part(b"moof", b"")].concat();
+    let alone = [build_mp4(b"AAAA", &[pictures(&[])]), part(b"moof", b"")].concat();
     assert!(matches!(done(&alone), Err(MediaError::Damaged { .. })));
 }
 
 #[test]
 fn counts_of_millions_take_no_memory() {
-    let mut file = film(b"AAAA", &[pictures(&[(32, 4)])]);
+    let mut file = build_mp4(b"AAAA", &[pictures(&[(32, 4)])]);
     for table in [b"stsz", b"stco", b"stsc", b"dref"] {
         let at = find(&file, table).unwrap();
         let count = if table == b"stsz" { at + 12 } else { at + 8 };
@@ -337,7 +341,7 @@ impl Write for Beginning {
 fn films_beyond_four_gigabytes_get_wide_places() {
     let size = 5_000_000_000_u64;
     let second = u32::MAX - 7;
-    let whole = film(
+    let whole = build_mp4(
         b"",
         &[pictures(&[(40, second - 40), (second, 705_032_000)])],
     );

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use crate::made::{file, jpeg, quarters};
-use crate::support::{exiftool, run, told};
+use crate::support::{exif_tags, exiftool, run};
 use image::{DynamicImage, ImageFormat};
 use ourspace_media::picture;
 
@@ -45,7 +45,10 @@ fn nothing_that_exiftool_writes_is_left() {
         let path = folder.path().join(name);
         std::fs::write(&path, bytes).unwrap();
         exiftool(&[WRITTEN.as_slice(), &["-m", "-q"]].concat(), &path);
-        assert!(told(&path).contains("SecretMaker"), "{name} is no test");
+        assert!(
+            exif_tags(&path).contains("SecretMaker"),
+            "{name} is no test"
+        );
         let made = picture(&std::fs::read(&path).unwrap(), true).unwrap();
         assert_eq!(
             (made.wide.width, made.wide.height),
@@ -62,7 +65,7 @@ fn nothing_that_exiftool_writes_is_left() {
         ] {
             let to = folder.path().join(format!("{part}-{name}"));
             std::fs::write(&to, bytes).unwrap();
-            let told = told(&to);
+            let told = exif_tags(&to);
             for word in [
                 "Secret",
                 "GPS",
@@ -103,7 +106,7 @@ fn nothing_that_real_cameras_wrote_is_left() {
         if !real {
             continue;
         }
-        let before = told(&path);
+        let before = exif_tags(&path);
         let value = |tag: &str| {
             let lines = before.lines().filter(|line| line.contains(tag));
             let values = lines.filter_map(|line| line.split_once(": "));
@@ -117,7 +120,7 @@ fn nothing_that_real_cameras_wrote_is_left() {
         for (part, bytes) in [("original", &original), ("wide", &made.wide.bytes)] {
             let to = folder.path().join(format!("{part}-{name}"));
             std::fs::write(&to, bytes).unwrap();
-            let told = told(&to);
+            let told = exif_tags(&to);
             for word in ["Make", "Model", "Serial", "DateTime", "Thumbnail", "Lens"] {
                 assert!(!told.contains(word), "{part} {name} tells {word}:\n{told}");
             }

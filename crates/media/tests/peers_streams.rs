@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::support::{run, told};
+use crate::support::{exif_tags, run};
 use ourspace_media::{Clean, Kind, clean};
 
 const PICTURES: &str = "testsrc2=size=320x180:rate=25:duration=2";
@@ -177,7 +177,7 @@ fn streams_stay_and_secrets_go() {
         }
         // exiftool does not support raw AAC, which contains only frames.
         if name != "sound.aac" {
-            nothing_told(name, &told(&to));
+            assert_stripped(name, &exif_tags(&to));
         }
         let path = to.to_str().unwrap();
         run(&[
@@ -199,7 +199,7 @@ fn streams_stay_and_secrets_go() {
 }
 
 /// Asserts that identifying exiftool tags are absent or zero.
-fn nothing_told(name: &str, told: &str) {
+fn assert_stripped(name: &str, told: &str) {
     for line in told.lines() {
         let (tag, value) = line.split_once(": ").unwrap_or((line, ""));
         let forbidden = [
@@ -323,11 +323,11 @@ fn turned_video_keeps_its_turn() {
     let (to, clean) = cleaned(&turned);
     assert_eq!(clean.pixels, Some((180, 320)));
     assert!(
-        told(&to)
+        exif_tags(&to)
             .lines()
             .any(|line| line.contains("Rotation") && line.ends_with("270")),
         "{}",
-        told(&to)
+        exif_tags(&to)
     );
 }
 

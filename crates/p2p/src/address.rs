@@ -36,7 +36,7 @@ pub(crate) fn parse(address: &str) -> Result<Multiaddr, NodeError> {
 }
 
 /// Maximum length of a user-supplied address, in bytes.
-const LONGEST: usize = 512;
+const MAX_BYTES: usize = 512;
 
 /// Validates a node address: a multiaddr that starts with a host and has one port, or a `/dnsaddr`.
 ///
@@ -47,7 +47,7 @@ pub fn check_address(address: &str) -> Result<(), NodeError> {
         let shown: String = address.chars().take(64).collect();
         NodeError::Address(shown, why.to_owned())
     };
-    if address.len() > LONGEST {
+    if address.len() > MAX_BYTES {
         return Err(wrong("it is too long"));
     }
     let parsed = parse(address)?;

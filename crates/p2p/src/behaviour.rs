@@ -45,12 +45,12 @@ const RESERVATIONS: usize = 128;
 /// Maximum concurrent circuits, in total and per peer (libp2p: 16 and 4). This caps relayed traffic
 /// at 1 GiB per hour.
 const CIRCUITS: usize = 64;
-const CIRCUITS_OF_ONE: usize = 8;
+const CIRCUITS_PER_PEER: usize = 8;
 
 /// Connection slots reserved for outbound dials.
 const OWN_DIALS: u32 = 64;
 /// Maximum connections per peer.
-pub(crate) const OF_A_PEER: u32 = 8;
+pub(crate) const MAX_PER_PEER: u32 = 8;
 
 /// How a node's connections leave its process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,7 +144,7 @@ impl Behaviour {
     }
 
     /// Sets the connection limit.
-    pub(crate) fn make_room(&mut self, kept: u32) {
+    pub(crate) fn set_limit(&mut self, kept: u32) {
         *self.limits.connections.limits_mut() = limits(kept);
     }
 }
@@ -168,7 +168,7 @@ impl Reach {
                 max_circuit_duration: RELAYED_TIME,
                 max_reservations: RESERVATIONS,
                 max_circuits: CIRCUITS,
-                max_circuits_per_peer: CIRCUITS_OF_ONE,
+                max_circuits_per_peer: CIRCUITS_PER_PEER,
                 ..relay::Config::default()
             };
             RelayServer::new(own, limits)
@@ -199,7 +199,7 @@ fn limits(kept: u32) -> ConnectionLimits {
         .with_max_pending_outgoing(Some(OWN_DIALS))
         .with_max_established_incoming(Some(incoming))
         .with_max_established(Some(incoming.saturating_add(OWN_DIALS)))
-        .with_max_established_per_peer(Some(OF_A_PEER))
+        .with_max_established_per_peer(Some(MAX_PER_PEER))
 }
 
 /// Headroom for new peers above the connection limit; the lowest-ranked are soon pruned.

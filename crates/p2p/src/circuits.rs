@@ -17,7 +17,7 @@ const UNLIMITED_BYTES: u64 = 4 << 20;
 /// The largest block that is sent whole over a limited circuit.
 pub(crate) const LARGEST_BLOCK: usize = 64 * 1024;
 /// Limited circuits that are remembered.
-const REMEMBERED: usize = 256;
+const MAX_CIRCUITS: usize = 256;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Circuit {
@@ -54,7 +54,7 @@ impl CircuitLimits {
         let bytes = limit.and_then(|limit| limit.data_in_bytes());
         if bytes.is_some_and(|bytes| (1..UNLIMITED_BYTES).contains(&bytes)) {
             limited.push_front(circuit);
-            limited.truncate(REMEMBERED);
+            limited.truncate(MAX_CIRCUITS);
         }
     }
 

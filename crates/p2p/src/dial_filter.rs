@@ -29,7 +29,7 @@ use crate::address::{host_name, is_supported};
 pub(crate) use crate::address::{ip, is_relayed, peer};
 
 /// Maximum private-network peers remembered; further ones are ignored.
-const MOST: usize = 1_024;
+const MAX_LOCAL_PEERS: usize = 1_024;
 /// How long a router may let a host in after this node has dialled it.
 const NAT_MAPPING: Duration = Duration::from_secs(5 * 60);
 /// Dialled hosts that are remembered for that long.
@@ -74,7 +74,7 @@ impl Neighbours {
     /// Allows an address that the user gave to lead into a private network.
     pub(crate) fn trust(&self, address: &Multiaddr) {
         let mut names = lock(&self.shared.names);
-        if names.len() < MOST {
+        if names.len() < MAX_LOCAL_PEERS {
             names.extend(host_name(address));
         }
         if let Some(peer) = peer(address) {
@@ -113,7 +113,7 @@ impl Neighbours {
             return;
         }
         let mut near = self.near();
-        if near.len() < MOST {
+        if near.len() < MAX_LOCAL_PEERS {
             near.insert((peer, ip));
         }
     }

@@ -40,7 +40,7 @@ pub(crate) const FOUND: usize = 64;
 
 /// The source that a lookup queries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum LookupSource {
     /// The DHT.
     Dht,
     /// Connected peers that follow the account.
@@ -66,7 +66,7 @@ pub(crate) enum Command {
     Older(Account, Box<Option<Verified<SignedRecord>>>),
     Count(&'static str),
     Put(Account, oneshot::Sender<Stored>),
-    Resolve(Account, Way, mpsc::Sender<Candidate>),
+    Resolve(Account, LookupSource, mpsc::Sender<Candidate>),
     Providers(u64, Option<Account>),
     /// Dials an address from an untrusted record.
     Meet(String),

@@ -25,18 +25,18 @@ use crate::{
 
 /// Connection rate limit per IP prefix. Many nodes may share one address, in a test or behind NAT,
 /// and all connect when this node starts.
-const PART: Rate = Rate {
+const PREFIX_RATE: Rate = Rate {
     burst: 256,
     second: 4,
 };
 /// Maximum queued connections; further ones are rejected.
-const WAITING: usize = 256;
+const MAX_QUEUED: usize = 256;
 /// Maximum time that a connection stays queued. Handshakes time out after eight seconds.
 const QUEUE_TIMEOUT: Millis = 3_000;
 /// Interval between queue checks.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Connections queued or rejected per poll before yielding to other work.
-const TURN: usize = 32;
+const POLL_BUDGET: usize = 32;
 
 /// A transport wrapper that rate-limits inbound connections per IP prefix.
 pub(crate) struct InboundLimit<T: Transport> {
@@ -63,7 +63,7 @@ impl<T: Transport> InboundLimit<T> {
         Self {
             inner,
             clock,
-            parts: Left::new(PART),
+            parts: Left::new(PREFIX_RATE),
             waiting: VecDeque::new(),
             look: None,
         }
@@ -91,7 +91,7 @@ impl<T: Transport> InboundLimit<T> {
         if !others && self.parts.take(part, since) {
             return Some(event);
         }
-        if self.waiting.len() < WAITING {
+        if self.waiting.len() < MAX_QUEUED {
             self.waiting.push_back(Waiting {
                 part,
                 since,
@@ -122,7 +122,9 @@ impl<T: Transport> InboundLimit<T> {
                 self.look = None;
                 return None;
             }
-            let look = self.look.get_or_insert_with(|| Box::pin(sleep(LOOK)));
+            let look = self
+                .look
+                .get_or_insert_with(|| Box::pin(sleep(POLL_INTERVAL)));
             if look.as_mut().poll(cx).is_pending() {
                 return None;
             }
@@ -167,7 +169,7 @@ where
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Event<T>> {
         let this = self.get_mut();
-        for _ in 0..TURN {
+        for _ in 0..POLL_BUDGET {
             let Poll::Ready(event) = Pin::new(&mut this.inner).poll(cx) else {
                 return match this.look(cx) {
                     Some(event) => Poll::Ready(event),
@@ -276,13 +278,13 @@ mod tests {
             come(&mut entrance, from, times);
             assert_eq!(enter(&mut entrance).await, expected, "{from}");
         }
-        assert_eq!(entrance.waiting.len(), WAITING);
+        assert_eq!(entrance.waiting.len(), MAX_QUEUED);
         // Queued connections are admitted at four per second, and expire after three seconds.
         time.fetch_add(2_000, Ordering::Relaxed);
-        sleep(LOOK * 2).await;
+        sleep(POLL_INTERVAL * 2).await;
         assert_eq!(enter(&mut entrance).await, 8);
         time.fetch_add(2_000, Ordering::Relaxed);
-        sleep(LOOK * 2).await;
+        sleep(POLL_INTERVAL * 2).await;
         assert_eq!(enter(&mut entrance).await, 0);
         assert!(entrance.waiting.is_empty());
         come(&mut entrance, "/ip4/8.8.8.8/tcp/1", 1_000);

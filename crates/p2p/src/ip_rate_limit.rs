@@ -22,7 +22,7 @@ use crate::token_bucket::{Part, SENDERS};
 
 /// Extra delay when throttled, so that items are handled in batches: a wakeup costs more than one
 /// item.
-const BREATH: Duration = Duration::from_millis(250);
+const BATCH_DELAY: Duration = Duration::from_millis(250);
 
 /// The token bucket shared by an IP prefix's connections.
 #[derive(Debug)]
@@ -110,7 +110,7 @@ impl Pace {
             }
             match self.wait() {
                 // Recheck afterward: other connections in the prefix may have sent more.
-                Some(wait) => self.pause = Some(Delay::new(wait + BREATH)),
+                Some(wait) => self.pause = Some(Delay::new(wait + BATCH_DELAY)),
                 None => return Poll::Ready(()),
             }
         }

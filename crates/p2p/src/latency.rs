@@ -19,7 +19,7 @@ use libp2p::{
 };
 
 /// Maximum bytes in flight.
-const ON_THE_WAY: usize = 1024 * 1024;
+const MAX_IN_FLIGHT: usize = 1024 * 1024;
 
 /// A transport with a fixed one-way delay. Connecting takes a round trip, as with TCP.
 #[derive(Debug)]
@@ -123,7 +123,7 @@ impl<S: AsyncRead + Unpin> SlowStream<S> {
     /// Buffers available data and assigns its arrival time.
     fn take_in(&mut self, cx: &mut Context<'_>) {
         let mut buffer = [0; 4096];
-        while self.end.is_none() && self.bytes < ON_THE_WAY {
+        while self.end.is_none() && self.bytes < MAX_IN_FLIGHT {
             let read = match Pin::new(&mut self.inner).poll_read(cx, &mut buffer) {
                 Poll::Ready(Ok(0)) => return self.end = Some(Ok(())),
                 Poll::Ready(Ok(read)) => read,

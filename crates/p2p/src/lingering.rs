@@ -16,9 +16,9 @@ use futures::{AsyncRead, AsyncWrite};
 use libp2p::core::muxing::{StreamMuxer, StreamMuxerEvent};
 
 /// Maximum lingering streams per connection; the oldest are dropped first.
-const WAITING: usize = 128;
+const MAX_STREAMS: usize = 128;
 /// Maximum bytes read from a lingering stream, which should carry only protocol IDs.
-const SAID: usize = 512;
+const MAX_DRAIN_BYTES: usize = 512;
 
 /// A muxer whose streams linger after drop.
 pub(crate) struct Lingering<M: StreamMuxer> {
@@ -34,9 +34,9 @@ struct Waiting<S> {
 }
 
 /// The queue of dropped streams.
-struct Dropped<S>(Arc<Mutex<Bin<S>>>);
+struct Dropped<S>(Arc<Mutex<DropQueue<S>>>);
 
-struct Bin<S> {
+struct DropQueue<S> {
     streams: Vec<S>,
     waker: Option<Waker>,
 }
@@ -49,7 +49,7 @@ impl<S> Clone for Dropped<S> {
 
 impl<S> Dropped<S> {
     fn new() -> Self {
-        Self(Arc::new(Mutex::new(Bin {
+        Self(Arc::new(Mutex::new(DropQueue {
             streams: Vec::new(),
             waker: None,
         })))
@@ -89,7 +89,7 @@ where
         self.waiting
             .extend(new.map(|stream| Waiting { stream, said: 0 }));
         self.waiting.retain_mut(|one| one.is_open(cx));
-        let surplus = self.waiting.len().saturating_sub(WAITING);
+        let surplus = self.waiting.len().saturating_sub(MAX_STREAMS);
         self.waiting.drain(..surplus);
     }
 
@@ -106,7 +106,7 @@ where
 impl<S: AsyncRead + Unpin> Waiting<S> {
     fn is_open(&mut self, cx: &mut Context<'_>) -> bool {
         let mut buffer = [0; 64];
-        while self.said < SAID {
+        while self.said < MAX_DRAIN_BYTES {
             match Pin::new(&mut self.stream).poll_read(cx, &mut buffer) {
                 Poll::Pending => return true,
                 Poll::Ready(Ok(0) | Err(_)) => return false,

@@ -8,7 +8,7 @@ use ourspace_protocol::{
 };
 use tokio::sync::mpsc;
 
-use crate::handle::{Command, FOUND, Node, TorCommand, Way, nodes};
+use crate::handle::{Command, FOUND, LookupSource, Node, TorCommand, nodes};
 
 impl Node {
     /// The resolver that queries the DHT.
@@ -16,7 +16,7 @@ impl Node {
     pub fn dht(&self) -> impl Resolver + use<> {
         ByNode {
             node: self.clone(),
-            way: Way::Dht,
+            way: LookupSource::Dht,
         }
     }
 
@@ -25,21 +25,21 @@ impl Node {
     pub fn swarm(&self) -> impl Resolver + use<> {
         ByNode {
             node: self.clone(),
-            way: Way::Swarm,
+            way: LookupSource::Swarm,
         }
     }
 }
 
 struct ByNode {
     node: Node,
-    way: Way,
+    way: LookupSource,
 }
 
 impl Resolver for ByNode {
     fn name(&self) -> &'static str {
         match self.way {
-            Way::Dht => "dht",
-            Way::Swarm => "swarm",
+            LookupSource::Dht => "dht",
+            LookupSource::Swarm => "swarm",
         }
     }
 
@@ -48,7 +48,7 @@ impl Resolver for ByNode {
         let command = Command::Resolve(account, self.way, found);
         let mut begin = vec![command];
         // Only one of the two resolvers needs to dial the locations.
-        if self.way == Way::Swarm {
+        if self.way == LookupSource::Swarm {
             begin.extend(nodes(locations).into_iter().map(Command::Meet));
             let onions = Onion::among(locations).into_iter().take(link::PEERS);
             begin.extend(onions.map(|onion| Command::Tor(TorCommand::Connect(onion, None))));

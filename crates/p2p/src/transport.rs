@@ -34,9 +34,9 @@ use crate::{
 /// Keep-alive interval, which stops NAT mappings from expiring.
 const KEEP_ALIVE: Duration = Duration::from_secs(20);
 /// Interval between unanswered TCP keep-alive probes.
-const KEEP_ASKING: Duration = Duration::from_secs(3);
+const PROBE_INTERVAL: Duration = Duration::from_secs(3);
 /// Timeout for an unresponsive connection.
-const SILENCE: Duration = Duration::from_secs(30);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Handshake timeout, from the first packet. An AutoNAT server must respond within ten seconds, so
 /// it must detect a NAT that drops packets before then.
 const HANDSHAKE: Duration = Duration::from_secs(8);
@@ -148,7 +148,7 @@ fn datagrams(key: &Keypair, kinds: Kinds) -> Stack {
     let quic = optional(kinds.quic.then(|| {
         let mut config = quic::Config::new(key);
         config.keep_alive_interval = KEEP_ALIVE;
-        config.max_idle_timeout = u32::try_from(SILENCE.as_millis()).unwrap_or(u32::MAX);
+        config.max_idle_timeout = u32::try_from(IDLE_TIMEOUT.as_millis()).unwrap_or(u32::MAX);
         quic::tokio::Transport::new(config)
     }));
     quic.map(|(peer, muxer), _| (peer, boxed(muxer))).boxed()
@@ -165,11 +165,11 @@ fn watched(stream: tcp::tokio::TcpStream) -> tcp::tokio::TcpStream {
     let socket = SockRef::from(&stream.0);
     let asking = TcpKeepalive::new()
         .with_time(KEEP_ALIVE)
-        .with_interval(KEEP_ASKING);
+        .with_interval(PROBE_INTERVAL);
     let set = socket.set_tcp_keepalive(&asking);
     // Keep-alive does not apply while sent data is unacknowledged.
     #[cfg(any(target_os = "linux", target_os = "android"))]
-    let set = set.and_then(|()| socket.set_tcp_user_timeout(Some(SILENCE)));
+    let set = set.and_then(|()| socket.set_tcp_user_timeout(Some(IDLE_TIMEOUT)));
     if let Err(error) = set {
         tracing::debug!(
             "could not set TCP keepalive; dead connections will be detected late: {error}"

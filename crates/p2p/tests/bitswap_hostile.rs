@@ -34,7 +34,7 @@ fn want(cids: impl IntoIterator<Item = Cid>, v0: bool) -> Message {
 }
 
 /// Waits until the node reports a matching violation.
-async fn told(node: &Node, what: impl Fn(&Wrong) -> bool) {
+async fn wait_for_violation(node: &Node, what: impl Fn(&Wrong) -> bool) {
     let start = Instant::now();
     let is_it = |event: &Event| matches!(event, Event::Misbehaved { what: Misbehaviour::Connection(wrong), .. } if what(wrong));
     while !node.events().iter().any(is_it) {
@@ -112,7 +112,7 @@ async fn who_does_not_read_is_told_of_and_loses_what_waits() {
         .unwrap();
     // Accept the response stream but never read from it.
     let _answers = stranger.accept(V1_2).await;
-    told(&node, |wrong| *wrong == Wrong::Slow).await;
+    wait_for_violation(&node, |wrong| *wrong == Wrong::Slow).await;
     let served = node.handle.served().bytes;
     assert!(served < 8 << 20, "{served} bytes were read for it");
 }
@@ -150,14 +150,14 @@ async fn garbage_and_too_many_streams_are_told_of() {
     let mut stream = stranger.open(V1_2).await;
     stream.write_all(&[3, 0xff, 0xff, 0xff]).await.unwrap();
     stream.flush().await.unwrap();
-    told(&node, |wrong| {
+    wait_for_violation(&node, |wrong| {
         *wrong == Wrong::Message(MessageError::Malformed)
     })
     .await;
     let mut stream = stranger.open(V1_2).await;
     stream.write_all(&[0xff, 0xff, 0xff, 0x7f]).await.unwrap();
     stream.flush().await.unwrap();
-    told(&node, |wrong| {
+    wait_for_violation(&node, |wrong| {
         matches!(wrong, Wrong::Message(MessageError::TooLong(_)))
     })
     .await;
@@ -165,7 +165,7 @@ async fn garbage_and_too_many_streams_are_told_of() {
     for _ in 0..Limits::default().streams + 8 {
         streams.push(stranger.open(V1_2).await);
     }
-    told(&node, |wrong| *wrong == Wrong::Streams).await;
+    wait_for_violation(&node, |wrong| *wrong == Wrong::Streams).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

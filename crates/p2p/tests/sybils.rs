@@ -25,12 +25,12 @@ use tokio::task::JoinHandle;
 
 const HONEST: u8 = 32;
 /// Twice the replication factor.
-const LIARS: usize = 16;
+const SYBILS: usize = 16;
 const REPLICAS: usize = 8;
 
 /// A Sybil that only runs Kademlia and discards every put.
 #[derive(NetworkBehaviour)]
-struct Liar {
+struct Sybil {
     identify: identify::Behaviour,
     rows: kad::Behaviour<kad::store::MemoryStore>,
 }
@@ -42,7 +42,7 @@ fn ground(place: &[u8; 32], nodes: &[Running]) -> Vec<Keypair> {
     let nearest = nearest.min().unwrap();
     let mut keys = Vec::new();
     let mut seed = 0_u64;
-    while keys.len() < LIARS {
+    while keys.len() < SYBILS {
         seed += 1;
         let key = Keypair::ed25519_from_bytes(sha256(&seed.to_le_bytes())).unwrap();
         if far(key.public().to_peer_id()) < nearest {
@@ -53,7 +53,11 @@ fn ground(place: &[u8; 32], nodes: &[Running]) -> Vec<Keypair> {
 }
 
 /// A Sybil that responds with `old`, or with no record.
-fn liar(key: &Keypair, old: Option<&kad::Record>, known: &[(PeerId, Multiaddr)]) -> Swarm<Liar> {
+fn sybil_swarm(
+    key: &Keypair,
+    old: Option<&kad::Record>,
+    known: &[(PeerId, Multiaddr)],
+) -> Swarm<Sybil> {
     let own = key.public().to_peer_id();
     let transport = MemoryTransport::default()
         .upgrade(Version::V1Lazy)
@@ -71,7 +75,7 @@ fn liar(key: &Keypair, old: Option<&kad::Record>, known: &[(PeerId, Multiaddr)])
     for (peer, address) in known {
         rows.add_address(peer, address.clone());
     }
-    let behaviour = Liar {
+    let behaviour = Sybil {
         identify: identify::Behaviour::new(identify::Config::new(
             "/liar/1".to_owned(),
             key.public(),
@@ -96,7 +100,7 @@ async fn crowd(
     known.extend(honest.map(|node| (node.peer.parse().unwrap(), node.address.parse().unwrap())));
     let mut tasks = Vec::new();
     for key in ground(&place, nodes) {
-        let mut swarm = liar(&key, old.as_ref(), &known);
+        let mut swarm = sybil_swarm(&key, old.as_ref(), &known);
         let address = loop {
             let event = swarm.select_next_some().await;
             if let libp2p::swarm::SwarmEvent::NewListenAddr { address, .. } = event {
@@ -147,7 +151,7 @@ async fn newest_is_found_around(old_is_told: bool) {
     until("the liars are known", || async {
         let status = nodes[0].node.status().await.unwrap();
         let liars = status.peers.iter().filter(|peer| !peer.speaks).count();
-        liars >= LIARS / 2
+        liars >= SYBILS / 2
     })
     .await;
     // Pick a writer far from the cluster; a nearby one would mistake it for normal density.

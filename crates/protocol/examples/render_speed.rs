@@ -112,7 +112,7 @@ fn speed() {
 }
 
 /// Fragments that stress parsers when repeated.
-const PIECES: &[&str] = &[
+const FRAGMENTS: &[&str] = &[
     "[",
     "]",
     "![",
@@ -226,7 +226,7 @@ const PIECES: &[&str] = &[
 /// Known pathological Markdown, repeated to the maximum size.
 fn hostile() -> Vec<(&'static str, String)> {
     let full = limits::TEXT_BYTES;
-    let mut cases: Vec<(&str, String)> = PIECES
+    let mut cases: Vec<(&str, String)> = FRAGMENTS
         .iter()
         .map(|piece| (*piece, piece.repeat(full / piece.len())))
         .collect();

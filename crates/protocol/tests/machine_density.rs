@@ -15,7 +15,7 @@ fn net(nodes: u64) -> Vec<Key> {
     (0..nodes).map(|node| sha256(&node.to_le_bytes())).collect()
 }
 
-fn place(name: &str) -> Key {
+fn position(name: &str) -> Key {
     sha256(name.as_bytes())
 }
 
@@ -63,7 +63,7 @@ fn the_size_of_the_network_is_told_from_a_few_places() {
     }
     assert_eq!(Density::new(20).spacing(), None);
     // Five nodes are too few for an estimate.
-    assert_eq!(Spacing::of(&place("five"), &net(5), 20), None);
+    assert_eq!(Spacing::of(&position("five"), &net(5), 20), None);
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn crowds_are_seen_and_chance_is_not_taken_for_one() {
     let spacing = learnt(&nodes, &mut Rng::new(7)).spacing().unwrap();
     let mut wrong = 0;
     for at in 0..200 {
-        let place = place(&format!("place {at}"));
+        let place = position(&format!("place {at}"));
         let honest = nearest(&nodes, &place, 20);
         wrong += usize::from(spacing.crowd(&place, &honest).is_some());
         for number in [8, 20, 40] {
@@ -89,7 +89,7 @@ fn crowds_are_seen_and_chance_is_not_taken_for_one() {
 #[test]
 fn a_crowd_at_one_s_own_place_says_nothing_about_the_network() {
     let nodes = net(3_000);
-    let own = place("own");
+    let own = position("own");
     let mut density = learnt(&nodes, &mut Rng::new(3));
     density.note_known(&own, &crowd(&own, 40));
     let told = density.spacing().unwrap().nodes();
@@ -105,7 +105,7 @@ fn the_region_is_seen_around_a_crowd() {
     let spacing = learnt(&nodes, &mut rng).spacing().unwrap();
     let (mut seen, mut there) = (0, 0);
     for at in 0..40 {
-        let place = place(&format!("row {at}"));
+        let place = position(&format!("row {at}"));
         let all: Vec<Key> = [nodes.clone(), crowd(&place, 40)].concat();
         let aims = spacing.aims(&place, 20, &mut rng);
         assert_eq!(aims.len(), 4);
@@ -146,7 +146,7 @@ fn probes_come_soon_and_then_seldom() {
 fn of_a_crowd_only_so_many_count_as_stand_there_by_chance() {
     let nodes = net(1_000);
     let spacing = learnt(&nodes, &mut Rng::new(2)).spacing();
-    let row = place("row");
+    let row = position("row");
     let own = nearest(&nodes, &row, 15)[14];
     let all = [nodes, crowd(&row, 60)].concat();
     assert_eq!(nearer(&own, &row, &all, None), 74);

@@ -172,7 +172,7 @@ impl World {
     }
 }
 
-fn news(author: &TestKey, number: u64) -> Arc<Announcement> {
+fn announcement(author: &TestKey, number: u64) -> Arc<Announcement> {
     let mut record = record(author);
     record.timestamp = NOW + number;
     let bytes = sign_record(record, None, author).to_bytes();
@@ -207,7 +207,7 @@ fn news_reaches_everybody_about_once() {
     let mut last = 0;
     for number in 0..12 {
         let before = world.received;
-        let (reached, delays) = publish(&mut world, news(&author, number));
+        let (reached, delays) = publish(&mut world, announcement(&author, number));
         assert_eq!(reached, 199);
         last = world.received - before;
         assert!(delays[197] <= 500, "{delays:?}");
@@ -228,7 +228,7 @@ fn whoever_knows_only_the_author_gets_the_news_however_many_they_are() {
     }
     world.run(NOW + 5_000);
     for number in 0..3 {
-        let (reached, delays) = publish(&mut world, news(&author, number));
+        let (reached, delays) = publish(&mut world, announcement(&author, number));
         assert_eq!(reached, 99);
         assert_eq!(delays[98], DELAY, "{delays:?}");
     }
@@ -240,14 +240,14 @@ fn nodes_that_keep_news_to_themselves_hold_up_nobody_for_long() {
     let mut world = World::new(200, 20, author.address());
     world.run(NOW + 5_000);
     for number in 0..5 {
-        publish(&mut world, news(&author, number));
+        publish(&mut world, announcement(&author, number));
     }
     world.mute = (1..200).step_by(5).collect();
-    let (reached, delays) = publish(&mut world, news(&author, 9));
+    let (reached, delays) = publish(&mut world, announcement(&author, 9));
     assert_eq!(reached, 199);
     assert!(delays[195] <= 3_000, "{delays:?}");
     // The next announcement uses the repaired tree.
-    let (_, delays) = publish(&mut world, news(&author, 10));
+    let (_, delays) = publish(&mut world, announcement(&author, 10));
     println!("{delays:?}");
     assert!(delays[190] <= 1_000, "{delays:?}");
 }
@@ -258,7 +258,7 @@ fn the_loss_of_a_node_is_mended_before_the_next_news() {
     let mut world = World::new(100, 12, author.address());
     world.run(NOW + 5_000);
     for number in 0..5 {
-        publish(&mut world, news(&author, number));
+        publish(&mut world, announcement(&author, number));
     }
     let links: Vec<_> = world.links.iter().copied().collect();
     for (a, b) in links {
@@ -270,8 +270,8 @@ fn the_loss_of_a_node_is_mended_before_the_next_news() {
     }
     world.mute = (1..100).step_by(4).collect();
     world.run(world.now + 1_000);
-    let (_, _) = publish(&mut world, news(&author, 9));
-    let digest = news(&author, 9).record().digest();
+    let (_, _) = publish(&mut world, announcement(&author, 9));
+    let digest = announcement(&author, 9).record().digest();
     for peer in (1..100).filter(|peer| peer % 4 != 1) {
         assert!(world.got.contains_key(&(peer, digest)), "{peer}");
     }
@@ -301,7 +301,7 @@ fn old_and_repeated_news_goes_no_further() {
             NOW,
         );
     }
-    let (old, new) = (news(&author, 1), news(&author, 2));
+    let (old, new) = (announcement(&author, 1), announcement(&author, 2));
     let first = node.handle(
         Input::News {
             peer: 0,
@@ -326,7 +326,7 @@ fn old_and_repeated_news_goes_no_further() {
         node.handle(
             Input::News {
                 peer: 1,
-                news: news(&stranger, 1)
+                news: announcement(&stranger, 1)
             },
             NOW
         ),
@@ -343,16 +343,16 @@ fn who_is_met_after_the_news_hears_of_it_at_once() {
         world.input(one, Input::Gone(other));
     }
     world.links.clear();
-    let (reached, _) = publish(&mut world, news(&author, 1));
+    let (reached, _) = publish(&mut world, announcement(&author, 1));
     assert_eq!(reached, 0);
     let begin = world.now;
     world.connect(0, 1, author.address());
     world.run(begin + 60_000);
-    let digest = news(&author, 1).record().digest();
+    let digest = announcement(&author, 1).record().digest();
     let after = world.got[&(1, digest)] - begin;
     assert!(after <= 1_000, "{after} ms");
     // A record that was already stored at startup is announced too.
-    let (account, missed) = (author.address(), news(&author, 2));
+    let (account, missed) = (author.address(), announcement(&author, 2));
     world.input(0, Input::Leave(account));
     let known = vec![Known {
         signer: missed.record().signer(),
@@ -373,7 +373,7 @@ fn what_one_has_learnt_by_another_way_reaches_all_who_are_near() {
         world.connect(0, peer, author.address());
     }
     world.run(NOW + 3_000);
-    let (begin, news) = (world.now, news(&author, 1));
+    let (begin, news) = (world.now, announcement(&author, 1));
     world.input(0, Input::Learnt(Arc::clone(&news)));
     world.run(begin + 60_000);
     let digest = news.record().digest();
@@ -392,7 +392,7 @@ fn who_passes_news_on_is_known_to_have_it() {
     node.handle(Input::Join { account, known }, NOW);
     node.handle(Input::Connected(7), NOW);
     assert!(node.members(account).is_empty());
-    let news = news(&author, 1);
+    let news = announcement(&author, 1);
     node.handle(Input::News { peer: 7, news }, NOW);
     assert_eq!(node.members(account), [7]);
 }
@@ -400,7 +400,9 @@ fn who_passes_news_on_is_known_to_have_it() {
 #[test]
 fn a_flood_of_an_author_is_not_passed_on_and_the_newest_of_it_is() {
     let author = TestKey::named("author");
-    let flood: Vec<_> = (0..2_500).map(|number| news(&author, number)).collect();
+    let flood: Vec<_> = (0..2_500)
+        .map(|number| announcement(&author, number))
+        .collect();
     // Floods from a peer that ignores the rate limit, and from the local user.
     let ways: [fn(_) -> _; 2] = [|news| Input::News { peer: 3, news }, Input::Publish];
     for way in ways {
@@ -417,7 +419,7 @@ fn a_flood_of_an_author_is_not_passed_on_and_the_newest_of_it_is() {
         let newest = flood[2_499].record().digest();
         assert!(world.got.contains_key(&(2, newest)));
         // Latency returns to normal shortly afterwards.
-        let (_, delays) = publish(&mut world, news(&author, 9_999));
+        let (_, delays) = publish(&mut world, announcement(&author, 9_999));
         assert!(delays.iter().all(|after| *after <= 2 * DELAY), "{delays:?}");
     }
 }
@@ -430,7 +432,7 @@ fn grown(author: &TestKey) -> World {
     }
     world.run(NOW + 5_000);
     for number in 0..3 {
-        publish(&mut world, news(author, number));
+        publish(&mut world, announcement(author, number));
     }
     world
 }
@@ -443,7 +445,7 @@ fn who_asks_the_author_for_news_takes_it_from_nobody_else() {
         let entries = vec![(Topic::of(author.address()), None)];
         world.input(0, Input::Graft { peer, entries });
     }
-    let (_, delays) = publish(&mut world, news(&author, 9));
+    let (_, delays) = publish(&mut world, announcement(&author, 9));
     assert!(delays[58] <= 500, "{delays:?}");
 }
 

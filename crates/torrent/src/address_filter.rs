@@ -8,14 +8,14 @@ use std::{
 use ourspace_protocol::seams::is_public;
 
 /// Maximum addresses yielded per lookup: as many as a DHT node stores under one key.
-const MOST: usize = 512;
+const MAX_YIELDED: usize = 512;
 /// Maximum addresses examined; the rest are discarded.
-const LOOKED_AT: usize = 16 * 1024;
+const MAX_EXAMINED: usize = 16 * 1024;
 
 /// Deduplicates addresses, yielding the first of each /24 immediately and deferring the rest, so
 /// that many adjacent addresses count as one party.
 #[derive(Debug)]
-pub(crate) struct Sieve {
+pub(crate) struct AddressFilter {
     /// Whether to accept private addresses, each of which counts as its own subnet.
     private: bool,
     seen: HashSet<SocketAddrV4>,
@@ -26,7 +26,7 @@ pub(crate) struct Sieve {
     refused: u64,
 }
 
-impl Sieve {
+impl AddressFilter {
     pub(crate) fn new(private: bool) -> Self {
         Self {
             private,
@@ -43,7 +43,7 @@ impl Sieve {
     pub(crate) fn admits(&mut self, address: SocketAddrV4) -> bool {
         let public = is_public((*address.ip()).into());
         let usable = address.port() != 0 && (public || self.private && is_somebody(*address.ip()));
-        if !usable || self.seen.len() >= LOOKED_AT {
+        if !usable || self.seen.len() >= MAX_EXAMINED {
             self.refused += 1;
             return false;
         }
@@ -66,7 +66,7 @@ impl Sieve {
     }
 
     fn pass(&mut self) -> bool {
-        let more = self.passed < MOST;
+        let more = self.passed < MAX_YIELDED;
         self.passed += usize::from(more);
         more
     }
@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn neighbours_wait_for_everybody_else() {
-        let mut sieve = Sieve::new(false);
+        let mut sieve = AddressFilter::new(false);
         assert!(sieve.admits(address("1.2.3.4:5")));
         assert!(!sieve.admits(address("1.2.3.4:5")), "twice");
         assert!(!sieve.admits(address("1.2.3.4:6")), "a neighbour");
@@ -121,8 +121,8 @@ mod tests {
     #[test]
     fn only_addresses_of_somebody_pass() {
         let odd = ["1.2.3.4:0", "0.0.0.0:1", "224.0.0.1:1", "255.255.255.255:1"];
-        let mut open = Sieve::new(false);
-        let mut private = Sieve::new(true);
+        let mut open = AddressFilter::new(false);
+        let mut private = AddressFilter::new(true);
         for text in odd {
             assert!(
                 !open.admits(address(text)) && !private.admits(address(text)),
@@ -140,11 +140,11 @@ mod tests {
 
     #[test]
     fn a_flood_is_cut() {
-        let mut sieve = Sieve::new(false);
+        let mut sieve = AddressFilter::new(false);
         let flood = (0..100_000u32).map(|n| SocketAddrV4::new((0x0100_0000 + n * 77).into(), 1));
         let passed = flood.filter(|address| sieve.admits(*address)).count();
         let late = std::iter::from_fn(|| sieve.late()).count();
-        assert_eq!(passed + late, MOST);
-        assert_eq!(sieve.seen(), LOOKED_AT as u64);
+        assert_eq!(passed + late, MAX_YIELDED);
+        assert_eq!(sieve.seen(), MAX_EXAMINED as u64);
     }
 }

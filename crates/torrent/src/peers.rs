@@ -20,20 +20,20 @@ use tokio::{
 };
 
 use crate::{
-    address_filter::Sieve,
+    address_filter::AddressFilter,
     counts::{Counters, add},
     keys::Key,
     running::Client,
 };
 
 /// Lookup timeout.
-const LONGEST: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Query rounds for a crowded key. Each node returns a different sample of its peers each time.
 const ROUNDS: usize = 4;
 /// Number of addresses at which a key counts as crowded.
-const CROWD: u64 = 50;
+const CROWDED_PEERS: u64 = 50;
 /// Capacity of the result channel.
-const WAITING: usize = 64;
+const CHANNEL_CAPACITY: usize = 64;
 
 /// A stream of candidate peer addresses, yielded as they are found. Dropping it cancels the lookup.
 /// The addresses are untrusted: dial only a few at a time, and request verifiable data.
@@ -68,11 +68,11 @@ pub(crate) struct Lookup {
 impl Lookup {
     /// Looks up `keys` concurrently. Needs a tokio runtime.
     pub(crate) fn begin(self, keys: Vec<Key>) -> Peers {
-        let (tell, found) = mpsc::channel(WAITING);
+        let (tell, found) = mpsc::channel(CHANNEL_CAPACITY);
         let task = tokio::spawn(async move {
             let _turn = self.client.turn().await;
-            let mut sieve = Sieve::new(self.private);
-            let looked = time::timeout(LONGEST, self.look(&keys, &mut sieve, &tell)).await;
+            let mut sieve = AddressFilter::new(self.private);
+            let looked = time::timeout(TIMEOUT, self.look(&keys, &mut sieve, &tell)).await;
             if looked.is_err() {
                 tracing::debug!("DHT lookup timed out");
             }
@@ -81,7 +81,7 @@ impl Lookup {
         Peers { found, task }
     }
 
-    async fn look(&self, keys: &[Key], sieve: &mut Sieve, tell: &Sender<SocketAddr>) {
+    async fn look(&self, keys: &[Key], sieve: &mut AddressFilter, tell: &Sender<SocketAddr>) {
         if !self.client.is_on() {
             return;
         }
@@ -102,7 +102,7 @@ impl Lookup {
                     }
                 }
             }
-            if sieve.seen() < CROWD {
+            if sieve.seen() < CROWDED_PEERS {
                 break;
             }
         }

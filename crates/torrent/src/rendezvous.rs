@@ -13,7 +13,7 @@ use ourspace_protocol::{account::Account, seams::SwarmKey, time::Millis};
 use tokio::time;
 
 use crate::{
-    address_filter::Sieve,
+    address_filter::AddressFilter,
     counts::{Counters, Counts, add},
     keys,
     keys::Key,
@@ -263,7 +263,7 @@ impl Rendezvous {
     /// Counts the other peers under `key`, erring low: DHT nodes return only a sample, and each
     /// subnet counts once so that one attacker cannot stop all providers from announcing.
     async fn count(&self, dht: &AsyncDht, key: Key) -> u64 {
-        let mut sieve = Sieve::new(self.lookup.private);
+        let mut sieve = AddressFilter::new(self.lookup.private);
         let counted = async {
             let mut named = named(dht, &[key]);
             while let Some(addresses) = named.next().await {

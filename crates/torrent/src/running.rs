@@ -23,7 +23,7 @@ use tokio::{
 /// Idle timeout.
 const IDLE: Duration = Duration::from_secs(60);
 /// Maximum lifetime, which ends before the client would start serving queries.
-const LONGEST: Duration = Duration::from_secs(10 * 60);
+const MAX_LIFETIME: Duration = Duration::from_secs(10 * 60);
 /// Timeout for a request to a DHT node.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(1000);
 /// Timeout for joining the DHT through one set of bootstrap nodes.
@@ -31,11 +31,11 @@ const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// First and longest pause before joining is tried again.
 const RETRY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(5 * 60));
 /// Number of nodes saved for the next start.
-const KNOWN: usize = 64;
+const SAVED_NODES: usize = 64;
 
 /// Maximum concurrent queries. With sixteen, `mainline` loses responses, because it reads only one
 /// datagram per pass over its pending queries.
-const AT_ONCE: usize = 4;
+const MAX_QUERIES: usize = 4;
 
 /// Client startup settings.
 #[derive(Clone, Debug, Default)]
@@ -73,7 +73,7 @@ impl Client {
             start,
             on: AtomicBool::new(on),
             known: Mutex::new(known),
-            turns: Semaphore::new(AT_ONCE),
+            turns: Semaphore::new(MAX_QUERIES),
             running: AsyncMutex::new(None),
             failures: Mutex::new(None),
         })
@@ -120,7 +120,7 @@ impl Client {
         let before = failures.unwrap_or(0);
         *failures = Some(if answered { 0 } else { before + 1 });
         let retry = RETRY.1.min(RETRY.0 * (1 << before.min(8)));
-        Ok((dht, if answered { LONGEST } else { retry }))
+        Ok((dht, if answered { MAX_LIFETIME } else { retry }))
     }
 
     pub(crate) fn is_on(&self) -> bool {
@@ -156,7 +156,7 @@ impl Client {
     async fn remember(&self, dht: &AsyncDht) {
         let nodes = dht.to_bootstrap().await;
         let nodes = nodes.iter().filter_map(|node| node.parse().ok());
-        let nodes: Vec<_> = nodes.take(KNOWN).collect();
+        let nodes: Vec<_> = nodes.take(SAVED_NODES).collect();
         if !nodes.is_empty() {
             *self.lock() = nodes;
         }
@@ -205,7 +205,7 @@ impl Client {
             return true;
         };
         let now = Instant::now();
-        if now < it.used + IDLE && now < it.since + LONGEST {
+        if now < it.used + IDLE && now < it.since + MAX_LIFETIME {
             return false;
         }
         self.remember(&it.dht).await;

@@ -16,9 +16,9 @@ pub use self::net::{Came, Net, mean, total};
 use crate::{accounts::Accounts, figures::Values};
 
 /// Number of lookups, each for a different account by a different node.
-const LOOKUPS: usize = 10 * TOGETHER;
+const LOOKUPS: usize = 10 * CONCURRENCY;
 /// Concurrent lookups.
-const TOGETHER: usize = 6;
+const CONCURRENCY: usize = 6;
 /// Maximum announcement rounds. The first `SETTLING` quiet rounds build the broadcast tree, and the
 /// next `MEASURED` are measured.
 const ROUNDS: u64 = 120;
@@ -63,7 +63,7 @@ pub async fn measure(nodes: usize, delay: Duration) -> Result<Measured> {
         ..Measured::default()
     };
     lookups(&net, &mut measured).await?;
-    news(&mut net, &mut measured).await?;
+    measure_broadcast(&mut net, &mut measured).await?;
     // Measure this last, once discovery is idle: all handshakes share two cores.
     measured.dial = net.dial().await?;
     net.stop().await;
@@ -85,7 +85,7 @@ async fn lookups(net: &Net, measured: &mut Measured) -> Result<()> {
             node.leave(account).await;
             stored
         });
-        while author % TOGETHER == 0
+        while author % CONCURRENCY == 0
             && let Some(stored) = putting.join_next().await
         {
             ensure!(stored??.holders > 0, "a row was put nowhere");
@@ -99,7 +99,7 @@ async fn lookups(net: &Net, measured: &mut Measured) -> Result<()> {
         let reader = net.node(author * 7 + net.len() / 2 + 1).clone();
         looking.spawn(look(reader, accounts.authors[author].account));
         // Use small batches, so that lookups do not wait for each other's elliptic-curve work.
-        if author % TOGETHER == 0 {
+        if author % CONCURRENCY == 0 {
             while let Some(first) = looking.join_next().await {
                 match first? {
                     Some(first) => measured.first.push(first.as_secs_f64() * 1000.0),
@@ -129,7 +129,7 @@ async fn look(reader: Node, account: Account) -> Option<Duration> {
 /// Has all nodes follow one account, which publishes until enough announcements have crossed a
 /// swarm that is idle, like the model's. Lookups disturb it with new connections that are grafted
 /// and pruned.
-async fn news(net: &mut Net, measured: &mut Measured) -> Result<()> {
+async fn measure_broadcast(net: &mut Net, measured: &mut Measured) -> Result<()> {
     let accounts = Accounts::new(1);
     net.follow(accounts.authors[0].account).await;
     measured.reached = net.len();

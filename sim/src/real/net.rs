@@ -17,8 +17,8 @@ use tokio::{sync::mpsc, task::JoinSet};
 use tokio_util::sync::CancellationToken;
 
 /// Minimum and maximum wait for the network to settle. The minimum lets nodes estimate density.
-const LEAST: Duration = Duration::from_secs(35);
-const MOST: Duration = Duration::from_secs(90);
+const MIN_SETTLE: Duration = Duration::from_secs(35);
+const MAX_SETTLE: Duration = Duration::from_secs(90);
 /// Timeout for an announcement or a connection.
 pub(super) const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
 /// Number of dial time samples.
@@ -143,7 +143,7 @@ impl Net {
             let degree = mean(&told, |one| one.peers.len());
             let waited = begin.elapsed();
             let quiet = (degree - before).abs() < degree / 50.0;
-            if waited > LEAST && quiet || waited > MOST {
+            if waited > MIN_SETTLE && quiet || waited > MAX_SETTLE {
                 return Ok(told);
             }
             before = degree;

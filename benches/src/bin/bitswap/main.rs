@@ -29,20 +29,20 @@ const FILES: u64 = 10_000;
 const ROUNDS: usize = 3;
 
 /// Sender and receiver pairings.
-const PAIRS: [(Who, Who); 4] = [
-    (Who::Ours, Who::Ours),
-    (Who::Kubo, Who::Kubo),
-    (Who::Kubo, Who::Ours),
-    (Who::Ours, Who::Kubo),
+const PAIRS: [(Implementation, Implementation); 4] = [
+    (Implementation::Ours, Implementation::Ours),
+    (Implementation::Kubo, Implementation::Kubo),
+    (Implementation::Kubo, Implementation::Ours),
+    (Implementation::Ours, Implementation::Kubo),
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Who {
+enum Implementation {
     Ours,
     Kubo,
 }
 
-impl Who {
+impl Implementation {
     fn start(self) -> Result<IpfsNode> {
         match self {
             Self::Kubo => IpfsNode::kubo(false),
@@ -68,7 +68,7 @@ struct Fetch {
 }
 
 /// A node that serves the directory.
-struct Giver {
+struct Seeder {
     node: IpfsNode,
     cid: String,
     folder: PathBuf,
@@ -101,10 +101,10 @@ fn write_files(folder: &Path) -> Result<(PathBuf, PathBuf)> {
     Ok((large, small))
 }
 
-fn give(who: Who, folder: &Path) -> Result<Giver> {
+fn give(who: Implementation, folder: &Path) -> Result<Seeder> {
     let mut node = who.start()?;
     let cid = node.add(folder)?;
-    Ok(Giver {
+    Ok(Seeder {
         node,
         cid,
         folder: folder.to_owned(),
@@ -145,7 +145,7 @@ fn same(one: &Path, other: &Path) -> Result<()> {
     Ok(())
 }
 
-fn fetch(from: &mut Giver, who: Who) -> Result<Fetch> {
+fn fetch(from: &mut Seeder, who: Implementation) -> Result<Fetch> {
     let folder = tempfile::tempdir()?;
     let mut taker = who.start()?;
     let before = (taker.used()?.cpu, from.node.used()?.cpu);
@@ -155,7 +155,7 @@ fn fetch(from: &mut Giver, who: Who) -> Result<Fetch> {
     let told = taker.fetch(&from.cid, &got)?;
     let wall = start.elapsed().as_secs_f64();
     let (used, gave) = (taker.used()?, from.node.used()?);
-    if who == Who::Kubo {
+    if who == Implementation::Kubo {
         same(&from.folder, &got)?;
     }
     let cpu = |after: Duration, before: Duration| after.saturating_sub(before).as_secs_f64();
@@ -195,12 +195,12 @@ struct Case<'a> {
 
 /// Runs all pairings and returns the Kubo-to-Kubo result.
 fn compare(case: &Case<'_>) -> Result<Fetch> {
-    let mut ours = give(Who::Ours, case.folder)?;
-    let mut kubo = give(Who::Kubo, case.folder)?;
+    let mut ours = give(Implementation::Ours, case.folder)?;
+    let mut kubo = give(Implementation::Kubo, case.folder)?;
     let mut all: [Vec<Fetch>; 4] = Default::default();
     for _ in 0..ROUNDS {
         for ((giver, taker), fetches) in PAIRS.into_iter().zip(&mut all) {
-            let from = if giver == Who::Ours {
+            let from = if giver == Implementation::Ours {
                 &mut ours
             } else {
                 &mut kubo
@@ -224,7 +224,7 @@ fn compare(case: &Case<'_>) -> Result<Fetch> {
         say("CPU of the taker", fetch.taker_cpu, "s");
         say("CPU of the giver", fetch.giver_cpu, "s");
         say("peak memory of the taker", fetch.peak, "MB");
-        if taker == Who::Ours {
+        if taker == Implementation::Ours {
             say("bytes on the wire for one of a block", fetch.wire, "");
             say("duplicates", fetch.duplicates, "%");
         }

@@ -23,13 +23,13 @@ use serde_json::{Value, json};
 use crate::pack::{self, Pack, Writer};
 
 /// Approximate limit on requested bytes in flight. Further known blocks are queued.
-const OPEN: usize = 32 * 1024 * 1024;
+const MAX_IN_FLIGHT_BYTES: usize = 32 * 1024 * 1024;
 
 /// The served blocks; empty until something is added.
 #[derive(Clone, Default)]
-struct Shelf(Arc<Mutex<Option<Arc<Pack>>>>);
+struct PackStore(Arc<Mutex<Option<Arc<Pack>>>>);
 
-impl Shelf {
+impl PackStore {
     fn pack(&self) -> Option<Arc<Pack>> {
         self.0
             .lock()
@@ -38,7 +38,7 @@ impl Shelf {
     }
 }
 
-impl BlockSource for Shelf {
+impl BlockSource for PackStore {
     fn get(&self, cid: &Cid) -> Result<Option<Vec<u8>>, SourceError> {
         self.pack().map_or(Ok(None), |pack| pack.get(cid))
     }
@@ -50,7 +50,7 @@ impl BlockSource for Shelf {
 
 struct Node {
     handle: Handle,
-    shelf: Shelf,
+    shelf: PackStore,
     folder: PathBuf,
     providers: Vec<String>,
 }
@@ -58,7 +58,7 @@ struct Node {
 /// Runs until stdin closes.
 pub(crate) fn run(folder: &Path) -> Result<()> {
     let runtime = tokio::runtime::Runtime::new()?;
-    let shelf = Shelf::default();
+    let shelf = PackStore::default();
     let behaviour = Behaviour::new(Arc::new(shelf.clone()), Limits::default());
     let handle = behaviour.handle();
     let address = runtime.block_on(start(behaviour))?;
@@ -157,7 +157,7 @@ async fn fetch(session: &mut BitswapSession, root: Cid, writer: &mut Writer) -> 
     let mut waiting = VecDeque::from([root]);
     let (mut open, mut blocks, mut bytes) = (0, 1, 256 * 1024);
     while open > 0 || !waiting.is_empty() {
-        let most = (OPEN * blocks / bytes).clamp(32, 2048);
+        let most = (MAX_IN_FLIGHT_BYTES * blocks / bytes).clamp(32, 2048);
         let free = most.min(waiting.len() + open).saturating_sub(open);
         if free > most / 4 || open == 0 {
             let next: Vec<Want> = waiting.drain(..free).map(Want::block).collect();

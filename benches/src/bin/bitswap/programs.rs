@@ -19,7 +19,7 @@ use ourspace_protocol::account::Account;
 use crate::Fetch;
 
 /// Timeout for any step.
-const LIMIT: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The node that posted the file.
 pub(crate) struct Author {
@@ -58,7 +58,7 @@ impl Author {
             &["follow", &account, "--peer", address],
         )?;
         while mirrors(&kept)?.media_bytes == 0 {
-            ensure!(start.elapsed() < LIMIT, "the file does not come");
+            ensure!(start.elapsed() < TIMEOUT, "the file does not come");
             thread::sleep(Duration::from_millis(10));
         }
         Ok(Fetch {

@@ -45,12 +45,12 @@ const POSTS: usize = 5_000;
 /// Duration of one round.
 const ROUND: Duration = Duration::from_secs(2);
 /// Ramp-up time for a flood.
-const SWELL: Duration = Duration::from_secs(1);
+const RAMP_UP: Duration = Duration::from_secs(1);
 const ROUNDS: usize = 7;
 /// Timeout for any step.
-const LIMIT: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum outstanding wants.
-const OPEN: usize = 64;
+const MAX_WANTS: usize = 64;
 
 fn main() -> Result<()> {
     let arguments: Vec<String> = env::args().collect();
@@ -206,7 +206,7 @@ impl Peer {
         node.join(self.account, Heads::new(), false).await;
         let begin = Instant::now();
         while self.ask(&node).await?.is_none() {
-            ensure!(begin.elapsed() < LIMIT, "the peer finds no record");
+            ensure!(begin.elapsed() < TIMEOUT, "the peer finds no record");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         Ok(node)
@@ -216,7 +216,7 @@ impl Peer {
     async fn ask(&self, node: &Node) -> Result<Option<Duration>> {
         let begin = Instant::now();
         let mut lookup = node.swarm().resolve(self.account, &[]);
-        let found = tokio::time::timeout(LIMIT, lookup.next()).await?;
+        let found = tokio::time::timeout(TIMEOUT, lookup.next()).await?;
         Ok(found.map(|_| begin.elapsed()))
     }
 
@@ -226,15 +226,15 @@ impl Peer {
         let (mut open, mut bytes) = (0, 0);
         let mut waiting = self.wants.iter().copied().map(Want::block);
         loop {
-            if open < OPEN / 2 {
-                let next: Vec<Want> = waiting.by_ref().take(OPEN - open).collect();
+            if open < MAX_WANTS / 2 {
+                let next: Vec<Want> = waiting.by_ref().take(MAX_WANTS - open).collect();
                 open += next.len();
                 session.want(next);
             }
             if open == 0 {
                 return Ok(bytes);
             }
-            match tokio::time::timeout(LIMIT, session.next()).await? {
+            match tokio::time::timeout(TIMEOUT, session.next()).await? {
                 Arrival::Block(block) => bytes += block.bytes().len(),
                 Arrival::Missing(cid) => anyhow::bail!("{cid} is missing"),
             }
@@ -268,7 +268,7 @@ async fn measure(running: &Running, peer: &Peer, address: &str, kinds: &[String]
             let (alone, _) = peer.round(&node).await?;
             drop(nothing);
             let flood = Flood::start(kind, address, peer)?;
-            tokio::time::sleep(SWELL).await;
+            tokio::time::sleep(RAMP_UP).await;
             let (begin, before) = (Instant::now(), running.cpu()?);
             tokio::time::sleep(ROUND).await;
             let cpu = running.cpu()? - before;

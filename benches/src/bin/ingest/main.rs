@@ -39,11 +39,11 @@ use ourspace_protocol::{
 use ourspace_testkit::signing::{TestKey, grant, record, sign_grant, sign_record};
 
 const ACCOUNTS: usize = 1_000;
-const EACH: usize = 100;
+const POSTS_EACH: usize = 100;
 /// Accounts included in the timeline query.
 const FOLLOWS: usize = 500;
 /// Feeds ingested per transaction.
-const TOGETHER: usize = 50;
+const BATCH_SIZE: usize = 50;
 
 /// The blocks of all feeds, stored in a file so that they do not count toward memory use.
 struct Blocks {
@@ -103,12 +103,12 @@ impl Blocks {
 }
 
 /// A session that returns every block immediately.
-struct Line<'b> {
+struct LocalSession<'b> {
     blocks: &'b Blocks,
     waiting: Vec<Want>,
 }
 
-impl Session for Line<'_> {
+impl Session for LocalSession<'_> {
     fn want(&mut self, wants: Vec<Want>) {
         self.waiting.extend(wants);
     }
@@ -146,7 +146,7 @@ fn run<T>(work: impl Future<Output = T>) -> Result<T> {
 
 fn take_in(home: &Home, records: &[Vec<u8>], blocks: &Blocks) -> Result<()> {
     let mut known = KnownGrants::new();
-    for some in records.chunks(TOGETHER) {
+    for some in records.chunks(BATCH_SIZE) {
         let context = Reader {
             now: NOW,
             highest_epoch: 0,
@@ -165,7 +165,7 @@ fn take_in(home: &Home, records: &[Vec<u8>], blocks: &Blocks) -> Result<()> {
             let mut going = Vec::new();
             for mut fetcher in fetchers {
                 let waiting = Vec::new();
-                let next = run(fetcher.next(&mut Line { blocks, waiting }))?;
+                let next = run(fetcher.next(&mut LocalSession { blocks, waiting }))?;
                 let next: Result<Option<Batch>, MirrorError> = next;
                 if let Some(batch) = next? {
                     batches.push(batch);
@@ -204,7 +204,7 @@ fn posts(file: Option<&Path>) -> Result<Vec<Vec<Item>>> {
     let mut posts = Posts::new()?;
     let mut feeds: Vec<Vec<Item>> = vec![Vec::new(); ACCOUNTS];
     let mut out = file.map(File::create).transpose()?.map(BufWriter::new);
-    for n in 0..ACCOUNTS * EACH {
+    for n in 0..ACCOUNTS * POSTS_EACH {
         let (author, item) = (n % ACCOUNTS, posts.next_post());
         if let Some(out) = &mut out {
             let post = serde_json::json!([author, item.date, item.text]);
@@ -244,7 +244,7 @@ fn main() -> Result<()> {
         follow(&home, NOW, *account, quiet)?;
     }
     println!(
-        "{ACCOUNTS} feeds of {EACH} posts, {} MB to be fetched",
+        "{ACCOUNTS} feeds of {POSTS_EACH} posts, {} MB to be fetched",
         blocks.size / 1_000_000
     );
     println!("{TABLE}");
@@ -263,7 +263,7 @@ fn main() -> Result<()> {
 fn ours(home: &Home, path: &Path, (records, blocks): (&[Vec<u8>], &Blocks)) -> Result<Figures> {
     let before = (size(path)?, memory().0);
     let ((), cost) = Cost::of(|| take_in(home, records, blocks))?;
-    let count = (ACCOUNTS * EACH) as u64;
+    let count = (ACCOUNTS * POSTS_EACH) as u64;
     let speed = cost.per_cpu_second(count);
     let disk = (size(path)? - before.0) as f64 / count as f64;
     let most = memory().1 as f64;

@@ -34,7 +34,7 @@ use tokio::{
     task::JoinSet,
 };
 
-use super::{DELAY, DELIVERY_TIMEOUT, Spread, WORD};
+use super::{DELAY, DELIVERY_TIMEOUT, IHAVE_WINDOW, Spread};
 
 /// Time allowed for the mesh to form.
 const SETTLED: Duration = Duration::from_secs(20);
@@ -214,7 +214,7 @@ pub(crate) async fn measure(
     while got.try_recv().is_ok() {}
     for news in all_news {
         let idle = bytes(&all);
-        tokio::time::sleep(WORD).await;
+        tokio::time::sleep(IHAVE_WINDOW).await;
         let (before, received) = (bytes(&all), counted(&all, RECEIVED)?);
         let message = Message::News {
             record: news.record().get().to_bytes(),
@@ -226,7 +226,7 @@ pub(crate) async fn measure(
             .orders
             .send(Order::Publish(message.to_bytes()))
             .await?;
-        tokio::time::sleep(WORD).await;
+        tokio::time::sleep(IHAVE_WINDOW).await;
         let mut after = Vec::new();
         while let Ok((_, at)) = got.try_recv() {
             after.push((at - begin).as_secs_f64() * 1e3);

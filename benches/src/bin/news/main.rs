@@ -24,10 +24,10 @@ const NODES: usize = 200;
 /// One-way latency between any two nodes.
 const DELAY: Duration = Duration::from_millis(50);
 /// Announcements sent. The first ones build the broadcast tree; the last `MEASURED` count.
-const PIECES: usize = 12;
+const ANNOUNCEMENTS: usize = 12;
 const MEASURED: usize = 7;
 /// How long IHAVE traffic follows an announcement; also the window for counting idle bytes.
-const WORD: Duration = Duration::from_secs(3);
+const IHAVE_WINDOW: Duration = Duration::from_secs(3);
 /// Timeout for an announcement to reach every node.
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -71,14 +71,14 @@ fn announcements() -> Result<Vec<Arc<Announcement>>> {
     let folder = tempfile::tempdir()?;
     let (home, _) = place::make_as(folder.path(), "author", now())?;
     let mut posts = place::Posts::new()?;
-    for _ in 0..PIECES {
+    for _ in 0..ANNOUNCEMENTS {
         let changes = Changes {
             items: vec![posts.next_post()],
             ..Changes::default()
         };
         publish(&home, now(), |_| Ok(changes))?;
     }
-    let outbox = home.store().read()?.outbox(PIECES + 1)?;
+    let outbox = home.store().read()?.outbox(ANNOUNCEMENTS + 1)?;
     // The first is from account creation.
     let posts = outbox.into_iter().skip(1);
     let news = posts.map(|one| Ok(Arc::new(Announcement::of(one.record, one.delta)?)));

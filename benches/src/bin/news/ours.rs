@@ -7,7 +7,7 @@ use ourspace_p2p::Status;
 use ourspace_protocol::announcement::Announcement;
 use ourspace_sim::real::{Net, mean, total};
 
-use super::{DELAY, Spread, WORD};
+use super::{DELAY, IHAVE_WINDOW, Spread};
 
 /// Broadcasts every announcement and measures its propagation.
 pub(crate) async fn measure(nodes: usize, all: &[Arc<Announcement>]) -> Result<Spread> {
@@ -17,7 +17,7 @@ pub(crate) async fn measure(nodes: usize, all: &[Arc<Announcement>]) -> Result<S
     net.follow(first.record().record().account).await;
     let mut pieces = Vec::new();
     for news in all {
-        pieces.push(piece(&mut net, Arc::clone(news)).await?);
+        pieces.push(measure_broadcast(&mut net, Arc::clone(news)).await?);
     }
     net.stop().await;
     Ok(Spread {
@@ -27,14 +27,14 @@ pub(crate) async fn measure(nodes: usize, all: &[Arc<Announcement>]) -> Result<S
 }
 
 /// Measures an idle period, then one broadcast for the same duration.
-async fn piece(net: &mut Net, news: Arc<Announcement>) -> Result<Spread> {
+async fn measure_broadcast(net: &mut Net, news: Arc<Announcement>) -> Result<Spread> {
     let idle = net.status().await?;
-    tokio::time::sleep(WORD).await;
+    tokio::time::sleep(IHAVE_WINDOW).await;
     let before = net.status().await?;
     let begin = Instant::now();
     let arrivals = net.spread(news).await?;
     // IHAVE traffic continues briefly. Match the window used for idle bytes.
-    tokio::time::sleep(WORD.saturating_sub(begin.elapsed())).await;
+    tokio::time::sleep(IHAVE_WINDOW.saturating_sub(begin.elapsed())).await;
     let told = net.status().await?;
     let grown = |from: &[Status], to: &[Status], what| (total(to, what) - total(from, what)) as f64;
     let silent = grown(&idle, &before, "memory_bytes_in");

@@ -39,9 +39,9 @@ use tokio_util::sync::CancellationToken;
 const DELAY: Duration = Duration::from_millis(50);
 /// Measured posts and warm-up posts.
 const POSTS: usize = 20;
-const BEFORE: usize = 3;
+const WARM_UP_POSTS: usize = 3;
 /// Traffic measurement window after each post.
-const TURN: Duration = Duration::from_millis(2500);
+const TRAFFIC_WINDOW: Duration = Duration::from_millis(2500);
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Wall-clock time in microseconds, comparable between both processes.
@@ -79,7 +79,7 @@ impl Web for NoWeb {
 type Changed = Arc<Mutex<Vec<(Account, f64)>>>;
 
 /// A running node.
-struct Place {
+struct BenchNode {
     home: Arc<Home>,
     node: Node,
     inputs: mpsc::Sender<Input>,
@@ -87,7 +87,7 @@ struct Place {
     posts: place::Posts,
 }
 
-async fn start(folder: &Path, name: &str, host: &str) -> Result<(Place, String)> {
+async fn start(folder: &Path, name: &str, host: &str) -> Result<(BenchNode, String)> {
     let (made, _) = place::make_as(folder, name, now())?;
     drop(made);
     let home = Arc::new(Home::open_resident(folder)?);
@@ -132,7 +132,7 @@ async fn start(folder: &Path, name: &str, host: &str) -> Result<(Place, String)>
         tokio::time::sleep(Duration::from_millis(5)).await;
     };
     let posts = place::Posts::new()?;
-    let place = Place {
+    let place = BenchNode {
         home,
         node,
         inputs,
@@ -161,7 +161,7 @@ async fn note(mut happened: broadcast::Receiver<NodeEvent>, changed: Changed) {
     }
 }
 
-impl Place {
+impl BenchNode {
     async fn obey(&mut self, order: &Value) -> Result<Value> {
         let text = |name: &str| order[name].as_str().context("an order without a word");
         match text("do")? {
@@ -252,33 +252,33 @@ pub(crate) fn measure() -> Result<()> {
         let told = author.order(&json!({ "do": "post" }))?;
         let root = told["root"].clone();
         let here = follower.order(&json!({ "do": "seen", "account": account, "root": root }))?;
-        if n >= BEFORE {
+        if n >= WARM_UP_POSTS {
             let begin = number(&told, "begin");
             returned.push((number(&told, "returned") - begin) / 1e3);
             seen.push((number(&here, "at") - begin) / 1e3);
         }
         Ok(())
     };
-    for n in 0..BEFORE {
+    for n in 0..WARM_UP_POSTS {
         post(n)?;
-        thread::sleep(TURN);
+        thread::sleep(TRAFFIC_WINDOW);
     }
     // Wait for startup traffic to end.
     thread::sleep(Duration::from_secs(20));
     let turns = u32::try_from(POSTS)?;
     let begin = lab.traffic().bytes;
-    thread::sleep(TURN * turns / 2);
+    thread::sleep(TRAFFIC_WINDOW * turns / 2);
     let idle = lab.traffic().bytes - begin;
     let begin = lab.traffic().bytes;
     let clock = Instant::now();
     for n in 0..POSTS {
-        post(BEFORE + n)?;
-        let due = TURN * u32::try_from(n + 1)?;
+        post(WARM_UP_POSTS + n)?;
+        let due = TRAFFIC_WINDOW * u32::try_from(n + 1)?;
         thread::sleep(due.saturating_sub(clock.elapsed()));
     }
     let busy = lab.traffic().bytes - begin;
     let begin = lab.traffic().bytes;
-    thread::sleep(TURN * turns / 2);
+    thread::sleep(TRAFFIC_WINDOW * turns / 2);
     let idle = idle + lab.traffic().bytes - begin;
     say(returned, seen, (busy as f64, idle as f64));
     Ok(())

@@ -6,13 +6,13 @@ use anyhow::{Context as _, Result};
 use ourspace_testkit::{lab::Host, peers::IpfsNode};
 use serde_json::json;
 
-use super::{Layout, Measured, SETTLED, connections, number};
+use super::{Layout, Measured, WARM_UP, connections, number};
 
 /// Number of Kubo nodes. IPFS replicates a record to 20.
 const NODES: usize = 30;
 const NAMES: usize = 20;
 /// Kubo nodes started concurrently.
-const AT_ONCE: usize = 5;
+const CONCURRENCY: usize = 5;
 /// The target of every name: the empty directory.
 const VALUE: &str = "QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn";
 
@@ -35,7 +35,7 @@ impl Network {
         while nodes.len() < NODES {
             let started = thread::scope(|scope| {
                 let begin = || scope.spawn(|| kubo(layout.far()));
-                let begun: Vec<_> = (0..AT_ONCE).map(|_| begin()).collect();
+                let begun: Vec<_> = (0..CONCURRENCY).map(|_| begin()).collect();
                 let ended = begun.into_iter().map(|one| match one.join() {
                     Ok(started) => started,
                     Err(panic) => std::panic::resume_unwind(panic),
@@ -60,7 +60,7 @@ impl Network {
         for node in self.nodes.iter().step_by(10) {
             helia.connect(&node.address)?;
         }
-        thread::sleep(SETTLED);
+        thread::sleep(WARM_UP);
         Ok(helia)
     }
 

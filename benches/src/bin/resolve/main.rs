@@ -35,14 +35,14 @@ const NODES: usize = 50;
 /// Records to put and look up.
 const RECORDS: u64 = 40;
 /// Warm-up time before a node's first query.
-const SETTLED: Duration = Duration::from_secs(31);
+const WARM_UP: Duration = Duration::from_secs(31);
 /// Timeout for our nodes to become idle. They explore the network in their first minutes.
-const REST: Duration = Duration::from_secs(300);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(300);
 /// Connection limits: the usual one, and one that forces queries to dial.
-const MANY: u32 = 150;
-const FEW: u32 = 12;
+const HIGH_LIMIT: u32 = 150;
+const LOW_LIMIT: u32 = 12;
 /// Connections left open before a query that must dial.
-const LEFT: u32 = 3;
+const LEFT_OPEN: u32 = 3;
 const DELAY: Duration = Duration::from_millis(50);
 const POSTS: usize = 60;
 
@@ -80,15 +80,15 @@ impl Layout {
     fn asks(&self) -> &'static [Option<u32>] {
         match self {
             Self::Loopback => &[None],
-            Self::Link(_) => &[None, Some(LEFT)],
+            Self::Link(_) => &[None, Some(LEFT_OPEN)],
         }
     }
 
     /// Connection limit per node.
     fn keeps(&self) -> u32 {
         match self {
-            Self::Loopback => MANY,
-            Self::Link(_) => FEW,
+            Self::Loopback => HIGH_LIMIT,
+            Self::Link(_) => LOW_LIMIT,
         }
     }
 
@@ -120,7 +120,7 @@ fn ours(host: Option<&Host>, flag: &str, rest: &[&str]) -> Result<IpfsNode> {
 #[derive(Debug, Default)]
 struct Measured {
     put: Vec<f64>,
-    asked: Asked,
+    asked: LookupStats,
 }
 
 /// OurSpace DHT put latencies in milliseconds.
@@ -134,7 +134,7 @@ struct Put {
 
 /// Lookup results.
 #[derive(Debug, Default)]
-struct Asked {
+struct LookupStats {
     found: Vec<f64>,
     lost: usize,
     /// Responses from a node that was dialed for the query.
@@ -164,11 +164,11 @@ fn net(layout: &Layout) -> Result<(IpfsNode, Value)> {
         let now = connections(&mut net)?;
         // Each node has estimated network density and closed the connections used for that.
         let few = now <= f64::from(layout.keeps()) * 1.25;
-        if few && now <= before * 1.02 && begin.elapsed() > SETTLED {
+        if few && now <= before * 1.02 && begin.elapsed() > WARM_UP {
             break;
         }
         before = now;
-        if begin.elapsed() > REST {
+        if begin.elapsed() > IDLE_TIMEOUT {
             println!("the nodes come to no rest: {now:.0} connections each");
             break;
         }
@@ -178,12 +178,12 @@ fn net(layout: &Layout) -> Result<(IpfsNode, Value)> {
 }
 
 /// Measures puts, then lookups in each scenario.
-fn measure_ours(layout: &Layout) -> Result<(Put, Vec<Asked>)> {
+fn measure_ours(layout: &Layout) -> Result<(Put, Vec<LookupStats>)> {
     let ways = layout.asks();
     let (mut net, known) = net(layout)?;
     let known = known.to_string();
     let mut author = ours(layout.near(), "--one", &["author", "150", &known])?;
-    thread::sleep(SETTLED);
+    thread::sleep(WARM_UP);
     let mut put = Put::default();
     let back = layout.far().map_or(0.0, |_| DELAY.as_secs_f64() * 1e3);
     for author_number in 0..RECORDS * ways.len() as u64 {
@@ -196,7 +196,7 @@ fn measure_ours(layout: &Layout) -> Result<(Put, Vec<Asked>)> {
     drop(author);
     let keeps = layout.keeps().to_string();
     let mut asker = ours(layout.near(), "--one", &["asker", &keeps, &known])?;
-    thread::sleep(SETTLED);
+    thread::sleep(WARM_UP);
     let mut all = Vec::new();
     for (left, first) in ways.iter().zip((0..).step_by(RECORDS as usize)) {
         all.push(ask(&mut asker, first..first + RECORDS, *left)?);
@@ -210,8 +210,8 @@ fn measure_ours(layout: &Layout) -> Result<(Put, Vec<Asked>)> {
     Ok((put, all))
 }
 
-fn ask(asker: &mut IpfsNode, records: Range<u64>, left: Option<u32>) -> Result<Asked> {
-    let mut asked = Asked::default();
+fn ask(asker: &mut IpfsNode, records: Range<u64>, left: Option<u32>) -> Result<LookupStats> {
+    let mut asked = LookupStats::default();
     for author in records {
         if let Some(left) = left {
             asker.order(&json!({ "do": "part", "keeps": left }))?;
@@ -240,7 +240,7 @@ fn p95(values: &[f64]) -> f64 {
 }
 
 /// Prints one lookup scenario's results against IPNS.
-fn answers(layout: &Layout, left: Option<u32>, ours: &Asked, ipns: &Asked) {
+fn answers(layout: &Layout, left: Option<u32>, ours: &LookupStats, ipns: &LookupStats) {
     let name = match left {
         None => layout.name().to_owned(),
         Some(left) => format!("{}, {left} connections left", layout.name()),
@@ -265,7 +265,7 @@ fn answers(layout: &Layout, left: Option<u32>, ours: &Asked, ipns: &Asked) {
     say("of IPNS", ratio, "", Some(Goal::AtMost(0.2)));
 }
 
-fn report(layout: &Layout, ours: &(Put, Vec<Asked>), ipns: &Measured) {
+fn report(layout: &Layout, ours: &(Put, Vec<LookupStats>), ipns: &Measured) {
     let (put, asked) = ours;
     let name = layout.name();
     let say = |what: &str, figure: f64, unit: &str, goal| {

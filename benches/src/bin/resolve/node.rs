@@ -27,7 +27,7 @@ use tokio_util::sync::CancellationToken;
 /// Replication factor of a DHT entry.
 const REPLICAS: usize = 8;
 /// Maximum polls, 20 ms apart, while waiting for disconnects to finish.
-const PARTING: usize = 10;
+const DISCONNECT_POLLS: usize = 10;
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn now() -> Millis {
@@ -181,7 +181,7 @@ async fn part(node: &Node, keeps: u64) -> Result<Value> {
     for peer in peers.into_iter().skip(usize::try_from(keeps)?) {
         node.hang_up(peer.peer).await?;
     }
-    for _ in 0..PARTING {
+    for _ in 0..DISCONNECT_POLLS {
         if node.status().await?.peers.len() as u64 <= keeps {
             break;
         }

@@ -53,11 +53,11 @@ const POSTS: usize = 20;
 /// nodes if the network has grown.
 const SETTLING: Duration = Duration::from_secs(840);
 /// Duration of the idle measurement. Lookups occur at random, about once a minute.
-const REST: Duration = Duration::from_secs(600);
+const IDLE_TIME: Duration = Duration::from_secs(600);
 /// Run time after the first fetch with `--away`.
 const SHORT: Duration = Duration::from_secs(30);
 /// Timeout for any step.
-const LIMIT: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 fn main() -> Result<()> {
     let arguments: Vec<String> = env::args().collect();
@@ -73,7 +73,7 @@ fn main() -> Result<()> {
     let mut lab = Lab::new(Weather::FINE)?;
     let (own, others) = (lab.host(Nat::Open)?, lab.host(Nat::Open)?);
     let mut net = start_net(&others)?;
-    let told = net.next(LIMIT)?;
+    let told = net.next(TIMEOUT)?;
     let known = told["address"].as_str().context("no address")?;
     let running = start(&program, &home, &own, known)?;
     println!("{TABLE}");
@@ -84,7 +84,7 @@ fn main() -> Result<()> {
         at_rest(&lab, &running)?;
     }
     running.stop()?;
-    let published = net.order(&json!({ "do": "publish" }), LIMIT)?;
+    let published = net.order(&json!({ "do": "publish" }), TIMEOUT)?;
     let running = start(&program, &home, &own, known)?;
     catch_up(&lab, &running, &home, (&published, &told))?;
     running.stop()
@@ -142,7 +142,7 @@ fn until(home: &Path, what: &str, holds: impl Fn(&BTreeSet<String>) -> bool) -> 
     while !holds(&roots(&home)?) {
         let here = roots(&home)?.len();
         ensure!(
-            begin.elapsed() < LIMIT,
+            begin.elapsed() < TIMEOUT,
             "{what} did not come about ({here} feeds are here)"
         );
         thread::sleep(Duration::from_millis(50));
@@ -169,7 +169,7 @@ fn at_rest(lab: &Lab, running: &Running) -> Result<()> {
         lab.traffic(),
         running.network()?,
     );
-    thread::sleep(REST);
+    thread::sleep(IDLE_TIME);
     let (cpu, traffic) = (running.cpu()?, lab.traffic());
     let took = before.0.elapsed().as_secs_f64();
     let network = running.network()?;

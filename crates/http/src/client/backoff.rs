@@ -5,13 +5,13 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Consecutive failures tolerated before backing off.
-const HICCUPS: u32 = 2;
+const TOLERATED_FAILURES: u32 = 2;
 /// Initial backoff, doubled on each further failure.
-const FIRST: Duration = Duration::from_secs(2);
+const MIN_BACKOFF: Duration = Duration::from_secs(2);
 /// Maximum backoff, whether caused by failures or requested by the host.
-const LONGEST: Duration = Duration::from_secs(3600);
+const MAX_BACKOFF: Duration = Duration::from_secs(3600);
 /// Backoff when a host rate-limits us without `Retry-After`.
-const UNSAID: Duration = Duration::from_secs(30);
+const DEFAULT_RETRY_AFTER: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Backoff {
@@ -34,15 +34,17 @@ impl Backoff {
     /// Records a missing response or a server error.
     pub(super) fn failed(&mut self, now: Instant) {
         self.failures = self.failures.saturating_add(1);
-        if let Some(steps) = self.failures.checked_sub(HICCUPS + 1) {
-            let wait = FIRST.saturating_mul(1 << steps.min(16)).min(LONGEST);
+        if let Some(steps) = self.failures.checked_sub(TOLERATED_FAILURES + 1) {
+            let wait = MIN_BACKOFF
+                .saturating_mul(1 << steps.min(16))
+                .min(MAX_BACKOFF);
             self.leave(now + wait);
         }
     }
 
     /// Records a request to back off, with its `Retry-After` delay if any.
-    pub(super) fn asked(&mut self, now: Instant, wait: Option<Duration>) {
-        self.leave(now + wait.unwrap_or(UNSAID).min(LONGEST));
+    pub(super) fn throttled(&mut self, now: Instant, wait: Option<Duration>) {
+        self.leave(now + wait.unwrap_or(DEFAULT_RETRY_AFTER).min(MAX_BACKOFF));
     }
 
     fn leave(&mut self, until: Instant) {
@@ -66,8 +68,8 @@ mod tests {
             assert_eq!(backoff.wait(now), Some(Duration::from_secs(seconds)));
         }
         (0..100).for_each(|_| backoff.failed(now));
-        assert_eq!(backoff.wait(now), Some(LONGEST));
-        assert_eq!(backoff.wait(now + LONGEST), None);
+        assert_eq!(backoff.wait(now), Some(MAX_BACKOFF));
+        assert_eq!(backoff.wait(now + MAX_BACKOFF), None);
         backoff.answered();
         assert_eq!(backoff.wait(now), None);
     }
@@ -76,13 +78,13 @@ mod tests {
     async fn who_asks_is_left_alone_but_not_for_ever() {
         let now = Instant::now();
         let mut backoff = Backoff::default();
-        backoff.asked(now, Some(Duration::from_secs(90)));
-        backoff.asked(now, Some(Duration::from_secs(5)));
+        backoff.throttled(now, Some(Duration::from_secs(90)));
+        backoff.throttled(now, Some(Duration::from_secs(5)));
         assert_eq!(backoff.wait(now), Some(Duration::from_secs(90)));
-        backoff.asked(now, Some(Duration::from_secs(u64::MAX)));
-        assert_eq!(backoff.wait(now), Some(LONGEST));
+        backoff.throttled(now, Some(Duration::from_secs(u64::MAX)));
+        assert_eq!(backoff.wait(now), Some(MAX_BACKOFF));
         let mut backoff = Backoff::default();
-        backoff.asked(now, None);
-        assert_eq!(backoff.wait(now), Some(UNSAID));
+        backoff.throttled(now, None);
+        assert_eq!(backoff.wait(now), Some(DEFAULT_RETRY_AFTER));
     }
 }

@@ -17,7 +17,7 @@ use crate::error::HttpError;
 const WINDOW: Duration = Duration::from_secs(20);
 /// Bytes by which compressed input may exceed the body limit. Bounds a body that never decompresses
 /// to anything.
-const PACKED_MORE: u64 = 64 * 1024;
+const COMPRESSION_SLACK: u64 = 64 * 1024;
 
 /// Tracks body throughput, counting only time spent waiting for data.
 #[derive(Debug)]
@@ -85,7 +85,7 @@ impl Body {
             host,
             incoming,
             limit: limits.body,
-            packed_left: limits.body.saturating_add(PACKED_MORE),
+            packed_left: limits.body.saturating_add(COMPRESSION_SLACK),
             pace: Pace::new(limits),
             lease: Some(lease),
         })

@@ -43,7 +43,7 @@ static SYSTEM_ROOTS: LazyLock<Vec<CertificateDer<'static>>> =
     LazyLock::new(|| rustls_native_certs::load_native_certs().certs);
 
 /// A request as it is sent.
-pub(super) type Question = Request<Full<Bytes>>;
+pub(super) type HttpRequest = Request<Full<Bytes>>;
 
 /// A connection for one request at a time. Closes on drop, whatever the host does.
 #[derive(Debug)]
@@ -58,7 +58,7 @@ impl Connection {
     /// Sends a request. The connection must outlive the response body.
     pub(super) async fn ask(
         &mut self,
-        mut question: Question,
+        mut question: HttpRequest,
     ) -> hyper::Result<Response<Incoming>> {
         if let Some((proxy, authority)) = &self.forwarder {
             if let Ok(uri) = format!("http://{authority}{}", question.uri()).parse() {

@@ -23,13 +23,13 @@ pub(crate) enum DecodeError {
 
 /// A size-limited output buffer.
 #[derive(Debug)]
-struct Basin {
+struct BoundedBuffer {
     bytes: Vec<u8>,
     left: u64,
     full: bool,
 }
 
-impl Basin {
+impl BoundedBuffer {
     const fn new(limit: u64) -> Self {
         Self {
             bytes: Vec::new(),
@@ -39,7 +39,7 @@ impl Basin {
     }
 }
 
-impl Write for Basin {
+impl Write for BoundedBuffer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self.left.checked_sub(bytes.len() as u64) {
             Some(left) => self.left = left,
@@ -58,20 +58,20 @@ impl Write for Basin {
 }
 
 /// Decoder state for each content encoding.
-enum Packing {
+enum Codec {
     None(u64),
-    Gzip(MultiGzDecoder<Basin>),
+    Gzip(MultiGzDecoder<BoundedBuffer>),
     /// "deflate" means zlib (RFC 9110, 8.4.1.2), but some servers send raw deflate. The first two
     /// bytes distinguish them.
-    Unsure(Vec<u8>, Basin),
-    Zlib(ZlibDecoder<Basin>),
-    Bare(DeflateDecoder<Basin>),
+    Unsure(Vec<u8>, BoundedBuffer),
+    Zlib(ZlibDecoder<BoundedBuffer>),
+    Bare(DeflateDecoder<BoundedBuffer>),
     Over,
 }
 
 /// Decompresses one body.
 pub(crate) struct Decoder {
-    packing: Packing,
+    packing: Codec,
     begun: bool,
 }
 
@@ -85,9 +85,9 @@ impl Decoder {
     /// Creates a decoder for a `Content-Encoding`, with at most `limit` bytes of output.
     pub(crate) fn new(encoding: &str, limit: u64) -> Result<Self, DecodeError> {
         let packing = match encoding.trim().to_ascii_lowercase().as_str() {
-            "" | "identity" => Packing::None(limit),
-            "gzip" | "x-gzip" => Packing::Gzip(MultiGzDecoder::new(Basin::new(limit))),
-            "deflate" => Packing::Unsure(Vec::new(), Basin::new(limit)),
+            "" | "identity" => Codec::None(limit),
+            "gzip" | "x-gzip" => Codec::Gzip(MultiGzDecoder::new(BoundedBuffer::new(limit))),
+            "deflate" => Codec::Unsure(Vec::new(), BoundedBuffer::new(limit)),
             _ => return Err(DecodeError::Unknown),
         };
         Ok(Self {
@@ -98,7 +98,7 @@ impl Decoder {
 
     /// Decodes more input. The output may be empty.
     pub(crate) fn push(&mut self, input: Bytes) -> Result<Bytes, DecodeError> {
-        if let Packing::None(left) = &mut self.packing {
+        if let Codec::None(left) = &mut self.packing {
             let len = input.len() as u64;
             *left = left.checked_sub(len).ok_or(DecodeError::TooLarge)?;
             return Ok(input);
@@ -116,13 +116,13 @@ impl Decoder {
     /// Returns the remaining output at the end of the body.
     pub(crate) fn finish(&mut self) -> Result<Bytes, DecodeError> {
         // An empty body is valid: responses such as 304 have none.
-        let finished = match std::mem::replace(&mut self.packing, Packing::Over) {
+        let finished = match std::mem::replace(&mut self.packing, Codec::Over) {
             _ if !self.begun => return Ok(Bytes::new()),
-            Packing::None(_) | Packing::Over => return Ok(Bytes::new()),
-            Packing::Unsure(..) => return Err(DecodeError::Broken),
-            Packing::Gzip(decoder) => decoder.finish(),
-            Packing::Zlib(decoder) => decoder.finish(),
-            Packing::Bare(decoder) => decoder.finish(),
+            Codec::None(_) | Codec::Over => return Ok(Bytes::new()),
+            Codec::Unsure(..) => return Err(DecodeError::Broken),
+            Codec::Gzip(decoder) => decoder.finish(),
+            Codec::Zlib(decoder) => decoder.finish(),
+            Codec::Bare(decoder) => decoder.finish(),
         };
         // The buffer's overflow flag is lost with the decoder. Little output remains after the last
         // input byte, so assume that size was not the cause.
@@ -132,32 +132,32 @@ impl Decoder {
     }
 
     fn decide(&mut self, input: &mut Vec<u8>) {
-        let Packing::Unsure(head, basin) = &mut self.packing else {
+        let Codec::Unsure(head, basin) = &mut self.packing else {
             return;
         };
         head.append(input);
         let [first, second, ..] = **head else { return };
         *input = std::mem::take(head);
-        let basin = std::mem::replace(basin, Basin::new(0));
+        let basin = std::mem::replace(basin, BoundedBuffer::new(0));
         let zlib = first & 0x0f == 8 && u16::from_be_bytes([first, second]).is_multiple_of(31);
         self.packing = match zlib {
-            true => Packing::Zlib(ZlibDecoder::new(basin)),
-            false => Packing::Bare(DeflateDecoder::new(basin)),
+            true => Codec::Zlib(ZlibDecoder::new(basin)),
+            false => Codec::Bare(DeflateDecoder::new(basin)),
         };
     }
 
     fn step(&mut self, input: &[u8]) -> Result<Vec<u8>, DecodeError> {
         let written = match &mut self.packing {
-            Packing::Gzip(decoder) => pour(decoder, input),
-            Packing::Zlib(decoder) => pour(decoder, input),
-            Packing::Bare(decoder) => pour(decoder, input),
-            Packing::None(_) | Packing::Unsure(..) | Packing::Over => return Ok(Vec::new()),
+            Codec::Gzip(decoder) => pour(decoder, input),
+            Codec::Zlib(decoder) => pour(decoder, input),
+            Codec::Bare(decoder) => pour(decoder, input),
+            Codec::None(_) | Codec::Unsure(..) | Codec::Over => return Ok(Vec::new()),
         };
         let basin = match &mut self.packing {
-            Packing::Gzip(decoder) => decoder.get_mut(),
-            Packing::Zlib(decoder) => decoder.get_mut(),
-            Packing::Bare(decoder) => decoder.get_mut(),
-            Packing::None(_) | Packing::Unsure(..) | Packing::Over => return Ok(Vec::new()),
+            Codec::Gzip(decoder) => decoder.get_mut(),
+            Codec::Zlib(decoder) => decoder.get_mut(),
+            Codec::Bare(decoder) => decoder.get_mut(),
+            Codec::None(_) | Codec::Unsure(..) | Codec::Over => return Ok(Vec::new()),
         };
         match written {
             _ if basin.full => Err(DecodeError::TooLarge),

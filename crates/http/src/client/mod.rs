@@ -36,9 +36,9 @@ pub use self::{
     proxy::Proxies,
 };
 use self::{
-    connect::{Connector, Question},
+    connect::{Connector, HttpRequest},
     origin::Origin,
-    pool::{Deed, Lease, Pool},
+    pool::{Lease, Outcome, Pool},
 };
 use crate::error::HttpError;
 
@@ -194,7 +194,7 @@ impl Client {
             let ours = matches!(error, HttpError::Connect { source, .. }
                 if source.kind() == io::ErrorKind::NetworkDown);
             if error.may_pass() && !ours {
-                self.pool.note(origin, Deed::Failed, Instant::now());
+                self.pool.note(origin, Outcome::Failed, Instant::now());
             }
         })?;
         let lease = Lease {
@@ -213,7 +213,7 @@ impl Client {
         url: &Url,
         origin: &Origin,
     ) -> Result<(Response<Incoming>, connect::Connection), HttpError> {
-        let question = || question(ask, json, url, origin);
+        let question = || build_request(ask, json, url, origin);
         // The host may close an idle connection just as it is reused, so retry on a new one (RFC
         // 9112, 9.3.1).
         if let Some(mut idle) = self.pool.idle(origin)
@@ -232,24 +232,24 @@ impl Client {
 
     fn judge(&self, origin: &Origin, head: &Head) {
         let deed = match head.status {
-            429 => Deed::Refused(head.retry_after),
-            503 if head.retry_after.is_some() => Deed::Refused(head.retry_after),
+            429 => Outcome::Refused(head.retry_after),
+            503 if head.retry_after.is_some() => Outcome::Refused(head.retry_after),
             // Gateways return 504 for content that they did not find in time.
             504 => return,
-            500..=599 => Deed::Failed,
-            _ => Deed::Answered,
+            500..=599 => Outcome::Failed,
+            _ => Outcome::Answered,
         };
         self.pool.note(origin, deed, Instant::now());
     }
 }
 
 /// Builds the request, without cookies, a referrer or other information about the user.
-fn question(
+fn build_request(
     ask: &Ask<'_>,
     json: Option<&[u8]>,
     url: &Url,
     origin: &Origin,
-) -> Result<Question, HttpError> {
+) -> Result<HttpRequest, HttpError> {
     let mut request = Request::get(origin::target(url))
         .header(header::HOST, origin.authority())
         .header(header::USER_AGENT, USER_AGENT)

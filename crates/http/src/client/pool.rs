@@ -21,7 +21,7 @@ const HOSTS: usize = 1024;
 
 /// The outcome of a request.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Deed {
+pub(super) enum Outcome {
     Answered,
     Failed,
     /// The host asked us to back off, with an optional delay.
@@ -98,13 +98,13 @@ impl Pool {
     }
 
     /// Updates the host's backoff with a request's outcome.
-    pub(super) fn note(&self, origin: &Origin, deed: Deed, now: Instant) {
+    pub(super) fn note(&self, origin: &Origin, deed: Outcome, now: Instant) {
         if let Some(host) = self.hosts().known.get_mut(origin) {
             match deed {
-                Deed::Answered => host.backoff.answered(),
-                Deed::Failed | Deed::Refused(None) if !self.backs_off => {}
-                Deed::Failed => host.backoff.failed(now),
-                Deed::Refused(wait) => host.backoff.asked(now, wait),
+                Outcome::Answered => host.backoff.answered(),
+                Outcome::Failed | Outcome::Refused(None) if !self.backs_off => {}
+                Outcome::Failed => host.backoff.failed(now),
+                Outcome::Refused(wait) => host.backoff.throttled(now, wait),
             }
         }
     }

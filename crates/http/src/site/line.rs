@@ -16,7 +16,7 @@ use ourspace_protocol::{
 use tokio::{sync::Notify, time};
 use url::Url;
 
-use super::{gate::Gate, plan::Fate};
+use super::{gate::Gate, plan::Outcome};
 use crate::{
     HttpError,
     client::{Answer, Body, Limits},
@@ -25,10 +25,10 @@ use crate::{
 /// How long a response stays open for further wants.
 const LINGER: Duration = Duration::from_secs(2);
 /// Timeout for a whole file. The minimum throughput also applies.
-const WHOLE_FILE: Duration = Duration::from_secs(24 * 3600);
+const FILE_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
 
 /// The result of fetching a chunk.
-pub(super) type Piece = Result<Block, Fate>;
+pub(super) type ChunkResult = Result<Block, Outcome>;
 
 #[derive(Debug)]
 struct State {
@@ -126,8 +126,8 @@ impl Line {
 }
 
 /// Reads a file while chunks of it are wanted, calling `tell` for each.
-pub(super) async fn read(gate: &Gate, url: &Url, line: &Line, tell: impl Fn(Cid, Piece)) {
-    let rest = match pieces(gate, url, line, &tell).await {
+pub(super) async fn read(gate: &Gate, url: &Url, line: &Line, tell: impl Fn(Cid, ChunkResult)) {
+    let rest = match read_chunks(gate, url, line, &tell).await {
         Ok(fate) => fate,
         Err(error) => {
             tracing::debug!(%url, %error, "could not read a complete file");
@@ -140,12 +140,12 @@ pub(super) async fn read(gate: &Gate, url: &Url, line: &Line, tell: impl Fn(Cid,
 }
 
 /// Delivers chunks as they arrive. Returns the outcome for the remaining ones.
-async fn pieces(
+async fn read_chunks(
     gate: &Gate,
     url: &Url,
     line: &Line,
-    tell: &impl Fn(Cid, Piece),
-) -> Result<Fate, HttpError> {
+    tell: &impl Fn(Cid, ChunkResult),
+) -> Result<Outcome, HttpError> {
     let begin = line.state().at;
     let mut ask = gate.ask(url, file_limits());
     ask.range = (begin > 0).then_some((begin, None));
@@ -160,38 +160,38 @@ async fn pieces(
     while let Some((offset, end)) = line.next(goes_on(&stream)).await {
         if !stream.skip_to(offset).await? {
             // The file is shorter than the signed one.
-            return Ok(Fate::Wrong);
+            return Ok(Outcome::Wrong);
         }
         let bytes = stream.take_to(end).await?;
         let Some(cid) = line.take(offset, offset + bytes.len() as u64) else {
             continue;
         };
-        tell(cid, Block::check(cid, bytes).map_err(|_| Fate::Wrong));
+        tell(cid, Block::check(cid, bytes).map_err(|_| Outcome::Wrong));
     }
-    Ok(Fate::Failed)
+    Ok(Outcome::Failed)
 }
 
 /// The file offset at which a response starts.
-fn start(answer: &Answer, begin: u64) -> Result<u64, Fate> {
+fn start(answer: &Answer, begin: u64) -> Result<u64, Outcome> {
     match (answer.head.status, answer.head.range) {
         (206, Some((first, ..))) if first <= begin => Ok(first),
         (200, _) => Ok(0),
-        (206, _) => Err(Fate::Wrong),
+        (206, _) => Err(Outcome::Wrong),
         // The file is shorter than the signed one.
-        (416, _) => Err(Fate::Wrong),
+        (416, _) => Err(Outcome::Wrong),
         (status, _) => Err(fate_of_status(status)),
     }
 }
 
 const fn file_limits() -> Limits {
     Limits {
-        total: WHOLE_FILE,
+        total: FILE_TIMEOUT,
         ..Limits::bytes(TSIZE)
     }
 }
 
 /// Fetches a block by CID.
-pub(super) async fn block(gate: &Gate, url: &Url, accept: &str, cid: Cid) -> Piece {
+pub(super) async fn block(gate: &Gate, url: &Url, accept: &str, cid: Cid) -> ChunkResult {
     let mut ask = gate.ask(url, Limits::bytes(BLOCK_BYTES as u64));
     ask.accept = accept;
     let whole = async {
@@ -202,7 +202,7 @@ pub(super) async fn block(gate: &Gate, url: &Url, accept: &str, cid: Cid) -> Pie
         }
     };
     match whole.await {
-        Ok(Ok(bytes)) => Block::check(cid, bytes).map_err(|_| Fate::Wrong),
+        Ok(Ok(bytes)) => Block::check(cid, bytes).map_err(|_| Outcome::Wrong),
         Ok(Err(fate)) => Err(fate),
         Err(error) => {
             tracing::debug!(%url, %error, "could not download a block");
@@ -211,22 +211,22 @@ pub(super) async fn block(gate: &Gate, url: &Url, accept: &str, cid: Cid) -> Pie
     }
 }
 
-const fn fate_of_status(status: u16) -> Fate {
+const fn fate_of_status(status: u16) -> Outcome {
     match status {
-        429 => Fate::Refused,
+        429 => Outcome::Refused,
         // Gateways return 504 for content that they did not find in time.
-        400..=499 | 504 => Fate::Absent,
-        500..=599 => Fate::Failed,
-        _ => Fate::Absent,
+        400..=499 | 504 => Outcome::Absent,
+        500..=599 => Outcome::Failed,
+        _ => Outcome::Absent,
     }
 }
 
-const fn fate_of(error: &HttpError) -> Fate {
+const fn fate_of(error: &HttpError) -> Outcome {
     match error {
-        HttpError::Later { .. } | HttpError::Private(_) => Fate::Refused,
-        HttpError::TooLarge { .. } | HttpError::Packed(_) => Fate::Wrong,
-        HttpError::Url { .. } | HttpError::Redirect { .. } => Fate::Absent,
-        _ => Fate::Failed,
+        HttpError::Later { .. } | HttpError::Private(_) => Outcome::Refused,
+        HttpError::TooLarge { .. } | HttpError::Packed(_) => Outcome::Wrong,
+        HttpError::Url { .. } | HttpError::Redirect { .. } => Outcome::Absent,
+        _ => Outcome::Failed,
     }
 }
 

@@ -11,11 +11,11 @@ use super::gate::Gate;
 use crate::client::Limits;
 
 /// A record or an error message.
-type Asked = Result<Candidate, String>;
+type LookupResult = Result<Candidate, String>;
 
 /// A concurrent lookup at several locations.
 pub(super) struct WebLookup {
-    asked: JoinSet<Asked>,
+    asked: JoinSet<LookupResult>,
     trouble: Option<String>,
 }
 
@@ -52,7 +52,7 @@ impl Lookup for WebLookup {
     }
 }
 
-async fn record(gate: &Gate, url: Url) -> Asked {
+async fn record(gate: &Gate, url: Url) -> LookupResult {
     let limits = Limits::bytes(RECORD_BYTES as u64);
     let whole = async {
         let answer = gate.client.get(gate.ask(&url, limits)).await?;

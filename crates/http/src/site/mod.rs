@@ -24,7 +24,7 @@ use self::{counts::Counters, gate::Gate, lookup::WebLookup, session::WebSession,
 use crate::client::Client;
 
 /// Maximum sources queried per feed.
-const PLACES: usize = 12;
+const MAX_SOURCES: usize = 12;
 
 /// Resolves and fetches feeds from web hosts.
 #[derive(Clone, Debug)]
@@ -72,7 +72,7 @@ impl Sites {
             .iter()
             .filter_map(|text| Source::of_location(text));
         for source in named.chain(self.gateways.iter().cloned()) {
-            if !sources.contains(&source) && sources.len() < PLACES {
+            if !sources.contains(&source) && sources.len() < MAX_SOURCES {
                 sources.push(source);
             }
         }

@@ -9,19 +9,19 @@ use std::{
 use ourspace_protocol::{dag::Cid, seams::Want};
 
 /// Maximum in-flight requests per source.
-const AT_ONCE: usize = 16;
+const MAX_IN_FLIGHT: usize = 16;
 /// Consecutive failures after which a source is dropped.
 const FAILURES: u32 = 3;
 /// Corrupt blocks after which a source is dropped.
-const ALTERED: u32 = 3;
+const MAX_CORRUPT: u32 = 3;
 /// Extra load that an overdue request adds, in requests.
-const SLOW: usize = 4;
+const OVERDUE_PENALTY: usize = 4;
 /// Attempts per block, source and method.
 const ATTEMPTS: u32 = 2;
 
 /// The method of requesting a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Way {
+pub(super) enum FetchMode {
     /// As a chunk of its file.
     Piece,
     /// By CID.
@@ -32,14 +32,14 @@ pub(super) enum Way {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     /// Request a block from this source by this method.
-    Ask(usize, Want, Way),
+    Ask(usize, Want, FetchMode),
     /// No source has the block.
     Missing(Cid),
 }
 
 /// The outcome of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum Outcome {
     /// The block arrived.
     Came,
     /// The source does not have the block.
@@ -63,7 +63,7 @@ pub(super) enum Verdict {
 }
 
 #[derive(Debug, Default)]
-struct Place {
+struct SourceState {
     flying: usize,
     /// In-flight requests that are overdue.
     late: usize,
@@ -73,10 +73,10 @@ struct Place {
     gone: bool,
 }
 
-impl Place {
+impl SourceState {
     /// Estimated load.
     const fn busy(&self) -> usize {
-        self.flying + SLOW * self.late
+        self.flying + OVERDUE_PENALTY * self.late
     }
 }
 
@@ -84,7 +84,7 @@ impl Place {
 #[derive(Debug)]
 struct Open {
     place: usize,
-    way: Way,
+    way: FetchMode,
     attempts: u32,
 }
 
@@ -93,7 +93,7 @@ struct Wanted {
     want: Want,
     ways: Vec<Open>,
     /// Source and method of the in-flight request.
-    flying: Option<(usize, Way)>,
+    flying: Option<(usize, FetchMode)>,
     /// Sources whose file had different bytes at this offset. That alone is not tampering: a site
     /// in mid-update serves the block by CID instead (spec, 7.2).
     odd: Vec<usize>,
@@ -104,17 +104,17 @@ struct Wanted {
 pub(super) struct Plan {
     /// Whether each source serves files, or only blocks.
     files: Vec<bool>,
-    places: Vec<Place>,
+    places: Vec<SourceState>,
     wanted: HashMap<Cid, Wanted>,
     queue: VecDeque<Cid>,
     /// Overdue requests, which are hedged with another source.
-    overdue: HashSet<(Cid, usize, Way)>,
+    overdue: HashSet<(Cid, usize, FetchMode)>,
 }
 
 impl Plan {
     pub(super) fn new(files: Vec<bool>) -> Self {
         Self {
-            places: files.iter().map(|_| Place::default()).collect(),
+            places: files.iter().map(|_| SourceState::default()).collect(),
             files,
             wanted: HashMap::new(),
             queue: VecDeque::new(),
@@ -150,8 +150,8 @@ impl Plan {
     fn add(&mut self, want: &Want) {
         let mut ways = Vec::new();
         for (place, files) in self.files.iter().enumerate() {
-            let piece = (*files && want.place.is_some()).then_some(Way::Piece);
-            for way in piece.into_iter().chain([Way::Block]) {
+            let piece = (*files && want.place.is_some()).then_some(FetchMode::Piece);
+            for way in piece.into_iter().chain([FetchMode::Block]) {
                 ways.push(Open {
                     place,
                     way,
@@ -169,9 +169,9 @@ impl Plan {
     }
 
     /// The source, offset and path of a block's in-flight chunk request.
-    pub(super) fn piece_under_way(&self, cid: &Cid) -> Option<(usize, u64, Arc<str>)> {
+    pub(super) fn chunk_in_flight(&self, cid: &Cid) -> Option<(usize, u64, Arc<str>)> {
         let wanted = self.wanted.get(cid)?;
-        let (place, Way::Piece) = wanted.flying? else {
+        let (place, FetchMode::Piece) = wanted.flying? else {
             return None;
         };
         let (path, offset) = wanted.want.place.as_ref()?;
@@ -212,7 +212,7 @@ impl Plan {
             let free = wanted
                 .ways
                 .iter()
-                .filter(|open| places[open.place].flying < AT_ONCE);
+                .filter(|open| places[open.place].flying < MAX_IN_FLIGHT);
             let best = free.min_by_key(|open| (places[open.place].busy(), open.place));
             match best {
                 Some(open) => {
@@ -230,7 +230,7 @@ impl Plan {
             if self
                 .places
                 .iter()
-                .all(|place| place.gone || place.flying >= AT_ONCE)
+                .all(|place| place.gone || place.flying >= MAX_IN_FLIGHT)
             {
                 break None;
             }
@@ -248,7 +248,7 @@ impl Plan {
 
     /// Hedges a slow request with another source, if one remains. The slow request continues and
     /// counts as load until it ends.
-    pub(super) fn late(&mut self, (place, way): (usize, Way), cid: &Cid) {
+    pub(super) fn late(&mut self, (place, way): (usize, FetchMode), cid: &Cid) {
         let asked = self.wanted.get_mut(cid);
         let Some(wanted) = asked.filter(|wanted| wanted.flying == Some((place, way))) else {
             return;
@@ -267,12 +267,17 @@ impl Plan {
     }
 
     /// Records the outcome of an overdue request.
-    fn fate_of_late(&mut self, (place, way): (usize, Way), cid: &Cid, fate: Fate) -> Verdict {
+    fn fate_of_late(
+        &mut self,
+        (place, way): (usize, FetchMode),
+        cid: &Cid,
+        fate: Outcome,
+    ) -> Verdict {
         self.land(place);
         if let Some(place) = self.places.get_mut(place) {
             place.late = place.late.saturating_sub(1);
         }
-        if fate == Fate::Came {
+        if fate == Outcome::Came {
             self.cancel(cid);
         }
         self.judge((place, way), fate, false)
@@ -280,7 +285,12 @@ impl Plan {
 
     /// Records the outcome of a request. Ignored if the block is no longer wanted or has since been
     /// requested elsewhere.
-    pub(super) fn fate(&mut self, (place, way): (usize, Way), cid: &Cid, fate: Fate) -> Verdict {
+    pub(super) fn fate(
+        &mut self,
+        (place, way): (usize, FetchMode),
+        cid: &Cid,
+        fate: Outcome,
+    ) -> Verdict {
         if self.overdue.remove(&(*cid, place, way)) {
             return self.fate_of_late((place, way), cid, fate);
         }
@@ -292,48 +302,48 @@ impl Plan {
         let odd = wanted.odd.contains(&place);
         let kept = |open: &Open| (open.place, open.way) != (place, way);
         match fate {
-            Fate::Came => drop(self.wanted.remove(cid)),
-            Fate::Absent => wanted.ways.retain(kept),
-            Fate::Wrong => {
+            Outcome::Came => drop(self.wanted.remove(cid)),
+            Outcome::Absent => wanted.ways.retain(kept),
+            Outcome::Wrong => {
                 wanted.odd.push(place);
                 wanted.ways.retain(kept);
             }
-            Fate::Failed | Fate::Refused => {
+            Outcome::Failed | Outcome::Refused => {
                 for open in wanted.ways.iter_mut().filter(|open| !kept(open)) {
                     open.attempts += 1;
                 }
                 wanted.ways.retain(|open| open.attempts < ATTEMPTS);
             }
         }
-        if fate != Fate::Came {
+        if fate != Outcome::Came {
             self.queue.push_front(*cid);
         }
         self.land(place);
         self.judge((place, way), fate, odd)
     }
 
-    fn judge(&mut self, (place, way): (usize, Way), fate: Fate, odd: bool) -> Verdict {
+    fn judge(&mut self, (place, way): (usize, FetchMode), fate: Outcome, odd: bool) -> Verdict {
         let Some(place) = self.places.get_mut(place) else {
             return Verdict::Stays;
         };
         place.failures = match fate {
-            Fate::Failed => place.failures + 1,
+            Outcome::Failed => place.failures + 1,
             _ => 0,
         };
         let altered = match (way, fate) {
-            (Way::Block, Fate::Wrong) => true,
+            (FetchMode::Block, Outcome::Wrong) => true,
             // The file differs from the signed one, and the signed block is missing.
-            (Way::Block, Fate::Absent) => odd,
+            (FetchMode::Block, Outcome::Absent) => odd,
             _ => false,
         };
         if altered {
             // One corrupt file must not block the others.
             place.altered += 1;
-            place.gone |= place.altered >= ALTERED;
+            place.gone |= place.altered >= MAX_CORRUPT;
             return Verdict::Altered;
         }
         let verdict = match (way, fate) {
-            (_, Fate::Refused) => Verdict::Retired,
+            (_, Outcome::Refused) => Verdict::Retired,
             _ if place.failures >= FAILURES => Verdict::Retired,
             _ => return Verdict::Stays,
         };
@@ -346,7 +356,7 @@ impl Plan {
 
 /// A want for a file chunk, shared by the tests of several modules.
 #[cfg(test)]
-pub(super) fn piece(cid: Cid, path: &str, offset: u64) -> Want {
+pub(super) fn chunk_want(cid: Cid, path: &str, offset: u64) -> Want {
     Want {
         cid,
         place: Some((Arc::from(path), offset)),

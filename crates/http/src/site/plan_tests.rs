@@ -6,14 +6,14 @@ fn cid(n: usize) -> Cid {
 }
 
 fn file(n: usize) -> Want {
-    piece(cid(n), &format!("file {n}"), 0)
+    chunk_want(cid(n), &format!("file {n}"), 0)
 }
 
 /// Runs the plan to completion. Returns the requests made and the missing blocks.
 fn run(
     plan: &mut Plan,
-    answer: impl Fn(usize, Way, Cid) -> Fate,
-) -> (Vec<(usize, Way, Cid)>, Vec<Cid>) {
+    answer: impl Fn(usize, FetchMode, Cid) -> Outcome,
+) -> (Vec<(usize, FetchMode, Cid)>, Vec<Cid>) {
     let (mut asked, mut missing) = (Vec::new(), Vec::new());
     while let Some(step) = plan.step() {
         match step {
@@ -31,8 +31,12 @@ fn run(
 fn the_file_comes_before_the_block_and_one_place_before_the_next() {
     let mut plan = Plan::new(vec![true, false]);
     plan.want(vec![file(1)]);
-    let (asked, missing) = run(&mut plan, |_, _, _| Fate::Absent);
-    let all = [(0, Way::Piece), (0, Way::Block), (1, Way::Block)];
+    let (asked, missing) = run(&mut plan, |_, _, _| Outcome::Absent);
+    let all = [
+        (0, FetchMode::Piece),
+        (0, FetchMode::Block),
+        (1, FetchMode::Block),
+    ];
     assert_eq!(asked, all.map(|(place, way)| (place, way, cid(1))));
     assert_eq!(missing, [cid(1)]);
 }
@@ -41,7 +45,7 @@ fn the_file_comes_before_the_block_and_one_place_before_the_next() {
 fn nobody_to_ask_is_nobody_who_has_it() {
     let mut plan = Plan::new(Vec::new());
     plan.want(vec![file(1), Want::block(cid(2))]);
-    assert_eq!(run(&mut plan, |_, _, _| Fate::Came).1, [cid(1), cid(2)]);
+    assert_eq!(run(&mut plan, |_, _, _| Outcome::Came).1, [cid(1), cid(2)]);
 }
 
 #[test]
@@ -50,7 +54,7 @@ fn what_hurries_comes_first_and_once() {
     plan.want((0..3).map(|n| Want::block(cid(n))).collect());
     plan.want(vec![Want::block(cid(1))]);
     plan.hurry(vec![Want::block(cid(7)), Want::block(cid(2))]);
-    let (asked, _) = run(&mut plan, |_, _, _| Fate::Came);
+    let (asked, _) = run(&mut plan, |_, _, _| Outcome::Came);
     let order: Vec<Cid> = asked.into_iter().map(|(_, _, cid)| cid).collect();
     assert_eq!(order, [7, 2, 0, 1].map(cid));
 }
@@ -63,7 +67,7 @@ fn places_share_the_work_and_have_a_limit() {
     while let Some(Step::Ask(place, ..)) = plan.step() {
         asked[place] += 1;
     }
-    assert_eq!(asked, [AT_ONCE; 2]);
+    assert_eq!(asked, [MAX_IN_FLIGHT; 2]);
     // Canceling frees a slot.
     plan.cancel(&cid(0));
     assert!(matches!(plan.step(), Some(Step::Ask(..))));
@@ -74,18 +78,18 @@ fn places_share_the_work_and_have_a_limit() {
 fn a_file_in_the_middle_of_a_change_is_no_lie() {
     let mut plan = Plan::new(vec![true]);
     plan.want(vec![file(1)]);
-    let Some(Step::Ask(0, _, Way::Piece)) = plan.step() else {
+    let Some(Step::Ask(0, _, FetchMode::Piece)) = plan.step() else {
         panic!("the file is asked for first");
     };
     assert_eq!(
-        plan.fate((0, Way::Piece), &cid(1), Fate::Wrong),
+        plan.fate((0, FetchMode::Piece), &cid(1), Outcome::Wrong),
         Verdict::Stays
     );
-    let Some(Step::Ask(0, _, Way::Block)) = plan.step() else {
+    let Some(Step::Ask(0, _, FetchMode::Block)) = plan.step() else {
         panic!("the block is asked for then");
     };
     assert_eq!(
-        plan.fate((0, Way::Block), &cid(1), Fate::Came),
+        plan.fate((0, FetchMode::Block), &cid(1), Outcome::Came),
         Verdict::Stays
     );
     assert_eq!(plan.step(), None);
@@ -93,13 +97,13 @@ fn a_file_in_the_middle_of_a_change_is_no_lie() {
 
 #[test]
 fn who_alters_files_is_not_asked_again() {
-    for last in [Fate::Absent, Fate::Wrong] {
+    for last in [Outcome::Absent, Outcome::Wrong] {
         let mut plan = Plan::new(vec![true, true]);
         plan.want((1..40).map(file).collect());
         let (asked, missing) = run(&mut plan, |place, way, _| match (place, way) {
-            (0, Way::Piece) => Fate::Wrong,
-            (0, Way::Block) => last,
-            _ => Fate::Came,
+            (0, FetchMode::Piece) => Outcome::Wrong,
+            (0, FetchMode::Block) => last,
+            _ => Outcome::Came,
         });
         let at_first: Vec<_> = asked.iter().filter(|(place, ..)| *place == 0).collect();
         // Two requests for each of three files, plus those already in flight.
@@ -113,10 +117,10 @@ fn verdicts_are_given_once() {
     let mut plan = Plan::new(vec![false]);
     plan.want(vec![Want::block(cid(1)), Want::block(cid(2))]);
     while let Some(Step::Ask(..)) = plan.step() {}
-    let at = (0, Way::Block);
-    assert_eq!(plan.fate(at, &cid(1), Fate::Wrong), Verdict::Altered);
+    let at = (0, FetchMode::Block);
+    assert_eq!(plan.fate(at, &cid(1), Outcome::Wrong), Verdict::Altered);
     assert_eq!(
-        plan.fate(at, &cid(1), Fate::Wrong),
+        plan.fate(at, &cid(1), Outcome::Wrong),
         Verdict::Stays,
         "an old answer"
     );
@@ -127,9 +131,9 @@ fn one_altered_file_keeps_no_other_away() {
     let mut plan = Plan::new(vec![true]);
     plan.want((1..6).map(file).collect());
     let (_, missing) = run(&mut plan, |_, way, wanted| match way {
-        _ if wanted != cid(1) => Fate::Came,
-        Way::Piece => Fate::Wrong,
-        Way::Block => Fate::Absent,
+        _ if wanted != cid(1) => Outcome::Came,
+        FetchMode::Piece => Outcome::Wrong,
+        FetchMode::Block => Outcome::Absent,
     });
     assert_eq!(missing, [cid(1)]);
 }
@@ -141,13 +145,13 @@ fn failures_in_a_row_retire_a_place_and_single_ones_do_not() {
     // Every fifth block always fails. It is abandoned after two attempts, but the source stays.
     let (asked, missing) = run(&mut plan, |_, _, asked| {
         match (0..50).find(|n| cid(*n) == asked) {
-            Some(n) if n % 5 == 0 => Fate::Failed,
-            _ => Fate::Came,
+            Some(n) if n % 5 == 0 => Outcome::Failed,
+            _ => Outcome::Came,
         }
     });
     assert_eq!((asked.len(), missing.len()), (60, 10));
     plan.want((100..150).map(|n| Want::block(cid(n))).collect());
-    let (asked, missing) = run(&mut plan, |_, _, _| Fate::Failed);
+    let (asked, missing) = run(&mut plan, |_, _, _| Outcome::Failed);
     assert_eq!((asked.len(), missing.len()), (3, 50));
 }
 
@@ -156,8 +160,8 @@ fn who_wants_to_be_left_alone_is() {
     let mut plan = Plan::new(vec![false, false]);
     plan.want((0..10).map(|n| Want::block(cid(n))).collect());
     let (asked, missing) = run(&mut plan, |place, _, _| match place {
-        0 => Fate::Refused,
-        _ => Fate::Came,
+        0 => Outcome::Refused,
+        _ => Outcome::Came,
     });
     assert_eq!(asked.iter().filter(|(place, ..)| *place == 0).count(), 1);
     assert!(missing.is_empty());
@@ -181,34 +185,34 @@ fn what_takes_long_is_asked_for_elsewhere_as_well() {
         }
         came += busy.len();
         for (at, cid) in busy {
-            plan.fate(at, &cid, Fate::Came);
+            plan.fate(at, &cid, Outcome::Came);
         }
     }
-    assert_eq!((stuck.len(), came), (AT_ONCE, 40 - AT_ONCE));
+    assert_eq!((stuck.len(), came), (MAX_IN_FLIGHT, 40 - MAX_IN_FLIGHT));
     for (cid, way) in &stuck {
         plan.late((0, *way), cid);
     }
     // One overdue block arrives before its hedged request is sent, another while it is in flight.
-    let at = (0, Way::Block);
+    let at = (0, FetchMode::Block);
     assert!(plan.wants(&stuck[0].0));
-    assert_eq!(plan.fate(at, &stuck[0].0, Fate::Came), Verdict::Stays);
+    assert_eq!(plan.fate(at, &stuck[0].0, Outcome::Came), Verdict::Stays);
     assert!(!plan.wants(&stuck[0].0));
     let Some(Step::Ask(1, want, _)) = plan.step() else {
         panic!("the second place is asked");
     };
-    assert_eq!(plan.fate(at, &want.cid, Fate::Came), Verdict::Stays);
+    assert_eq!(plan.fate(at, &want.cid, Outcome::Came), Verdict::Stays);
     assert_eq!(
-        plan.fate((1, Way::Block), &want.cid, Fate::Absent),
+        plan.fate((1, FetchMode::Block), &want.cid, Outcome::Absent),
         Verdict::Stays
     );
     // The rest come from the second source. Late responses from the first change nothing.
     let (asked, missing) = run(&mut plan, |place, _, _| {
         assert_eq!(place, 1);
-        Fate::Came
+        Outcome::Came
     });
-    assert_eq!((asked.len(), missing.len()), (AT_ONCE - 2, 0));
+    assert_eq!((asked.len(), missing.len()), (MAX_IN_FLIGHT - 2, 0));
     for (cid, way) in &stuck {
-        assert_eq!(plan.fate((0, *way), cid, Fate::Absent), Verdict::Stays);
+        assert_eq!(plan.fate((0, *way), cid, Outcome::Absent), Verdict::Stays);
     }
     assert_eq!(plan.step(), None);
 }
@@ -218,10 +222,10 @@ fn who_is_alone_may_take_long() {
     let mut plan = Plan::new(vec![false]);
     plan.want(vec![Want::block(cid(1))]);
     assert!(matches!(plan.step(), Some(Step::Ask(0, ..))));
-    plan.late((0, Way::Block), &cid(1));
+    plan.late((0, FetchMode::Block), &cid(1));
     assert_eq!(plan.step(), None, "nobody else is there");
     assert_eq!(
-        plan.fate((0, Way::Block), &cid(1), Fate::Came),
+        plan.fate((0, FetchMode::Block), &cid(1), Outcome::Came),
         Verdict::Stays
     );
 }
@@ -231,9 +235,9 @@ fn late_lies_count() {
     let mut plan = Plan::new(vec![false, false]);
     plan.want(vec![Want::block(cid(1))]);
     assert!(matches!(plan.step(), Some(Step::Ask(0, ..))));
-    plan.late((0, Way::Block), &cid(1));
+    plan.late((0, FetchMode::Block), &cid(1));
     assert_eq!(
-        plan.fate((0, Way::Block), &cid(1), Fate::Wrong),
+        plan.fate((0, FetchMode::Block), &cid(1), Outcome::Wrong),
         Verdict::Altered
     );
     assert!(matches!(plan.step(), Some(Step::Ask(1, ..))));

@@ -21,8 +21,8 @@ use super::{
     counts::Counters,
     gate::Gate,
     line,
-    line::{Line, Piece},
-    plan::{Fate, Plan, Step, Verdict, Way},
+    line::{ChunkResult, Line},
+    plan::{FetchMode, Outcome, Plan, Step, Verdict},
     source::{RAW, Source},
 };
 
@@ -30,11 +30,11 @@ use super::{
 const HEDGE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A task's result for one block.
-struct News {
+struct BlockResult {
     place: usize,
-    way: Way,
+    way: FetchMode,
     cid: Cid,
-    piece: Piece,
+    piece: ChunkResult,
 }
 
 /// File downloads in progress, by source and path.
@@ -47,11 +47,11 @@ pub(super) struct WebSession {
     plan: Plan,
     lines: Lines,
     tasks: JoinSet<()>,
-    told: UnboundedReceiver<News>,
-    tell: UnboundedSender<News>,
+    told: UnboundedReceiver<BlockResult>,
+    tell: UnboundedSender<BlockResult>,
     counters: Arc<Counters>,
     /// Requests to hedge, oldest first. Only used with multiple sources.
-    begun: VecDeque<(Instant, Cid, (usize, Way))>,
+    begun: VecDeque<(Instant, Cid, (usize, FetchMode))>,
     report: Report,
 }
 
@@ -84,14 +84,16 @@ impl WebSession {
     }
 
     /// Requests a block from a source.
-    fn ask(&mut self, place: usize, want: &Want, way: Way) {
+    fn ask(&mut self, place: usize, want: &Want, way: FetchMode) {
         while self.tasks.try_join_next().is_some() {}
         if self.sources.len() > 1 {
             self.begun
                 .push_back((Instant::now(), want.cid, (place, way)));
         }
         match (way, &want.place) {
-            (Way::Piece, Some((path, offset))) => self.ask_file(place, want.cid, (path, *offset)),
+            (FetchMode::Piece, Some((path, offset))) => {
+                self.ask_file(place, want.cid, (path, *offset))
+            }
             _ => self.ask_block(place, want.cid),
         }
     }
@@ -108,10 +110,10 @@ impl WebSession {
         self.tasks.spawn(async move {
             let piece = match &url {
                 Some(url) => line::block(&gate, url, accept, cid).await,
-                None => Err(Fate::Absent),
+                None => Err(Outcome::Absent),
             };
-            let way = Way::Block;
-            tell.send(News {
+            let way = FetchMode::Block;
+            tell.send(BlockResult {
                 place,
                 way,
                 cid,
@@ -136,9 +138,9 @@ impl WebSession {
         let url = self.sources.get(place).and_then(|source| source.file(path));
         let (gate, tell) = (self.gate.clone(), self.tell.clone());
         self.tasks.spawn(async move {
-            let way = Way::Piece;
+            let way = FetchMode::Piece;
             let tell = |cid, piece| {
-                tell.send(News {
+                tell.send(BlockResult {
                     place,
                     way,
                     cid,
@@ -148,13 +150,13 @@ impl WebSession {
             };
             match &url {
                 Some(url) => line::read(&gate, url, &line, tell).await,
-                None => tell(cid, Err(Fate::Absent)),
+                None => tell(cid, Err(Outcome::Absent)),
             }
         });
     }
 
     /// Waits until the oldest request is overdue, or forever if there is none.
-    async fn late(begun: &VecDeque<(Instant, Cid, (usize, Way))>) {
+    async fn late(begun: &VecDeque<(Instant, Cid, (usize, FetchMode))>) {
         match begun.front() {
             Some((since, ..)) => time::sleep_until(*since + HEDGE_TIMEOUT).await,
             None => std::future::pending().await,
@@ -173,12 +175,12 @@ impl WebSession {
     }
 
     /// Handles a task's result. Returns the block if it is still wanted.
-    fn hear(&mut self, news: News) -> Option<Block> {
+    fn hear(&mut self, news: BlockResult) -> Option<Block> {
         let wanted = self.plan.wants(&news.cid);
         let fate = news
             .piece
             .as_ref()
-            .map_or_else(|fate| *fate, |_| Fate::Came);
+            .map_or_else(|fate| *fate, |_| Outcome::Came);
         let verdict = self.plan.fate((news.place, news.way), &news.cid, fate);
         let host = self
             .sources
@@ -224,7 +226,7 @@ impl Session for WebSession {
 
     fn cancel(&mut self, cids: &[Cid]) {
         for cid in cids {
-            if let Some((place, offset, path)) = self.plan.piece_under_way(cid)
+            if let Some((place, offset, path)) = self.plan.chunk_in_flight(cid)
                 && let Some(line) = self.lines.get(&(place, path))
             {
                 line.forget(offset);

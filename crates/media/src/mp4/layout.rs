@@ -9,7 +9,7 @@ use crate::MediaError;
 const CHUNKS: usize = 4_000_000;
 
 #[derive(Debug, Clone, Copy)]
-struct Place {
+struct Placement {
     at: u64,
     len: u64,
     track: u32,
@@ -21,7 +21,7 @@ struct Place {
 pub(crate) struct Layout {
     /// Total sample size in bytes.
     pub(crate) size: u64,
-    places: Vec<Place>,
+    places: Vec<Placement>,
     counts: Vec<usize>,
 }
 
@@ -40,7 +40,7 @@ impl Layout {
                 if end.is_none_or(|end| end > len) {
                     return Err(MediaError::CutOff { what: "MP4 file" });
                 }
-                places.push(Place {
+                places.push(Placement {
                     at: chunk.at,
                     len: chunk.len,
                     track: number,

@@ -24,7 +24,7 @@ const PIXELS: u64 = 100_000_000;
 const BYTES: usize = 8 * 1024 * 1024;
 const QUALITY: f32 = 70.0;
 /// Frame delay, in milliseconds, below which browsers slow an animation down.
-const FASTEST: u32 = 20;
+const MIN_DELAY: u32 = 20;
 
 /// Encodes the animation. Returns `None` if the image is still or exceeds a limit; the caller then
 /// uses the first frame.
@@ -46,7 +46,7 @@ pub(crate) fn webp(file: &Stripped) -> Option<Encoded> {
 }
 
 /// An encoded frame and its duration.
-struct Shown {
+struct EncodedFrame {
     data: Vec<u8>,
     alpha: bool,
     milliseconds: u32,
@@ -57,13 +57,13 @@ fn made(
     frames: impl Iterator<Item = image::ImageResult<Frame>>,
 ) -> Option<Encoded> {
     let mut last: Option<Pixels> = None;
-    let mut shown: Vec<Shown> = Vec::new();
+    let mut shown: Vec<EncodedFrame> = Vec::new();
     let mut size = 0;
     for frame in frames {
         let frame = frame.ok()?;
         let (numerator, denominator) = frame.delay().numer_denom_ms();
         let delay = numerator / denominator.max(1);
-        let milliseconds = if delay < FASTEST { 100 } else { delay };
+        let milliseconds = if delay < MIN_DELAY { 100 } else { delay };
         let (width, height) = frame.buffer().dimensions();
         let pixels = Pixels {
             width,
@@ -84,7 +84,7 @@ fn made(
         if size > BYTES {
             return None;
         }
-        shown.push(Shown {
+        shown.push(EncodedFrame {
             data,
             alpha,
             milliseconds,
@@ -113,7 +113,7 @@ fn coded(still: &[u8]) -> Option<(Vec<u8>, bool)> {
 }
 
 /// Assembles an animated WebP file (RFC 9649 section 2.7) that loops forever.
-fn assembled(canvas: &Pixels, shown: &[Shown]) -> Vec<u8> {
+fn assembled(canvas: &Pixels, shown: &[EncodedFrame]) -> Vec<u8> {
     let three = |value: u32| value.to_le_bytes().into_iter().take(3);
     let sides: Vec<u8> = three(canvas.width - 1)
         .chain(three(canvas.height - 1))

@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// Bytes of a tag to search for a title.
-const LOOK: u64 = 256 * 1024;
+const SCAN_BYTES: u64 = 256 * 1024;
 
 /// The result of skipping the leading tags.
 pub(crate) struct Tag {
@@ -38,7 +38,7 @@ pub(crate) fn skip<R: Read + Seek>(source: &mut Source<R>) -> Result<Tag, MediaE
     while let Some(len) = length(&source.head(tag.end, 10)?) {
         source.check(tag.end, len)?;
         if tag.title.is_none() {
-            tag.title = title(&source.head(tag.end, len.min(LOOK))?);
+            tag.title = title(&source.head(tag.end, len.min(SCAN_BYTES))?);
         }
         tag.end += len;
         while tag.end < source.len() && source.array::<1>(tag.end)? == [0] {

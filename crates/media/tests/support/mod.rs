@@ -55,7 +55,7 @@ pub(crate) fn exiftool(arguments: &[&str], file: &Path) -> String {
 }
 
 /// All tags that exiftool finds, including in embedded tracks, except file system tags and its own.
-pub(crate) fn told(file: &Path) -> String {
+pub(crate) fn exif_tags(file: &Path) -> String {
     exiftool(&["-a", "-u", "-G1", "-ee", "-s"], file)
         .lines()
         .filter(|line| !line.starts_with("[System]") && !line.starts_with("[ExifTool]"))

@@ -11,13 +11,13 @@ use std::{
 use libp2p::{Multiaddr, PeerId, swarm::ConnectionId};
 use ourspace_protocol::{machine::rng::Rng, seams::is_public};
 
-use super::{Tried, dial_request::DialRequest};
+use super::{ProbeResult, dial_request::DialRequest};
 use crate::{dial_filter, dial_filter::is_relayed};
 
 /// Maximum number of candidates. A symmetric NAT shows each peer a different address.
-const MOST: usize = 32;
+const MAX_CANDIDATES: usize = 32;
 /// Backoff after each failed probe; the last value repeats. A server may demand 100 kB per probe.
-const PAUSES: [Duration; 5] = [
+const BACKOFFS: [Duration; 5] = [
     Duration::from_secs(10),
     Duration::from_secs(60),
     Duration::from_secs(6 * 60),
@@ -25,17 +25,17 @@ const PAUSES: [Duration; 5] = [
     Duration::from_secs(3 * 60 * 60),
 ];
 /// Delay before trying another server after a refusal or a closed connection. Doubles up to
-/// `DOUBLED` times.
-const REFUSED: Duration = Duration::from_secs(10);
-const DOUBLED: u32 = 6;
+/// `MAX_DOUBLINGS` times.
+const REFUSAL_BACKOFF: Duration = Duration::from_secs(10);
+const MAX_DOUBLINGS: u32 = 6;
 /// Recheck interval for working addresses: ISPs reassign addresses, and NAT mappings expire.
-const WORKS: Duration = Duration::from_secs(12 * 60 * 60);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(12 * 60 * 60);
 /// Timeout for a probe's response.
-const LOST: Duration = Duration::from_secs(30);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Limits on concurrent probes and probes per window, since peers can invent addresses.
-const OPEN: usize = 4;
-const WHILE: Duration = Duration::from_secs(10 * 60);
-const IN_A_WHILE: usize = 12;
+const MAX_IN_FLIGHT: usize = 4;
+const WINDOW: Duration = Duration::from_secs(10 * 60);
+const MAX_PER_WINDOW: usize = 12;
 
 /// An AutoNAT server and the connection used for requests to it.
 #[derive(Clone, Copy, Debug)]
@@ -66,12 +66,12 @@ struct Candidate {
     due: Instant,
     /// The most recently used server.
     last: Option<PeerId>,
-    asked: Option<Asked>,
+    asked: Option<Probe>,
 }
 
 /// A probe in flight.
 #[derive(Clone, Copy, Debug)]
-struct Asked {
+struct Probe {
     nonce: u64,
     server: Server,
     until: Instant,
@@ -161,7 +161,7 @@ impl Candidates {
         if dial_filter::ip(address).is_none() || is_relayed(address) {
             return None;
         }
-        if !self.all.contains_key(address) && self.all.len() >= MOST {
+        if !self.all.contains_key(address) && self.all.len() >= MAX_CANDIDATES {
             let all = self.all.iter();
             let idle = all.filter(|(_, one)| one.asked.is_none() && !one.works);
             let least = idle.min_by_key(|(_, one)| (one.seen, u32::MAX - one.failed));
@@ -188,7 +188,7 @@ impl Candidates {
     /// Removes a closed connection's server and treats its pending probes as refused.
     pub(super) fn closed(&mut self, connection: ConnectionId, now: Instant) {
         self.servers.remove(&connection);
-        let asked = |one: &Asked| one.server.connection == connection;
+        let asked = |one: &Probe| one.server.connection == connection;
         for one in self.all.values_mut() {
             if one.asked.as_ref().is_some_and(asked) {
                 one.refused(now);
@@ -203,7 +203,7 @@ impl Candidates {
                 one.refused(now);
             }
         }
-        self.lately.retain(|asked| *asked + WHILE > now);
+        self.lately.retain(|asked| *asked + WINDOW > now);
         let asked = self.all.values().filter_map(|one| one.asked);
         let mut busy: BTreeSet<PeerId> = asked.map(|asked| asked.server.peer).collect();
         let due = self.all.iter_mut();
@@ -213,7 +213,7 @@ impl Candidates {
         due.sort_unstable_by_key(|(_, one)| (!one.works, u32::MAX - one.seen));
         let mut requests = Vec::new();
         for (address, one) in due {
-            if busy.len() >= OPEN || self.lately.len() >= IN_A_WHILE {
+            if busy.len() >= MAX_IN_FLIGHT || self.lately.len() >= MAX_PER_WINDOW {
                 break;
             }
             let servers = self.servers.values();
@@ -225,10 +225,10 @@ impl Candidates {
             self.lately.push_back(now);
             let nonce = random();
             one.last = Some(server.peer);
-            one.asked = Some(Asked {
+            one.asked = Some(Probe {
                 nonce,
                 server,
-                until: now + LOST,
+                until: now + PROBE_TIMEOUT,
                 dialled_back: false,
             });
             let address = address.clone();
@@ -251,7 +251,7 @@ impl Candidates {
         nonce: u64,
         works: Option<bool>,
         now: Instant,
-    ) -> Option<Tried> {
+    ) -> Option<ProbeResult> {
         let mut all = self.all.iter_mut();
         let (address, one, asked) = all.find_map(|(address, one)| {
             let asked = one.asked.filter(|asked| asked.nonce == nonce)?;
@@ -266,7 +266,7 @@ impl Candidates {
             Some(true) => one.works(now),
             Some(false) => one.failed(now),
         }
-        Some(Tried {
+        Some(ProbeResult {
             address: address.clone(),
             works: one.works,
             changed: one.works != worked,
@@ -278,19 +278,22 @@ impl Candidates {
 impl Candidate {
     fn works(&mut self, now: Instant) {
         (self.works, self.failed, self.refused) = (true, 0, 0);
-        self.later(now, WORKS);
+        self.later(now, RECHECK_INTERVAL);
     }
 
     /// Backs off. One failure may be packet loss, so it takes two to unconfirm an address.
     fn failed(&mut self, now: Instant) {
-        let pause = PAUSES.get(self.failed as usize).or(PAUSES.last());
-        self.later(now, pause.copied().unwrap_or(WORKS));
+        let pause = BACKOFFS.get(self.failed as usize).or(BACKOFFS.last());
+        self.later(now, pause.copied().unwrap_or(RECHECK_INTERVAL));
         self.failed = self.failed.saturating_add(1);
         self.works &= self.failed < 2;
     }
 
     fn refused(&mut self, now: Instant) {
-        self.later(now, REFUSED * (1 << self.refused.min(DOUBLED)));
+        self.later(
+            now,
+            REFUSAL_BACKOFF * (1 << self.refused.min(MAX_DOUBLINGS)),
+        );
         self.refused = self.refused.saturating_add(1);
     }
 
@@ -346,7 +349,7 @@ mod tests {
         (server, request.nonce)
     }
 
-    fn works(all: &mut Candidates, now: Instant) -> Tried {
+    fn works(all: &mut Candidates, now: Instant) -> ProbeResult {
         let (_, nonce) = one(all, now);
         assert!(!all.dialled_back(nonce ^ 1));
         assert!(all.dialled_back(nonce));
@@ -368,13 +371,13 @@ mod tests {
             assert!(all.due(now).is_empty(), "it is being tried");
             let tried = all.answered(nonce, Some(false), now).unwrap();
             assert_eq!((tried.works, tried.failed), (false, failed));
-            let pause = PAUSES[(failed as usize - 1).min(PAUSES.len() - 1)];
+            let pause = BACKOFFS[(failed as usize - 1).min(BACKOFFS.len() - 1)];
             assert!(all.due(now + pause - Duration::from_secs(1)).is_empty());
             now += pause;
         }
         let tried = works(&mut all, now);
         assert!(tried.works && tried.changed);
-        assert!(all.due(now + PAUSES[4]).is_empty(), "it works");
+        assert!(all.due(now + BACKOFFS[4]).is_empty(), "it works");
     }
 
     #[test]
@@ -382,13 +385,13 @@ mod tests {
         let (now, mut all) = (Instant::now(), Candidates::default());
         all.serves(server(1));
         all.confirmed(&address(), now);
-        let now = now + WORKS;
+        let now = now + RECHECK_INTERVAL;
         assert!(!works(&mut all, now).changed);
-        let now = now + WORKS;
+        let now = now + RECHECK_INTERVAL;
         let (_, nonce) = one(&mut all, now);
         let tried = all.answered(nonce, Some(false), now).unwrap();
         assert!(tried.works && !tried.changed, "once is an accident");
-        let now = now + PAUSES[0];
+        let now = now + BACKOFFS[0];
         let (_, nonce) = one(&mut all, now);
         let tried = all.answered(nonce, Some(false), now).unwrap();
         assert!(!tried.works && tried.changed);
@@ -408,19 +411,19 @@ mod tests {
         let (asked, _) = one(&mut all, now);
         all.closed(asked.connection, now);
         all.serves(server(2));
-        let now = now + REFUSED;
+        let now = now + REFUSAL_BACKOFF;
         let (_, first) = one(&mut all, now);
         // The server reports success without a dial-back.
         assert!(all.answered(first, Some(true), now).is_none());
-        let now = now + 2 * REFUSED;
+        let now = now + 2 * REFUSAL_BACKOFF;
         let (_, second) = one(&mut all, now);
-        assert!(all.due(now + LOST).is_empty(), "it is put off now");
+        assert!(all.due(now + PROBE_TIMEOUT).is_empty(), "it is put off now");
         assert!(all.answered(second, Some(false), now).is_none());
-        let (_, third) = one(&mut all, now + LOST + 4 * REFUSED);
+        let (_, third) = one(&mut all, now + PROBE_TIMEOUT + 4 * REFUSAL_BACKOFF);
         let tried = all.answered(third, Some(false), now).unwrap();
         assert_eq!(tried.failed, 1);
         // The server reports failure despite a dial-back.
-        let (_, fourth) = one(&mut all, now + PAUSES[1]);
+        let (_, fourth) = one(&mut all, now + BACKOFFS[1]);
         assert!(all.dialled_back(fourth));
         assert!(all.answered(fourth, Some(false), now).is_none());
     }
@@ -444,14 +447,14 @@ mod tests {
             let home = format!("/ip4/192.168.1.{host}/tcp/4001");
             all.seen(&home.parse().unwrap(), now);
         }
-        assert_eq!(all.all.len(), MOST);
+        assert_eq!(all.all.len(), MAX_CANDIDATES);
         assert!(all.all.contains_key(&address()), "more have seen it");
         (2..9).for_each(|number| all.serves(home(number)));
-        assert_eq!(all.due(now).len(), OPEN);
-        let mut asked = OPEN;
+        assert_eq!(all.due(now).len(), MAX_IN_FLIGHT);
+        let mut asked = MAX_IN_FLIGHT;
         for later in 1..10 {
-            asked += all.due(now + LOST * later).len();
+            asked += all.due(now + PROBE_TIMEOUT * later).len();
         }
-        assert_eq!(asked, IN_A_WHILE);
+        assert_eq!(asked, MAX_PER_WINDOW);
     }
 }

@@ -32,11 +32,11 @@ const NAME: StreamProtocol = StreamProtocol::new("/libp2p/autonat/2/dial-back");
 /// Maximum concurrent streams per connection.
 const STREAMS: usize = 2;
 /// Timeout for a stream.
-const LONGEST: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A received nonce, and a channel for reporting whether it is valid.
 #[derive(Debug)]
-pub(crate) struct Told {
+pub(crate) struct ReceivedNonce {
     pub(super) nonce: u64,
     pub(super) right: oneshot::Sender<bool>,
 }
@@ -61,7 +61,7 @@ impl DialBacks {
 
 impl ConnectionHandler for DialBacks {
     type FromBehaviour = Infallible;
-    type ToBehaviour = Told;
+    type ToBehaviour = ReceivedNonce;
     type InboundProtocol = ReadyUpgrade<StreamProtocol>;
     type OutboundProtocol = DeniedUpgrade;
     type InboundOpenInfo = ();
@@ -74,7 +74,7 @@ impl ConnectionHandler for DialBacks {
     fn poll(
         &mut self,
         cx: &mut Context<'_>,
-    ) -> Poll<ConnectionHandlerEvent<DeniedUpgrade, (), Told>> {
+    ) -> Poll<ConnectionHandlerEvent<DeniedUpgrade, (), ReceivedNonce>> {
         while let Poll::Ready(Some(_)) = self.answering.poll_next_unpin(cx) {}
         while let Poll::Ready(Some(read)) = self.reading.poll_next_unpin(cx) {
             let Some((stream, nonce)) = read else {
@@ -82,8 +82,8 @@ impl ConnectionHandler for DialBacks {
             };
             let (right, told) = oneshot::channel();
             self.answering
-                .push(within(LONGEST, answer(stream, told)).boxed());
-            let told = Told { nonce, right };
+                .push(within(TIMEOUT, answer(stream, told)).boxed());
+            let told = ReceivedNonce { nonce, right };
             return Poll::Ready(ConnectionHandlerEvent::NotifyBehaviour(told));
         }
         Poll::Pending
@@ -104,7 +104,7 @@ impl ConnectionHandler for DialBacks {
             && self.direct
             && self.reading.len() + self.answering.len() < STREAMS
         {
-            self.reading.push(within(LONGEST, read(stream)).boxed());
+            self.reading.push(within(TIMEOUT, read(stream)).boxed());
         }
     }
 }

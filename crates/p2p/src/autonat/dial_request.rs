@@ -28,10 +28,10 @@ use super::message::{self, Content, Data, DataWanted, Envelope, OK, Request, Res
 
 const NAME: StreamProtocol = StreamProtocol::new("/libp2p/autonat/2/dial-request");
 /// Request timeout: up to ten seconds on the server, plus network latency.
-const LONGEST: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 /// Bytes of dial data that a server may demand, and bytes per message.
 const DATA: std::ops::RangeInclusive<u64> = 30_000..=100_000;
-const PIECE: u64 = 4_096;
+const CHUNK_BYTES: u64 = 4_096;
 
 /// Asks a server to dial `address` and present `nonce`.
 #[derive(Debug)]
@@ -42,7 +42,7 @@ pub(crate) struct DialRequest {
 
 /// Handler events about the remote peer.
 #[derive(Debug)]
-pub(crate) enum Said {
+pub(crate) enum HandlerEvent {
     /// The peer is an AutoNAT server, at this IP address if known.
     Serves(Option<IpAddr>),
     /// The result of a request; `works` is `None` if the server did not dial.
@@ -54,8 +54,8 @@ pub(crate) struct DialRequests {
     /// `Some` if the peer may be used as a server, with its IP address if known.
     server: Option<Option<IpAddr>>,
     wanted: VecDeque<DialRequest>,
-    events: VecDeque<Said>,
-    asking: FuturesUnordered<BoxFuture<'static, Said>>,
+    events: VecDeque<HandlerEvent>,
+    asking: FuturesUnordered<BoxFuture<'static, HandlerEvent>>,
 }
 
 impl DialRequests {
@@ -71,7 +71,7 @@ impl DialRequests {
 
 impl ConnectionHandler for DialRequests {
     type FromBehaviour = DialRequest;
-    type ToBehaviour = Said;
+    type ToBehaviour = HandlerEvent;
     type InboundProtocol = DeniedUpgrade;
     type OutboundProtocol = ReadyUpgrade<StreamProtocol>;
     type InboundOpenInfo = ();
@@ -84,7 +84,7 @@ impl ConnectionHandler for DialRequests {
     fn poll(
         &mut self,
         cx: &mut Context<'_>,
-    ) -> Poll<ConnectionHandlerEvent<Self::OutboundProtocol, DialRequest, Said>> {
+    ) -> Poll<ConnectionHandlerEvent<Self::OutboundProtocol, DialRequest, HandlerEvent>> {
         if let Some(said) = self.events.pop_front() {
             return Poll::Ready(ConnectionHandlerEvent::NotifyBehaviour(said));
         }
@@ -111,7 +111,7 @@ impl ConnectionHandler for DialRequests {
                 if let Some(ip) = self.server
                     && new.any(|name| *name == NAME)
                 {
-                    self.events.push_back(Said::Serves(ip));
+                    self.events.push_back(HandlerEvent::Serves(ip));
                 }
             }
             ConnectionEvent::FullyNegotiatedOutbound(FullyNegotiatedOutbound {
@@ -120,15 +120,15 @@ impl ConnectionHandler for DialRequests {
             }) => {
                 let nonce = request.nonce;
                 let asking = async move {
-                    let works = within(LONGEST, ask(&mut stream, request)).await;
+                    let works = within(TIMEOUT, ask(&mut stream, request)).await;
                     let works = works.flatten();
-                    Said::Answer { nonce, works }
+                    HandlerEvent::Answer { nonce, works }
                 };
                 self.asking.push(asking.boxed());
             }
             ConnectionEvent::DialUpgradeError(DialUpgradeError { info, .. }) => {
                 let (nonce, works) = (info.nonce, None);
-                self.events.push_back(Said::Answer { nonce, works });
+                self.events.push_back(HandlerEvent::Answer { nonce, works });
             }
             _ => {}
         }
@@ -163,7 +163,7 @@ async fn ask(
         }
         let mut left = bytes;
         while left > 0 {
-            let piece = left.min(PIECE);
+            let piece = left.min(CHUNK_BYTES);
             left -= piece;
             let data = vec![0; usize::try_from(piece).unwrap_or_default()];
             send(stream, Content::Data(Data { data })).await?;

@@ -6,7 +6,7 @@ use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use prost::Message;
 
 /// Maximum message size in bytes, excluding the length prefix.
-const MOST: usize = 4_104;
+const MAX_BYTES: usize = 4_104;
 
 /// A message on a dial-request stream.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -84,7 +84,7 @@ pub(super) async fn read<M: Message + Default>(
             return Err(io::ErrorKind::InvalidData.into());
         }
     }
-    if length > MOST {
+    if length > MAX_BYTES {
         return Err(io::ErrorKind::InvalidData.into());
     }
     let mut bytes = vec![0; length];

@@ -32,16 +32,16 @@ use libp2p::{
 use self::{
     candidates::{Candidates, Server},
     dial_back::DialBacks,
-    dial_request::{DialRequests, Said},
+    dial_request::{DialRequests, HandlerEvent},
 };
 use crate::{address::is_onion, dial_filter, dial_filter::is_relayed};
 
 /// Interval between checks for due probes.
-const LOOK: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The result of probing one of this node's addresses.
 #[derive(Debug)]
-pub(crate) struct Tried {
+pub(crate) struct ProbeResult {
     pub(crate) address: Multiaddr,
     pub(crate) works: bool,
     /// Whether `works` changed.
@@ -54,7 +54,7 @@ pub(crate) struct Client {
     listening: ListenAddresses,
     candidates: Candidates,
     look: Delay,
-    events: VecDeque<ToSwarm<Tried, THandlerInEvent<Self>>>,
+    events: VecDeque<ToSwarm<ProbeResult, THandlerInEvent<Self>>>,
 }
 
 impl Client {
@@ -62,7 +62,7 @@ impl Client {
         Self {
             listening: ListenAddresses::default(),
             candidates: Candidates::default(),
-            look: Delay::new(LOOK),
+            look: Delay::new(POLL_INTERVAL),
             events: VecDeque::new(),
         }
     }
@@ -106,7 +106,7 @@ impl Client {
 
 impl NetworkBehaviour for Client {
     type ConnectionHandler = Either<DialRequests, DialBacks>;
-    type ToSwarm = Tried;
+    type ToSwarm = ProbeResult;
 
     fn handle_established_inbound_connection(
         &mut self,
@@ -164,12 +164,12 @@ impl NetworkBehaviour for Client {
         event: THandlerOutEvent<Self>,
     ) {
         match event {
-            Either::Left(Said::Serves(ip)) => self.candidates.serves(Server {
+            Either::Left(HandlerEvent::Serves(ip)) => self.candidates.serves(Server {
                 peer,
                 connection,
                 ip,
             }),
-            Either::Left(Said::Answer { nonce, works }) => self.answered(nonce, works),
+            Either::Left(HandlerEvent::Answer { nonce, works }) => self.answered(nonce, works),
             Either::Right(told) => {
                 let right = self.candidates.dialled_back(told.nonce);
                 if told.right.send(right).is_err() {
@@ -190,7 +190,7 @@ impl NetworkBehaviour for Client {
             if self.look.poll_unpin(cx).is_pending() {
                 return Poll::Pending;
             }
-            self.look.reset(LOOK);
+            self.look.reset(POLL_INTERVAL);
             self.ask();
         }
     }

@@ -8,7 +8,7 @@ use std::collections::{HashMap, VecDeque};
 use ourspace_protocol::dag::Cid;
 
 /// Maximum number of closed wants retained.
-const REMEMBERED: usize = 8192;
+const MAX_CLOSED: usize = 8192;
 
 #[derive(Debug)]
 struct Want {
@@ -22,12 +22,12 @@ struct Want {
 
 /// The wants sent to one peer.
 #[derive(Debug, Default)]
-pub(super) struct Asked {
+pub(super) struct SentWants {
     wants: HashMap<Cid, Want>,
     over: VecDeque<Cid>,
 }
 
-impl Asked {
+impl SentWants {
     /// Whether a response is pending.
     pub(super) fn is_open(&self, cid: &Cid) -> bool {
         self.wants.get(cid).is_some_and(|want| want.open)
@@ -59,7 +59,7 @@ impl Asked {
     /// Retains a closed want for a while, in case its block arrives late.
     fn remember(&mut self, cid: Cid) {
         self.over.push_back(cid);
-        while self.over.len() > REMEMBERED
+        while self.over.len() > MAX_CLOSED
             && let Some(oldest) = self.over.pop_front()
         {
             if !self.is_open(&oldest) {
@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn a_block_is_expected_as_often_as_it_was_asked() {
-        let mut asked = Asked::default();
+        let mut asked = SentWants::default();
         assert_eq!(asked.got(&cid(1)), None);
         asked.ask(cid(1), 7);
         assert_eq!((asked.got(&cid(1)), asked.got(&cid(1))), (Some(7), None));
@@ -121,21 +121,21 @@ mod tests {
 
     #[test]
     fn what_is_over_is_forgotten_at_last() {
-        let mut asked = Asked::default();
-        for n in 0..REMEMBERED * 3 {
+        let mut asked = SentWants::default();
+        for n in 0..MAX_CLOSED * 3 {
             asked.ask(cid(n), 1);
             asked.close(&cid(n));
         }
-        assert_eq!(asked.wants.len(), REMEMBERED);
+        assert_eq!(asked.wants.len(), MAX_CLOSED);
         assert_eq!(asked.got(&cid(0)), None);
-        assert_eq!(asked.got(&cid(REMEMBERED * 3 - 1)), Some(1));
+        assert_eq!(asked.got(&cid(MAX_CLOSED * 3 - 1)), Some(1));
         // Wants that were sent twice and answered once are evicted too.
-        let mut asked = Asked::default();
-        for n in 0..REMEMBERED * 3 {
+        let mut asked = SentWants::default();
+        for n in 0..MAX_CLOSED * 3 {
             asked.ask(cid(n), 1);
             asked.ask(cid(n), 1);
             assert_eq!(asked.got(&cid(n)), Some(1));
         }
-        assert_eq!(asked.wants.len(), REMEMBERED);
+        assert_eq!(asked.wants.len(), MAX_CLOSED);
     }
 }

@@ -12,7 +12,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    asked::Asked,
+    asked::SentWants,
     limits::Limits,
     message::{Ask, Entry, Name},
     session::{self, Figures, Session, Time},
@@ -93,7 +93,7 @@ struct Remote {
     /// Whether the peer has our full wantlist. Until then it may hold wants from a previous run.
     told: bool,
     needed: bool,
-    asked: Asked,
+    asked: SentWants,
 }
 
 /// The state of all sessions.

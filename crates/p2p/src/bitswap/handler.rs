@@ -39,16 +39,16 @@ use crate::ip_rate_limit::Pace;
 /// Maximum messages being hashed; reading pauses at this limit.
 const CHECKS: usize = 8;
 /// Up to this many bytes are hashed inline, which is faster than a thread handoff.
-const HASHED_HERE: usize = 16 * 1024;
+const INLINE_HASH_BYTES: usize = 16 * 1024;
 /// Keep-alive after a peer requests or reads data. It will likely continue soon, yet with small
 /// blocks the connection looks idle nearly all the time.
-const AWAKE: Duration = Duration::from_secs(10);
+const KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// Consecutive stream failures after which the peer is unusable.
 const TRIES: u32 = 3;
 /// Base rate limit cost of a message, in wants.
-const MESSAGE: usize = 4;
+const MESSAGE_COST: usize = 4;
 /// Extra cost of a want for an absent block. Each takes a disk lookup, and honest peers send few.
-const ABSENT: usize = 19;
+const MISS_COST: usize = 19;
 /// Useless bytes that cost as much as one want. Disconnecting is not enough, since the sender can
 /// return with a new key.
 const WASTE: usize = 64;
@@ -184,9 +184,10 @@ impl Handler {
                     self.wake();
                     let bytes: usize = message.blocks.iter().map(|block| block.data.len()).sum();
                     let beside = wire.saturating_sub(bytes) / WASTE;
-                    self.pace.pay(message.entries.len().max(beside) + MESSAGE);
+                    self.pace
+                        .pay(message.entries.len().max(beside) + MESSAGE_COST);
                     let most = self.limits.wants_of_a_peer;
-                    if bytes > HASHED_HERE {
+                    if bytes > INLINE_HASH_BYTES {
                         let check = spawn_blocking(move || check(message, wire, most));
                         self.checks.push(check);
                         continue;
@@ -195,12 +196,12 @@ impl Handler {
                     return Poll::Ready(FromHandler::Received(incoming));
                 }
                 Poll::Ready(Some(Err(Broken::Message(error, bytes)))) => {
-                    self.pace.pay(bytes / WASTE + MESSAGE);
+                    self.pace.pay(bytes / WASTE + MESSAGE_COST);
                     return Poll::Ready(FromHandler::Wrong(Wrong::Message(error)));
                 }
                 // A provider's stream may break in the middle of a block.
                 Poll::Ready(Some(Err(Broken::Cut(bytes)))) if !self.needed => {
-                    self.pace.pay(bytes / WASTE + MESSAGE);
+                    self.pace.pay(bytes / WASTE + MESSAGE_COST);
                 }
                 Poll::Ready(Some(Err(Broken::Io | Broken::Cut(_)))) => {}
                 Poll::Ready(None) | Poll::Pending => return Poll::Pending,
@@ -233,7 +234,7 @@ impl Handler {
     }
 
     fn wake(&mut self) {
-        self.awake.get_or_insert_with(|| Delay::new(AWAKE));
+        self.awake.get_or_insert_with(|| Delay::new(KEEP_ALIVE));
     }
 
     fn poll_deadline(&mut self, cx: &mut Context<'_>) -> Poll<FromHandler> {
@@ -336,7 +337,7 @@ impl ConnectionHandler for Handler {
                 }
                 self.sending.queue.push_back((*message, bytes));
             }
-            ToHandler::Absent(wants) => self.pace.pay(wants * ABSENT),
+            ToHandler::Absent(wants) => self.pace.pay(wants * MISS_COST),
             ToHandler::Unasked(bytes) => self.pace.pay(bytes / WASTE),
             ToHandler::Drop => {
                 self.sending.out = Out::Closed;

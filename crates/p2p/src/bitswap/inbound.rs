@@ -23,9 +23,9 @@ use super::message::{MESSAGE_BYTES, Message, MessageError};
 /// Messages up to this many bytes are read immediately; larger ones wait for a permit.
 const SMALL: usize = 64 * 1024;
 /// Maximum large messages read concurrently per connection.
-const LARGE_AT_A_TIME: usize = 4;
+const MAX_LARGE_READS: usize = 4;
 /// Message size limit in bytes for a peer that was never asked for blocks, and so only sends wants.
-const UNEXPECTED: usize = 1024 * 1024;
+const UNSOLICITED_BYTES: usize = 1024 * 1024;
 
 /// Why a stream ends.
 #[derive(Debug)]
@@ -59,7 +59,7 @@ impl Gate {
         Self {
             arrived,
             expects: Arc::default(),
-            large: Arc::new(Semaphore::new(LARGE_AT_A_TIME)),
+            large: Arc::new(Semaphore::new(MAX_LARGE_READS)),
         }
     }
 }
@@ -102,7 +102,13 @@ where
         return Ok(None);
     };
     let expects = gate.expects.load(Ordering::Relaxed);
-    if length > if expects { MESSAGE_BYTES } else { UNEXPECTED } {
+    if length
+        > if expects {
+            MESSAGE_BYTES
+        } else {
+            UNSOLICITED_BYTES
+        }
+    {
         return Err(Broken::Message(MessageError::TooLong(length), 0));
     }
     // The semaphore is never closed, so this cannot fail.

@@ -8,7 +8,7 @@ use std::{
 use super::message::{Ask, Entry, Name};
 
 /// A want's sort key: highest priority first, then oldest.
-type Place = (Reverse<i32>, u64);
+type SortKey = (Reverse<i32>, u64);
 
 /// An unanswered want.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,15 +19,15 @@ pub(super) struct Wanted {
     pub(super) bytes: bool,
     /// Whether to send `DONT_HAVE` if the block is absent.
     pub(super) say_no: bool,
-    place: Place,
+    place: SortKey,
 }
 
 /// A peer's wants, bounded.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     /// Sort keys of all wants, including those being looked up.
-    places: HashMap<Name, Place>,
-    queue: BTreeMap<Place, Wanted>,
+    places: HashMap<Name, SortKey>,
+    queue: BTreeMap<SortKey, Wanted>,
     next: u64,
 }
 

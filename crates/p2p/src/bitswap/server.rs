@@ -20,13 +20,13 @@ use crate::circuits::LARGEST_BLOCK;
 
 /// A want-have for a block up to this size gets the block itself, as in Kubo: asking for it would
 /// cost as much as sending it.
-const SENT_AT_ONCE: usize = 1024;
+const SMALL_BLOCK_BYTES: usize = 1024;
 /// Maximum wants per read job.
-const WANTS_OF_A_READ: usize = 512;
+const WANTS_PER_READ: usize = 512;
 /// Bytes after which a read stops and a message is sent.
-const MESSAGE_FILLS: usize = 1024 * 1024;
+const BATCH_BYTES: usize = 1024 * 1024;
 /// Concurrent reads per peer, so that one batch is read while another is sent.
-const READS_OF_A_PEER: usize = 2;
+const READS_PER_PEER: usize = 2;
 
 /// Input events for the server.
 #[derive(Debug)]
@@ -137,7 +137,7 @@ fn find(
     }
     match source.length(cid)? {
         None => Ok(Found::Absent),
-        Some(length) if length <= SENT_AT_ONCE => bytes(cid),
+        Some(length) if length <= SMALL_BLOCK_BYTES => bytes(cid),
         Some(_) => Ok(Found::Here),
     }
 }
@@ -255,12 +255,12 @@ impl<P: Copy + Eq + Hash> Server<P> {
             return;
         };
         peer.reads -= 1;
-        let reserved = MESSAGE_FILLS;
+        let reserved = BATCH_BYTES;
         peer.under_way = peer.under_way + done.bytes - reserved;
         self.under_way = self.under_way + done.bytes - reserved;
-        let fill = MESSAGE_FILLS.saturating_mul(done.looked_up);
+        let fill = BATCH_BYTES.saturating_mul(done.looked_up);
         if let Some(wants) = fill.checked_div(done.bytes) {
-            peer.wants_of_a_read = wants.clamp(1, WANTS_OF_A_READ);
+            peer.wants_of_a_read = wants.clamp(1, WANTS_PER_READ);
         }
         peer.ledger.give_back(done.wants, done.looked_up);
         self.served.blocks += done.answer.blocks.len() as u64;
@@ -277,7 +277,7 @@ impl<P: Copy + Eq + Hash> Server<P> {
     fn sent(&mut self, peer: P, bytes: usize) {
         if let Some(state) = self.peers.get_mut(&peer) {
             // Bytes reserved for reads cannot have been sent yet.
-            let left = state.under_way.saturating_sub(state.reads * MESSAGE_FILLS);
+            let left = state.under_way.saturating_sub(state.reads * BATCH_BYTES);
             let bytes = bytes.min(left);
             state.under_way -= bytes;
             self.under_way -= bytes;
@@ -294,7 +294,7 @@ impl<P: Copy + Eq + Hash> Server<P> {
             self.peers.remove(&peer);
             return;
         }
-        let may = state.reads < READS_OF_A_PEER && state.under_way < self.limits.bytes_to_a_peer;
+        let may = state.reads < READS_PER_PEER && state.under_way < self.limits.bytes_to_a_peer;
         if may && !state.in_line && !state.ledger.is_empty() {
             state.in_line = true;
             self.line.push_back(peer);
@@ -323,11 +323,11 @@ impl<P: Copy + Eq + Hash> Server<P> {
                 continue;
             }
             state.reads += 1;
-            state.under_way += MESSAGE_FILLS;
+            state.under_way += BATCH_BYTES;
             self.reads += 1;
-            self.under_way += MESSAGE_FILLS;
+            self.under_way += BATCH_BYTES;
             let limited = self.limited.contains(&peer);
-            let fill = if full || limited { 1 } else { MESSAGE_FILLS };
+            let fill = if full || limited { 1 } else { BATCH_BYTES };
             effects.push(Effect::Read(Job {
                 peer,
                 visit: state.visit,

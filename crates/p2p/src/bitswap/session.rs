@@ -26,7 +26,7 @@ const PROVIDERS: usize = 64;
 /// Tick interval while wants are pending.
 pub(super) const TICK: Duration = Duration::from_millis(100);
 /// Redials of a disconnected provider; reset when it delivers a block.
-const SECOND_CHANCES: u8 = 1;
+const MAX_REDIALS: u8 = 1;
 
 /// Input events for a session.
 #[derive(Debug)]
@@ -324,7 +324,7 @@ impl<P: Copy + Ord> Session<P> {
         let wanted = self.wants.contains_key(&cid);
         if let Some((provider, chances)) = self.providers.get_mut(&peer) {
             provider.gave(&cid, bytes, now);
-            *chances = SECOND_CHANCES;
+            *chances = MAX_REDIALS;
         }
         if !wanted {
             return;

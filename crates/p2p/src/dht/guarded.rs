@@ -20,13 +20,13 @@ use ourspace_protocol::machine::{
     rows::{Key, thin_out},
 };
 
-use super::{RowStore, place, rate_limit::Budgeted};
+use super::{RowStore, position, rate_limit::Budgeted};
 use crate::{ip_rate_limit::Meters, request_rate_limit::Paced};
 
 /// Request rate limit per IP prefix. With a sparse routing table, Kademlia scans every bucket,
 /// which takes up to a millisecond per request. A node that starts with hundreds of follows sends a
 /// burst of a thousand.
-const QUESTIONS: Rate = Rate {
+const REQUEST_RATE: Rate = Rate {
     burst: 2_000,
     second: 40,
 };
@@ -45,8 +45,8 @@ impl<S> Guarded<S> {
     pub(crate) fn new(inner: kad::Behaviour<S>, own: &PeerId) -> Self {
         Self {
             inner,
-            meters: Meters::new(QUESTIONS),
-            own: place(own),
+            meters: Meters::new(REQUEST_RATE),
+            own: position(own),
         }
     }
 }
@@ -160,8 +160,9 @@ impl<S: Budgeted> NetworkBehaviour for Guarded<S> {
 /// Trims an outgoing response. Kademlia repeats each peer's ID in all of its addresses, which
 /// doubles the size although the receiver appends the ID anyway.
 fn brief(mut order: Order, own: &Key) -> Order {
-    let thin =
-        |named: &mut Vec<KadPeer>, holds| thin_out(named, |node| place(&node.node_id), own, holds);
+    let thin = |named: &mut Vec<KadPeer>, holds| {
+        thin_out(named, |node| position(&node.node_id), own, holds)
+    };
     match &mut order {
         Order::FindNodeRes { closer_peers, .. } => thin(closer_peers, false),
         Order::GetRecordRes {

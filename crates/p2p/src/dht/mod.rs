@@ -22,15 +22,15 @@ use ourspace_protocol::limits;
 pub(crate) const NAME: StreamProtocol = StreamProtocol::new("/ourspace/kad/1.0.0");
 
 /// Timeout for a whole query.
-const QUERY: Duration = Duration::from_secs(30);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Timeout for one request, after which the peer is skipped.
-const ANSWER: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// Routing table refresh interval. A refresh costs one lookup per bucket. This is enough in a
 /// simulation where half the nodes leave within two hours (docs/SCALE.md).
 const REFRESH: Duration = Duration::from_secs(60 * 60);
 /// Republish interval for provider records, which expire after two days.
-const PROVIDE_AGAIN: Duration = Duration::from_secs(36 * 60 * 60);
-const PROVIDERS_LIVE: Duration = Duration::from_secs(48 * 60 * 60);
+const REPROVIDE_INTERVAL: Duration = Duration::from_secs(36 * 60 * 60);
+const PROVIDER_TTL: Duration = Duration::from_secs(48 * 60 * 60);
 
 /// Kademlia configuration. Built-in republishing is off, since an account's followers republish its
 /// entry by OurSpace's own rules.
@@ -42,14 +42,14 @@ pub(crate) fn config(name: StreamProtocol, replicas: NonZeroUsize) -> kad::Confi
         .set_kbucket_size(replicas)
         .set_parallelism(parallel)
         .disjoint_query_paths(true)
-        .set_query_timeout(QUERY)
-        .set_substreams_timeout(ANSWER)
+        .set_query_timeout(QUERY_TIMEOUT)
+        .set_substreams_timeout(REQUEST_TIMEOUT)
         .set_max_packet_size(limits::ROW_BYTES + 16 * 1024)
         .set_record_ttl(None)
         .set_replication_interval(None)
         .set_publication_interval(None)
-        .set_provider_record_ttl(Some(PROVIDERS_LIVE))
-        .set_provider_publication_interval(Some(PROVIDE_AGAIN))
+        .set_provider_record_ttl(Some(PROVIDER_TTL))
+        .set_provider_publication_interval(Some(REPROVIDE_INTERVAL))
         .set_periodic_bootstrap_interval(Some(REFRESH))
         .set_caching(kad::Caching::Enabled {
             max_peers: u16::try_from(replicas.get()).unwrap_or(u16::MAX),
@@ -59,8 +59,8 @@ pub(crate) fn config(name: StreamProtocol, replicas: NonZeroUsize) -> kad::Confi
 
 /// Triples the timeouts, since every step of a query through Tor may need a new circuit.
 pub(crate) fn allow_for_tor(config: &mut kad::Config) {
-    config.set_query_timeout(QUERY * 3);
-    config.set_substreams_timeout(ANSWER * 3);
+    config.set_query_timeout(QUERY_TIMEOUT * 3);
+    config.set_substreams_timeout(REQUEST_TIMEOUT * 3);
 }
 
 /// Whether an address is loopback.
@@ -73,11 +73,11 @@ pub(crate) fn is_here(address: &Multiaddr) -> bool {
 }
 
 /// A node's keyspace position: the hash of its peer ID.
-pub(crate) fn place(peer: &PeerId) -> [u8; 32] {
+pub(crate) fn position(peer: &PeerId) -> [u8; 32] {
     ourspace_protocol::hash::sha256(&peer.to_bytes())
 }
 
 /// An entry's keyspace position: Kademlia hashes its key again.
-pub(crate) fn place_of_key(key: &[u8]) -> [u8; 32] {
+pub(crate) fn key_position(key: &[u8]) -> [u8; 32] {
     ourspace_protocol::hash::sha256(key)
 }

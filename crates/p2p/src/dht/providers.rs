@@ -19,7 +19,7 @@ const KEYS: usize = 8_192;
 const KEY: usize = 128;
 /// Total size limit in bytes, and the estimated overhead per item.
 const BYTES: usize = 24 << 20;
-const AROUND: usize = 96;
+const OVERHEAD: usize = 96;
 /// Maximum addresses per provider, and bytes per address.
 const ADDRESSES: usize = 8;
 const ADDRESS: usize = 256;
@@ -119,8 +119,8 @@ impl Providers {
 
 /// Estimated size, including the key's entries in both maps.
 fn size(record: &ProviderRecord) -> usize {
-    let addresses = record.addresses.iter().map(|one| one.len() + AROUND);
-    4 * AROUND + record.key.as_ref().len() + addresses.sum::<usize>()
+    let addresses = record.addresses.iter().map(|one| one.len() + OVERHEAD);
+    4 * OVERHEAD + record.key.as_ref().len() + addresses.sum::<usize>()
 }
 
 #[cfg(test)]

@@ -9,12 +9,12 @@ use ourspace_protocol::{machine::rate::Rate, time::Millis};
 use crate::token_bucket::{Left, Part};
 
 /// Entry rate limit per peer. The burst lets a follower of a thousand accounts republish them all.
-const PEER: Rate = Rate {
+const PEER_RATE: Rate = Rate {
     burst: 1_000,
     second: 10,
 };
 /// Entry rate limit per IP prefix.
-const PART: Rate = Rate {
+const PREFIX_RATE: Rate = Rate {
     burst: 4_000,
     second: 40,
 };
@@ -42,8 +42,8 @@ impl Default for Budgets {
         Self {
             sender: None,
             refused: 0,
-            peers: Left::new(PEER),
-            parts: Left::new(PART),
+            peers: Left::new(PEER_RATE),
+            parts: Left::new(PREFIX_RATE),
             places: HashMap::new(),
         }
     }

@@ -18,7 +18,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    place, place_of_key,
+    key_position, position,
     providers::Providers,
     rate_limit::{Budgeted, Budgets},
 };
@@ -62,7 +62,7 @@ impl RowStore {
     ) -> Self {
         let mut store = Self {
             own,
-            rows: Rows::new(place(&own), room),
+            rows: Rows::new(position(&own), room),
             providers: Providers::default(),
             shelf: None,
             clock,
@@ -132,7 +132,7 @@ impl RowStore {
 
     /// Accepts an entry, persisting it before it is acknowledged.
     pub(crate) fn take(&mut self, key: Key, value: &[u8]) -> std::result::Result<Put, RowRefusal> {
-        let (own, row) = (place(&self.own), place_of_key(&key));
+        let (own, row) = (position(&self.own), key_position(&key));
         let nearer = density::nearer(&own, &row, &self.known, self.spacing);
         let situation = Situation {
             now: (self.clock)(),

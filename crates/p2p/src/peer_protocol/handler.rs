@@ -21,7 +21,7 @@ use crate::ip_rate_limit::Pace;
 /// Maximum inbound streams. A new one may open before the old one's close is observed.
 const INBOUND: usize = 2;
 /// Maximum bytes buffered for a slow reader.
-const WAITING: usize = 1024 * 1024;
+const MAX_BUFFERED: usize = 1024 * 1024;
 
 /// A frame of `SIGNED` bytes may contain a signature, which costs `SIGNATURE` small frames.
 const SIGNED: usize = 160;
@@ -29,7 +29,7 @@ const SIGNATURE: usize = 4;
 
 /// Handler events.
 #[derive(Debug)]
-pub(crate) enum Told {
+pub(crate) enum HandlerEvent {
     /// The peer speaks the protocol.
     Speaks,
     /// A frame arrived.
@@ -47,7 +47,7 @@ pub(crate) struct Handler {
     outbound: Outbound,
     /// Frames queued until the outbound stream opens.
     early: VecDeque<Arc<[u8]>>,
-    told: VecDeque<Told>,
+    told: VecDeque<HandlerEvent>,
     speaks: bool,
     /// Rate limiter for inbound frames.
     pace: Pace,
@@ -82,7 +82,7 @@ impl Handler {
     fn speaks(&mut self) {
         if !self.speaks {
             self.speaks = true;
-            self.told.push_back(Told::Speaks);
+            self.told.push_back(HandlerEvent::Speaks);
             if matches!(self.outbound, Outbound::Refused) {
                 self.outbound = Outbound::Wanted;
             }
@@ -92,7 +92,7 @@ impl Handler {
     fn fault(&mut self, what: &'static str) {
         self.outbound = Outbound::Closed;
         self.early.clear();
-        self.told.push_back(Told::Fault(what));
+        self.told.push_back(HandlerEvent::Fault(what));
     }
 
     fn opened(&mut self, stream: Stream) {
@@ -121,7 +121,7 @@ impl Handler {
         }
     }
 
-    fn poll_in(&mut self, cx: &mut Context<'_>) -> Option<Told> {
+    fn poll_in(&mut self, cx: &mut Context<'_>) -> Option<HandlerEvent> {
         if self.pace.poll(cx).is_pending() {
             return None;
         }
@@ -131,13 +131,13 @@ impl Handler {
                 Poll::Ready(Ok(Some(frame))) => {
                     self.pace
                         .pay(if frame.len() < SIGNED { 1 } else { SIGNATURE });
-                    return Some(Told::Frame(frame));
+                    return Some(HandlerEvent::Frame(frame));
                 }
                 Poll::Ready(Ok(None)) => drop(self.inbound.remove(at)),
                 Poll::Ready(Err(error)) => {
                     drop(self.inbound.remove(at));
                     if error.kind() == std::io::ErrorKind::InvalidData {
-                        return Some(Told::Fault("frame too long"));
+                        return Some(HandlerEvent::Fault("frame too long"));
                     }
                 }
                 Poll::Pending => at += 1,
@@ -149,7 +149,7 @@ impl Handler {
 
 impl ConnectionHandler for Handler {
     type FromBehaviour = Arc<[u8]>;
-    type ToBehaviour = Told;
+    type ToBehaviour = HandlerEvent;
     type InboundProtocol = Wire;
     type OutboundProtocol = Wire;
     type InboundOpenInfo = ();
@@ -159,7 +159,10 @@ impl ConnectionHandler for Handler {
         SubstreamProtocol::new(ReadyUpgrade::new(self.protocol.clone()), ())
     }
 
-    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<ConnectionHandlerEvent<Wire, (), Told>> {
+    fn poll(
+        &mut self,
+        cx: &mut Context<'_>,
+    ) -> Poll<ConnectionHandlerEvent<Wire, (), HandlerEvent>> {
         if let Some(told) = self.told.pop_front() {
             return Poll::Ready(ConnectionHandlerEvent::NotifyBehaviour(told));
         }
@@ -180,14 +183,14 @@ impl ConnectionHandler for Handler {
         match &mut self.outbound {
             Outbound::Open(writer) => {
                 writer.push(&frame);
-                if writer.waiting() > WAITING {
+                if writer.waiting() > MAX_BUFFERED {
                     self.fault("peer is not reading its stream");
                 }
             }
             Outbound::Wanted | Outbound::Opening => {
                 self.early.push_back(frame);
                 let waiting: usize = self.early.iter().map(|frame| frame.len()).sum();
-                if waiting > WAITING {
+                if waiting > MAX_BUFFERED {
                     self.fault("peer did not accept a stream");
                 }
             }

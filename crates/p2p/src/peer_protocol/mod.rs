@@ -26,7 +26,7 @@ use ourspace_protocol::machine::rate::Rate;
 
 pub use self::frames::frames;
 pub(crate) use self::handler::Handler;
-use self::handler::Told;
+use self::handler::HandlerEvent;
 use crate::ip_rate_limit::Meters;
 
 /// The protocol's name.
@@ -221,9 +221,13 @@ impl NetworkBehaviour for Behaviour {
         told: THandlerOutEvent<Self>,
     ) {
         match told {
-            Told::Speaks => self.speaks(peer, connection),
-            Told::Frame(frame) => self.push(ToSwarm::GenerateEvent(Event::Frame(peer, frame))),
-            Told::Fault(what) => self.push(ToSwarm::GenerateEvent(Event::Fault(peer, what))),
+            HandlerEvent::Speaks => self.speaks(peer, connection),
+            HandlerEvent::Frame(frame) => {
+                self.push(ToSwarm::GenerateEvent(Event::Frame(peer, frame)))
+            }
+            HandlerEvent::Fault(what) => {
+                self.push(ToSwarm::GenerateEvent(Event::Fault(peer, what)))
+            }
         }
     }
 

@@ -16,16 +16,16 @@ use ourspace_protocol::{
 };
 
 use super::{Task, peers::Peer};
-use crate::behaviour::{OF_A_PEER, spare};
+use crate::behaviour::{MAX_PER_PEER, spare};
 
 /// Grace period before a new connection can be pruned.
 const GRACE: Millis = 20_000;
 /// Grace period for peers that do not support the peer protocol.
-const MUTE: Millis = 5_000;
+const FOREIGN_GRACE: Millis = 5_000;
 /// Grace period when headroom is low: enough for one request.
-const QUESTION: Millis = 2_000;
+const SHORT_GRACE: Millis = 2_000;
 /// Pruning interval when headroom is low.
-const CROWDED: Millis = 1_000;
+const PRUNE_INTERVAL: Millis = 1_000;
 
 /// A predicate for one kind of peer activity.
 type Kind<'a> = &'a dyn Fn(&PeerId, &Peer) -> bool;
@@ -56,7 +56,7 @@ impl Leases {
 impl Task {
     /// Time of the next pruning, if it cannot wait for the maintenance tick.
     pub(super) fn crowded(&self) -> Option<Millis> {
-        (self.beyond_crowd() > 0).then_some(self.desk.leases.chosen + CROWDED)
+        (self.beyond_crowd() > 0).then_some(self.desk.leases.chosen + PRUNE_INTERVAL)
     }
 
     /// The excess over `crowd`. Counts connections rather than peers, as the limits do.
@@ -82,11 +82,11 @@ impl Task {
         let spared = &self.desk.leases.peers | &self.in_use(&worth, now);
         let room = self.desk.leases.budget + spared.len();
         let kept = u32::try_from(room).unwrap_or(u32::MAX);
-        self.swarm.behaviour_mut().make_room(kept);
+        self.swarm.behaviour_mut().set_limit(kept);
         self.desk.leases.crowd = kept.saturating_add(spare(kept) / 2);
         self.desk.leases.chosen = now;
         let surplus = self.peers.len().saturating_sub(room);
-        let surplus = surplus.max(self.beyond_crowd().div_ceil(OF_A_PEER) as usize);
+        let surplus = surplus.max(self.beyond_crowd().div_ceil(MAX_PER_PEER) as usize);
         for peer in self.dispensable(&spared, &worth, now).take(surplus) {
             self.count("connections_surplus", 1);
             self.swarm.behaviour_mut().peer_protocol.hang_up(peer);
@@ -143,8 +143,8 @@ impl Task {
         let (mut all, mut friends) = (Vec::new(), Vec::new());
         for (id, peer) in self.peers.iter().filter(|(id, _)| !spared.contains(id)) {
             let age = now.saturating_sub(peer.since);
-            let early = age < if peer.speaks { GRACE } else { MUTE };
-            if early && !(crowded && age >= QUESTION) {
+            let early = age < if peer.speaks { GRACE } else { FOREIGN_GRACE };
+            if early && !(crowded && age >= SHORT_GRACE) {
                 continue;
             }
             match worth.get(id) {

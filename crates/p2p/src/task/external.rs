@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use super::Task;
 use crate::{
     address::{host_name, is_outside, is_quic},
-    autonat::Tried,
+    autonat::ProbeResult,
     dial_filter, dns,
 };
 
@@ -100,7 +100,7 @@ impl Task {
 
     /// When probes fail at a configured address, the untested transports of that IP address are
     /// withdrawn too: servers may refuse to test them.
-    pub(super) fn configured_address_tried(&mut self, tried: &Tried) {
+    pub(super) fn configured_address_tried(&mut self, tried: &ProbeResult) {
         let external = &mut self.desk.reach.external;
         let configured = external.configured();
         if !configured.contains(&tried.address) {

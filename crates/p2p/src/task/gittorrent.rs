@@ -12,7 +12,7 @@ use super::Task;
 use crate::{address, handle::GitTorrentCommand};
 
 /// Mirrors that are asked in one search.
-const ASKED: usize = 16;
+const MAX_MIRRORS: usize = 16;
 
 /// This node's port, and the requests in flight.
 #[derive(Debug, Default)]
@@ -32,7 +32,7 @@ impl Task {
             let at = &self.peers.get(&id)?.address;
             Some((id, address::ip(at).filter(|_| !address::is_relayed(at))?))
         });
-        for (peer, ip) in direct.take(ASKED) {
+        for (peer, ip) in direct.take(MAX_MIRRORS) {
             let protocol = &mut self.swarm.behaviour_mut().reach.gittorrent;
             let id = protocol.send_request(&peer, ());
             self.desk

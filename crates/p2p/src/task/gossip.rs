@@ -33,7 +33,7 @@ use tokio::sync::mpsc;
 use crate::{behaviour::AGENT, dht::RowStore, handle::Event};
 
 /// Maximum pending requests; the oldest is evicted.
-const QUESTIONS: usize = 512;
+const MAX_PENDING: usize = 512;
 /// Maximum watched accounts; at the limit, those not followed are evicted.
 const WATCHED: usize = 16 * 1024;
 
@@ -58,7 +58,7 @@ pub(super) enum Do {
 
 /// A pending request.
 #[derive(Debug)]
-struct Question {
+struct PendingRequest {
     peer: PeerId,
     accounts: BTreeSet<Account>,
     /// Receives every returned record. Without it, only followed accounts' records are used.
@@ -77,7 +77,7 @@ pub(super) struct Gossip {
     /// Joined accounts for which this node is not a provider.
     pub(super) unlisted: BTreeSet<Account>,
     known: KnownGrants,
-    questions: BTreeMap<u64, Question>,
+    questions: BTreeMap<u64, PendingRequest>,
     next: u64,
     /// Each peer's run ID, which changes when it restarts.
     runs: BTreeMap<PeerId, u64>,
@@ -293,11 +293,11 @@ impl Gossip {
         found: &mpsc::Sender<Candidate>,
     ) -> Vec<Do> {
         let asks = peers.iter();
-        asks.map(|peer| self.question(*peer, &[account], Some(found.clone())))
+        asks.map(|peer| self.send_request(*peer, &[account], Some(found.clone())))
             .collect()
     }
 
-    fn question(
+    fn send_request(
         &mut self,
         peer: PeerId,
         accounts: &[Account],
@@ -315,13 +315,13 @@ impl Gossip {
             id,
             accounts: accounts.iter().map(|one| (*one, known(one))).collect(),
         };
-        let question = Question {
+        let question = PendingRequest {
             peer,
             accounts: accounts.iter().copied().collect(),
             found,
         };
         self.questions.insert(id, question);
-        if self.questions.len() > QUESTIONS {
+        if self.questions.len() > MAX_PENDING {
             self.questions.pop_first();
         }
         send(peer, &message)
@@ -349,18 +349,28 @@ impl Gossip {
                 out.extend(met);
                 out
             }
-            Message::News { record, delta } => self.news(peer, &record, delta.as_deref(), now),
+            Message::News { record, delta } => {
+                self.on_announce(peer, &record, delta.as_deref(), now)
+            }
             Message::Have(entries) => self.input(Input::Have { peer, entries }, now),
             Message::Graft(entries) => self.input(Input::Graft { peer, entries }, now),
             Message::Prune(topics) => self.input(Input::Prune { peer, topics }, now),
             Message::Sum(sum) => self.input(Input::Sum { peer, sum }, now),
             Message::Ask { id, accounts } => self.answer((peer, id), &accounts, rows),
-            Message::Told { id, records, last } => self.told((peer, id), &records, last, now),
+            Message::Told { id, records, last } => {
+                self.on_response((peer, id), &records, last, now)
+            }
             Message::Mail(mail) => vec![Do::Mail(peer, mail)],
         }
     }
 
-    fn news(&mut self, peer: PeerId, record: &[u8], delta: Option<&[u8]>, now: Millis) -> Vec<Do> {
+    fn on_announce(
+        &mut self,
+        peer: PeerId,
+        record: &[u8],
+        delta: Option<&[u8]>,
+        now: Millis,
+    ) -> Vec<Do> {
         let context = Context {
             now,
             highest_epoch: 0,
@@ -375,7 +385,7 @@ impl Gossip {
         out
     }
 
-    fn told(
+    fn on_response(
         &mut self,
         (peer, id): (PeerId, u64),
         records: &[Vec<u8>],
@@ -459,7 +469,7 @@ impl Gossip {
                 }
                 Effect::Ask(peer, accounts) => {
                     for part in accounts.chunks(limits::ACCOUNTS_AT_ONCE) {
-                        out.push(self.question(peer, part, None));
+                        out.push(self.send_request(peer, part, None));
                     }
                 }
             }

@@ -12,11 +12,11 @@ use super::{Task, queries::For, swarm::row_key};
 use crate::handle::{Event, Stored};
 
 /// Interval between maintenance ticks.
-const HOUSE: Millis = 10_000;
+const TICK_INTERVAL: Millis = 10_000;
 /// Lifetime of a DHT entry that is not republished.
-const ROW_LIVES: Millis = 7 * 24 * 60 * 60 * 1000;
+const ENTRY_TTL: Millis = 7 * 24 * 60 * 60 * 1000;
 /// Polling interval while the routing table is empty.
-const LONELY: Millis = 500;
+const BOOTSTRAP_POLL: Millis = 500;
 /// Maximum sessions tracked.
 const SESSIONS: usize = 1_024;
 
@@ -31,7 +31,7 @@ impl Task {
         let heard = self.queries.settle(rows, now);
         self.hear(heard);
         if self.rows().kbuckets().all(|bucket| bucket.is_empty()) {
-            self.upkeep.wait(now + LONELY);
+            self.upkeep.wait(now + BOOTSTRAP_POLL);
         }
         let gossip = &self.gossip;
         let tasks = self
@@ -46,8 +46,8 @@ impl Task {
             self.dial_again(now);
         }
         if self.desk.house_at <= now {
-            self.desk.house_at = now + HOUSE;
-            self.keep_house(now);
+            self.desk.house_at = now + TICK_INTERVAL;
+            self.run_maintenance(now);
         }
         if self.crowded().is_some_and(|at| at <= now) {
             self.keep_connections(now);
@@ -100,13 +100,13 @@ impl Task {
         self.queries.put(rows, (account, heads), connected, tell);
     }
 
-    fn keep_house(&mut self, now: Millis) {
+    fn run_maintenance(&mut self, now: Millis) {
         self.note_known();
         self.note_newest(now);
         let rows = &mut self.swarm.behaviour_mut().rows;
         self.queries.probe(rows, now);
         self.forget_unasked(now);
-        let before = now.saturating_sub(ROW_LIVES);
+        let before = now.saturating_sub(ENTRY_TTL);
         self.rows().store_mut().expire(before);
         self.contact_dht().store_mut().expire(now);
         self.keep_reach(now);

@@ -61,15 +61,15 @@ use crate::{
     address::parse,
     behaviour::Behaviour,
     config::Clock,
-    handle::{Command, Event, Way},
+    handle::{Command, Event, LookupSource},
     metering::Meter,
 };
 
 /// Swarm members queried concurrently for an account.
-const ASKED: usize = 4;
+const QUERY_FANOUT: usize = 4;
 /// The minimum sleep, and the longest that other events may delay a due timer.
-const LEAST: Duration = Duration::from_millis(1);
-const OVERDUE: Duration = Duration::from_millis(10);
+const MIN_SLEEP: Duration = Duration::from_millis(1);
+const MAX_TIMER_LAG: Duration = Duration::from_millis(10);
 
 /// A node's event loop and state.
 pub struct Task {
@@ -81,7 +81,7 @@ pub struct Task {
     queries: Queries,
     peers: Peers,
     upkeep: Upkeep,
-    desk: Desk,
+    desk: LoopState,
     ipfs: ipfs::Side,
 }
 
@@ -94,7 +94,7 @@ struct Requests {
 }
 
 /// Miscellaneous event loop state.
-struct Desk {
+struct LoopState {
     counts: BTreeMap<&'static str, u64>,
     /// Accounts whose announcements did not fit in the event channel.
     behind: Vec<Account>,
@@ -139,7 +139,7 @@ impl Task {
         let mut awake = Instant::now();
         loop {
             // Each event restarts the sleep below, so constant events would starve the timers.
-            if awake.elapsed() >= OVERDUE && self.until_wake() <= LEAST {
+            if awake.elapsed() >= MAX_TIMER_LAG && self.until_wake() <= MIN_SLEEP {
                 self.awake();
                 awake = Instant::now();
             }
@@ -177,7 +177,7 @@ impl Task {
             self.desk.reach.again.wake(),
         ];
         let next = wakes.into_iter().flatten().min().unwrap_or(0);
-        Duration::from_millis(next.saturating_sub(self.now())).max(LEAST)
+        Duration::from_millis(next.saturating_sub(self.now())).max(MIN_SLEEP)
     }
 
     /// Schedules a DHT entry update for a record that this node publishes.
@@ -216,11 +216,13 @@ impl Task {
             Command::Older(account, record) => self.gossip.offer_older(account, *record),
             Command::Count(what) => self.count(what, 1),
             Command::Put(account, tell) => self.put_row(account, Some(tell)),
-            Command::Resolve(account, Way::Dht, found) => {
+            Command::Resolve(account, LookupSource::Dht, found) => {
                 let rows = &mut self.swarm.behaviour_mut().rows;
                 self.queries.look(rows, account, found);
             }
-            Command::Resolve(account, Way::Swarm, found) => self.ask_mirrors(account, found),
+            Command::Resolve(account, LookupSource::Swarm, found) => {
+                self.ask_mirrors(account, found)
+            }
             Command::Providers(session, account) => self.provide_for(session, account),
             Command::Meet(address) => self.meet_named(&address),
             // The caller may have dropped the receiver.
@@ -250,7 +252,7 @@ impl Task {
     /// Asks the connected mirrors of an account for its records, or else searches for mirrors.
     fn ask_mirrors(&mut self, account: Account, found: mpsc::Sender<Candidate>) {
         let mut members = self.gossip.members(account);
-        members.truncate(ASKED);
+        members.truncate(QUERY_FANOUT);
         if members.is_empty() {
             let rows = &mut self.swarm.behaviour_mut().rows;
             let wanted = (account, swarm::row_key(account));
@@ -288,7 +290,10 @@ impl Task {
         let again = &self.desk.reach.again;
         let named = self.peers.iter();
         let named = named.filter(|(id, peer)| !peer.speaks && again.is_named(id));
-        let named: Vec<String> = named.map(|(id, _)| id.to_string()).take(ASKED).collect();
+        let named: Vec<String> = named
+            .map(|(id, _)| id.to_string())
+            .take(QUERY_FANOUT)
+            .collect();
         let bitswap = self.swarm.behaviour().bitswap.handle();
         bitswap.add_providers(session, &named);
     }

@@ -23,10 +23,10 @@ use crate::{
 };
 
 /// Observations that are remembered.
-const REMEMBERED: usize = 16;
+const MAX_OBSERVATIONS: usize = 16;
 /// Between checks: as a rule, and at least when there is reason to suspect a change.
 const INTERVAL: Millis = 5 * 60_000;
-const SUSPECTED: Millis = 15_000;
+const MIN_INTERVAL: Millis = 15_000;
 /// DHT servers that one check dials, since some have gone.
 const DIALS: usize = 2;
 /// Circuits are reopened at most this often, whatever peers claim.
@@ -70,7 +70,7 @@ impl Task {
             .map(|(one, _)| dial_filter::ip(one));
         let new_ip = !ips.any(|ip| ip == dial_filter::ip(address));
         observed.addresses.push_front((address.clone(), peer));
-        observed.addresses.truncate(REMEMBERED);
+        observed.addresses.truncate(MAX_OBSERVATIONS);
         if first {
             observed.checked_at = now;
         } else if new_ip && !is_ipv6(address) && observed.reopened_at + REOPEN <= now {
@@ -99,7 +99,7 @@ impl Task {
     /// Opens new connections to IPFS DHT servers, if that is due.
     pub(super) fn check_public_address(&mut self, now: Millis, suspected: bool) {
         let observed = &mut self.desk.reach.links.observed;
-        let pause = if suspected { SUSPECTED } else { INTERVAL };
+        let pause = if suspected { MIN_INTERVAL } else { INTERVAL };
         let ipfs = self.swarm.behaviour_mut().ipfs.as_mut();
         let Some(ipfs) = ipfs.filter(|_| observed.checked_at + pause <= now) else {
             return;

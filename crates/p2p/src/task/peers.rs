@@ -15,14 +15,14 @@ use crate::{
 };
 
 /// Maximum listen addresses considered per peer.
-const LISTENS: usize = 16;
+const MAX_ADDRESSES: usize = 16;
 
 /// Protocol violations after which a peer is disconnected and banned.
-const FAULTS: u32 = 10;
+const MAX_VIOLATIONS: u32 = 10;
 /// Ban duration.
-const SILENCE: Millis = 60 * 60 * 1000;
+const BAN_DURATION: Millis = 60 * 60 * 1000;
 /// Maximum banned peers.
-const SILENCED: usize = 4_096;
+const MAX_BANNED: usize = 4_096;
 /// Frame rate limit per peer.
 const FRAMES: Rate = Rate {
     burst: 2_000,
@@ -38,7 +38,7 @@ const NOTICES: Rate = Rate {
     second: 20,
 };
 /// Notice rate limit per IP prefix.
-const PART_NOTICES: Rate = Rate {
+const PREFIX_NOTICES: Rate = Rate {
     burst: 1_200,
     second: 40,
 };
@@ -56,7 +56,7 @@ const MAIL: Rate = Rate {
 
 /// How a peer is connected.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Way {
+pub(super) struct LinkInfo {
     /// The address can be redialed: this node dialed it, or the peer listens there.
     pub(super) lasting: bool,
     /// Through relays only.
@@ -77,7 +77,7 @@ pub(super) struct Way {
 #[derive(Debug, Clone)]
 pub(super) struct Peer {
     pub(super) address: Multiaddr,
-    pub(super) way: Way,
+    pub(super) way: LinkInfo,
     pub(super) agent: String,
     pub(super) speaks: bool,
     /// Whether it is a relay.
@@ -92,7 +92,7 @@ pub(super) struct Peer {
 
 /// Rate limit state, which persists across disconnects.
 #[derive(Debug)]
-struct May {
+struct RateLimits {
     frames: Left<PeerId>,
     notices: Left<PeerId>,
     part: Left<Part>,
@@ -100,12 +100,12 @@ struct May {
     mail: Left<PeerId>,
 }
 
-impl Default for May {
+impl Default for RateLimits {
     fn default() -> Self {
         Self {
             frames: Left::new(FRAMES),
             notices: Left::new(NOTICES),
-            part: Left::new(PART_NOTICES),
+            part: Left::new(PREFIX_NOTICES),
             all: Left::new(ALL_NOTICES),
             mail: Left::new(MAIL),
         }
@@ -117,7 +117,7 @@ impl Default for May {
 pub(super) struct Peers {
     connected: BTreeMap<PeerId, Peer>,
     silenced: HashMap<PeerId, Millis>,
-    may: May,
+    may: RateLimits,
 }
 
 impl Peers {
@@ -134,10 +134,10 @@ impl Peers {
         }
         let new = Peer {
             address: address.clone(),
-            way: Way {
+            way: LinkInfo {
                 lasting: endpoint.is_dialer(),
                 relayed: endpoint.is_relayed(),
-                ..Way::default()
+                ..LinkInfo::default()
             },
             agent: String::new(),
             speaks: false,
@@ -199,14 +199,14 @@ impl Peers {
             return false;
         };
         known.faults += 1;
-        if known.faults < FAULTS {
+        if known.faults < MAX_VIOLATIONS {
             return false;
         }
-        if self.silenced.len() >= SILENCED {
+        if self.silenced.len() >= MAX_BANNED {
             self.silenced.retain(|_, until| *until > now);
         }
-        if self.silenced.len() < SILENCED {
-            self.silenced.insert(*peer, now + SILENCE);
+        if self.silenced.len() < MAX_BANNED {
+            self.silenced.insert(*peer, now + BAN_DURATION);
         }
         true
     }
@@ -296,7 +296,10 @@ impl Peer {
                 .collect()
         };
         let relayed = |address: &Multiaddr| address.iter().any(|part| part == Protocol::P2pCircuit);
-        let direct = addresses.iter().take(LISTENS).filter(|one| !relayed(one));
+        let direct = addresses
+            .iter()
+            .take(MAX_ADDRESSES)
+            .filter(|one| !relayed(one));
         let mut there = direct
             .filter(|one| dial_filter::ip(one) == Some(ip))
             .map(bare);

@@ -17,21 +17,21 @@ const MINUTE: Millis = 60 * SECOND;
 const HOUR: Millis = 60 * MINUTE;
 
 /// Reprovide interval, minus up to an hour of jitter.
-const AGAIN: Millis = 22 * HOUR;
+const REPROVIDE: Millis = 22 * HOUR;
 /// Cooldown between an account's roots, for the user's account and for others.
-const REST: Millis = MINUTE;
-const REST_OF_OTHERS: Millis = 12 * HOUR;
+const COOLDOWN: Millis = MINUTE;
+const MIRROR_COOLDOWN: Millis = 12 * HOUR;
 /// Maximum random delay before providing a root, for the user's account and for others.
-const SOON: Millis = SECOND;
-const SOON_OF_OTHERS: Millis = HOUR;
+const JITTER: Millis = SECOND;
+const MIRROR_JITTER: Millis = HOUR;
 /// Mean gap between provides for other accounts; the minimum is half. All are due at startup, when
 /// the previous run's records are still valid.
-const PACE_OF_OTHERS: Millis = 90 * SECOND;
+const MIRROR_GAP: Millis = 90 * SECOND;
 /// Minimum gap between any two provides.
-const PACE: Millis = 5 * SECOND;
+const MIN_GAP: Millis = 5 * SECOND;
 /// Initial and maximum backoff for rechecking a root that is not stored yet.
-const ABSENT: Millis = 2 * SECOND;
-const ABSENT_LATEST: Millis = 10 * MINUTE;
+const MIN_BACKOFF: Millis = 2 * SECOND;
+const MAX_BACKOFF: Millis = 10 * MINUTE;
 
 /// The provide state of one account.
 #[derive(Debug)]
@@ -57,7 +57,7 @@ pub(super) struct Offers {
 
 /// A provider record update.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Said {
+pub(super) struct ProvideUpdate {
     /// The root to provide.
     pub(super) root: Cid,
     /// The root to stop providing.
@@ -103,8 +103,8 @@ impl Offers {
             return false;
         };
         let (soon, rest) = match offer.own {
-            true => (SOON, REST),
-            false => (SOON_OF_OTHERS, REST_OF_OTHERS),
+            true => (JITTER, COOLDOWN),
+            false => (MIRROR_JITTER, MIRROR_COOLDOWN),
         };
         // Keep a pending deadline, or an account that posts constantly would never be provided.
         let waits = offer.newest.is_some_and(|newest| !offer.is_said(newest));
@@ -142,12 +142,12 @@ impl Offers {
         let due = due.filter_map(|(account, one)| one.newest.map(|root| (account, root, one)));
         // The user's account has priority.
         let (account, root, offer) = due.min_by_key(|(.., one)| (!one.own, one.at))?;
-        self.pause = now + PACE;
+        self.pause = now + MIN_GAP;
         if !offer.own {
-            self.pause_of_others = now + PACE_OF_OTHERS / 2 + self.rng.below(PACE_OF_OTHERS);
+            self.pause_of_others = now + MIRROR_GAP / 2 + self.rng.below(MIRROR_GAP);
         }
         // A placeholder until the storage check completes.
-        offer.at = now + ABSENT_LATEST;
+        offer.at = now + MAX_BACKOFF;
         Some((*account, root))
     }
 
@@ -157,21 +157,23 @@ impl Offers {
         (account, root): (Account, Cid),
         held: bool,
         now: Millis,
-    ) -> Option<Said> {
+    ) -> Option<ProvideUpdate> {
         let offer = self.accounts.get_mut(&account)?;
         if !held {
             // A newer root may be stored sooner.
-            offer.at = now + ABSENT_LATEST.min(ABSENT << offer.absent.min(16));
+            offer.at = now + MAX_BACKOFF.min(MIN_BACKOFF << offer.absent.min(16));
             offer.absent += 1;
             return None;
         }
         let before = offer.said.map(|(before, _)| before);
         offer.said = Some((root, now));
         offer.at = match offer.newest {
-            Some(newest) if newest != root => now + if offer.own { REST } else { REST_OF_OTHERS },
-            _ => now + AGAIN - self.rng.below(HOUR),
+            Some(newest) if newest != root => {
+                now + if offer.own { COOLDOWN } else { MIRROR_COOLDOWN }
+            }
+            _ => now + REPROVIDE - self.rng.below(HOUR),
         };
-        Some(Said {
+        Some(ProvideUpdate {
             root,
             before: before.filter(|before| *before != root),
         })
@@ -202,7 +204,7 @@ mod tests {
     }
 
     /// Advances time to `end` with every root stored, and returns each provide with its time.
-    fn run(offers: &mut Offers, end: Millis) -> Vec<(Millis, Account, Said)> {
+    fn run(offers: &mut Offers, end: Millis) -> Vec<(Millis, Account, ProvideUpdate)> {
         let mut said = Vec::new();
         while let Some(now) = offers.wake().filter(|at| *at < end) {
             if let Some(due) = offers.due(now)
@@ -221,7 +223,7 @@ mod tests {
         assert_eq!(offers.wake(), None);
         offers.newest(account(1), root(1), START);
         let said = run(&mut offers, START + 48 * HOUR);
-        assert!(said[0].0 < START + SOON);
+        assert!(said[0].0 < START + JITTER);
         assert_eq!(said.len(), 3, "{said:?}");
         for pair in said.windows(2) {
             let between = pair[1].0 - pair[0].0;
@@ -235,14 +237,14 @@ mod tests {
         offers.join(account(1), true);
         let mut said = Vec::new();
         for number in 0..60 {
-            let now = START + Millis::from(number) * REST / 10;
+            let now = START + Millis::from(number) * COOLDOWN / 10;
             offers.newest(account(1), root(number), now);
-            said.extend(run(&mut offers, now + REST / 10));
+            said.extend(run(&mut offers, now + COOLDOWN / 10));
         }
         assert!((5..=7).contains(&said.len()), "{said:?}");
         for pair in said.windows(2) {
             assert_eq!(pair[1].2.before, Some(pair[0].2.root));
-            assert!(pair[1].0 - pair[0].0 >= REST);
+            assert!(pair[1].0 - pair[0].0 >= COOLDOWN);
         }
         // The last root is eventually provided, and only it is reprovided.
         let rest = run(&mut offers, START + 30 * HOUR);
@@ -265,7 +267,7 @@ mod tests {
         offers.newest(account(0), root(9), START + 30 * MINUTE);
         let next = run(&mut offers, START + 31 * MINUTE);
         let own = next.iter().find(|(_, whose, _)| *whose == account(0));
-        assert!(own.unwrap().0 <= START + 30 * MINUTE + SOON + PACE);
+        assert!(own.unwrap().0 <= START + 30 * MINUTE + JITTER + MIN_GAP);
         // Every account posts all day.
         let mut day = 0;
         for hour in 1..=24 {

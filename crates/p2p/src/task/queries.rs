@@ -20,7 +20,7 @@ use ourspace_protocol::{
 };
 use tokio::sync::mpsc;
 
-use self::puts::{Putting, Tell};
+use self::puts::{PendingPut, ReplyTo};
 use super::regions::{Region, Regions};
 use crate::dht::Guarded;
 
@@ -37,7 +37,7 @@ pub(super) enum For {
 
 /// An entry lookup, for a caller or for maintenance.
 #[derive(Debug)]
-struct Looking {
+struct PendingLookup {
     machine: Lookup<PeerId>,
     found: Option<mpsc::Sender<Candidate>>,
     /// Whether the query has been asked to finish.
@@ -68,7 +68,7 @@ pub(super) enum Heard {
 #[derive(Debug)]
 enum Purpose {
     /// To store an entry.
-    Put(Putting),
+    Put(PendingPut),
     /// To read an account's entry, for a caller or for maintenance.
     Read(Account, Option<mpsc::Sender<Candidate>>),
 }
@@ -77,7 +77,7 @@ enum Purpose {
 #[derive(Debug)]
 enum Finding {
     /// To store an entry.
-    Put(Putting),
+    Put(PendingPut),
     /// To cover part of a region.
     Part(u64),
     /// To estimate network density.
@@ -87,9 +87,9 @@ enum Finding {
 /// All DHT queries in progress.
 #[derive(Debug)]
 pub(super) struct Queries {
-    looking: HashMap<QueryId, Looking>,
+    looking: HashMap<QueryId, PendingLookup>,
     finding: HashMap<QueryId, Finding>,
-    putting: HashMap<QueryId, Putting>,
+    putting: HashMap<QueryId, PendingPut>,
     /// Each provider lookup's purpose, and whether it has found any.
     providers: HashMap<QueryId, (For, bool)>,
     /// Provider lookups that resolve an account, with their result channels.
@@ -146,7 +146,7 @@ impl Queries {
         let account = machine.account();
         let key = RecordKey::new(&rows::key_of(account));
         let query = rows.get_record(key);
-        let looking = Looking {
+        let looking = PendingLookup {
             machine,
             found,
             ending: false,
@@ -294,7 +294,7 @@ impl Queries {
         }
         let near = self.near(&key, empty);
         if let Some((row, peers)) = looking.machine.repair(near) {
-            self.send_row(rows, Putting::new(key, row, Tell::Nobody), peers);
+            self.send_row(rows, PendingPut::new(key, row, ReplyTo::Nobody), peers);
         }
         heard
     }
@@ -350,7 +350,7 @@ impl Queries {
     }
 }
 
-impl Looking {
+impl PendingLookup {
     /// Whether the caller has dropped the receiver.
     fn is_unwanted(&self) -> bool {
         self.found.as_ref().is_some_and(mpsc::Sender::is_closed)

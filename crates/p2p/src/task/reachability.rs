@@ -24,7 +24,7 @@ use crate::{
     address::{
         host_name, is_ipv6, is_onion, is_outside, is_quic, is_supported, port, without_peer,
     },
-    autonat::Tried,
+    autonat::ProbeResult,
     dial_filter,
     dial_filter::{Neighbours, is_relayed},
     metering::Meter,
@@ -33,7 +33,7 @@ use crate::{
 /// Relays of a node that cannot be dialled.
 const RELAYS: usize = 2;
 /// Provider records republished per batch after an address change.
-const TOLD: usize = 16;
+const REPROVIDE_BATCH: usize = 16;
 
 /// Reachability state.
 #[derive(Debug, Default)]
@@ -86,7 +86,7 @@ fn is_same_kind(one: &Multiaddr, other: &Multiaddr) -> bool {
 
 impl Task {
     /// Handles an AutoNAT probe result.
-    pub(super) fn tried(&mut self, tried: &Tried) {
+    pub(super) fn tried(&mut self, tried: &ProbeResult) {
         if self.is_wide(&tried.address) && !is_ipv6(&tried.address) {
             let failed = &mut self.desk.reach.probes_failed;
             *failed = !tried.works && (*failed || tried.failed > 1);
@@ -221,7 +221,7 @@ impl Task {
         let provided: HashSet<RecordKey> = provided.map(|record| record.key.clone()).collect();
         let untold = &mut self.desk.reach.untold;
         untold.retain(|key| provided.contains(key));
-        let turn = untold.split_off(untold.len().saturating_sub(TOLD));
+        let turn = untold.split_off(untold.len().saturating_sub(REPROVIDE_BATCH));
         for key in turn {
             if let Err(error) = self.rows().start_providing(key) {
                 tracing::debug!(%error, "could not publish a provider record");

@@ -23,23 +23,23 @@ use super::{Task, peers::Peer};
 use crate::{address::is_ipv6, dial_filter};
 
 /// Initial backoff, doubled after each attempt.
-const FIRST: Millis = 2_000;
+const MIN_BACKOFF: Millis = 2_000;
 /// Maximum backoff.
-const LATEST: Millis = 5 * 60 * 1000;
+const MAX_BACKOFF: Millis = 5 * 60 * 1000;
 /// Attempts before giving up. Peers specified by the user or known from the last run are then
 /// retried hourly instead.
 const TRIES: u32 = 16;
-const SELDOM: Millis = 60 * 60 * 1000;
+const SLOW_RETRY: Millis = 60 * 60 * 1000;
 /// Maximum user-specified peers remembered.
-const MOST: usize = 64;
+const MAX_EXPLICIT: usize = 64;
 /// Maximum lost peers tracked, including all leases; the most retried is evicted.
-const LOST: usize = 512;
+const MAX_LOST: usize = 512;
 /// Maximum dials per batch.
-const AT_ONCE: usize = 8;
+const DIAL_BATCH: usize = 8;
 /// Peer count that is considered low regardless of the connection limit.
-const FEW: usize = 8;
+const LOW_PEERS: usize = 8;
 /// A peer at its connection limit drops a new connection within this time.
-const LASTING: Millis = 60 * 1000;
+const STABLE_AFTER: Millis = 60 * 1000;
 
 /// Disconnected peers and their reconnect backoff state.
 #[derive(Debug, Default)]
@@ -65,7 +65,7 @@ impl Reconnect {
         let Some(Protocol::P2p(peer)) = address.iter().last() else {
             return;
         };
-        if self.named.len() < MOST {
+        if self.named.len() < MAX_EXPLICIT {
             self.named.insert(peer, address.clone());
             // Schedule a retry in case the current dial fails.
             self.note(peer, Some(address.clone()), now);
@@ -75,7 +75,7 @@ impl Reconnect {
     /// Registers a peer that the user dialed.
     pub(super) fn dialled(&mut self, address: &Multiaddr) {
         if let Some(Protocol::P2p(peer)) = address.iter().last()
-            && self.dialled.len() < MOST
+            && self.dialled.len() < MAX_EXPLICIT
         {
             self.dialled.insert(peer);
         }
@@ -97,14 +97,14 @@ impl Reconnect {
         let lost = Lost {
             address,
             tries: 0,
-            at: now.saturating_add(FIRST),
+            at: now.saturating_add(MIN_BACKOFF),
         };
         let at = lost.at;
         let lost = self.lost.entry(peer).or_insert(lost);
         if lost.tries == 0 {
             lost.at = lost.at.min(at);
         }
-        if self.lost.len() > LOST {
+        if self.lost.len() > MAX_LOST {
             let stays = |one: &PeerId| *one == peer || self.named.contains_key(one);
             let others = self.lost.iter().filter(|(one, _)| !stays(one));
             let worst = others.max_by_key(|(_, lost)| lost.tries);
@@ -123,13 +123,13 @@ impl Reconnect {
     fn due(&mut self, now: Millis) -> Vec<(PeerId, Vec<Multiaddr>)> {
         let mut due = Vec::new();
         for (peer, lost) in &mut self.lost {
-            if lost.at > now || due.len() == AT_ONCE {
+            if lost.at > now || due.len() == DIAL_BATCH {
                 continue;
             }
             lost.tries += 1;
             let wait = match lost.tries < TRIES {
-                true => FIRST.saturating_mul(1 << lost.tries).min(LATEST),
-                false => SELDOM,
+                true => MIN_BACKOFF.saturating_mul(1 << lost.tries).min(MAX_BACKOFF),
+                false => SLOW_RETRY,
             };
             lost.at = now.saturating_add(wait);
             let named = self.named.get(peer);
@@ -163,14 +163,14 @@ impl Task {
             ConnectedPoint::Dialer { address, .. } => Some(address.clone()),
             ConnectedPoint::Listener { .. } => self.home_of(peer),
         };
-        let lasted = known.is_some_and(|known| known.since + LASTING <= now);
+        let lasted = known.is_some_and(|known| known.since + STABLE_AFTER <= now);
         let leased = self.desk.leases.peers.contains(&peer);
-        let few = self.peers.speaking() <= FEW.max(self.desk.leases.budget / 2);
+        let few = self.peers.speaking() <= LOW_PEERS.max(self.desk.leases.budget / 2);
         if few || leased && lasted {
             self.desk.reach.again.note(peer, address, now);
         } else if leased || named {
             // The peer is at its limit. Each reconnect still syncs all follows in common.
-            self.desk.reach.again.note(peer, address, now + LATEST);
+            self.desk.reach.again.note(peer, address, now + MAX_BACKOFF);
         }
         self.check_public_address(now, true);
     }
@@ -247,31 +247,31 @@ mod tests {
         let mut again = Reconnect::default();
         again.name(&named, 0);
         again.note(peer(2), None, 0);
-        assert!(again.due(FIRST - 1).is_empty());
-        let both = again.due(FIRST);
+        assert!(again.due(MIN_BACKOFF - 1).is_empty());
+        let both = again.due(MIN_BACKOFF);
         assert_eq!(both.len(), 2);
         assert!(both.contains(&(peer(2), Vec::new())));
-        assert!(again.due(FIRST + 1).is_empty());
-        let mut now = FIRST;
+        assert!(again.due(MIN_BACKOFF + 1).is_empty());
+        let mut now = MIN_BACKOFF;
         let mut tries = 1;
         while again.lost.contains_key(&peer(2)) {
-            now += LATEST;
+            now += MAX_BACKOFF;
             tries += 1;
             again.due(now);
         }
         assert_eq!(tries, TRIES);
-        now += LATEST;
+        now += MAX_BACKOFF;
         assert!(again.due(now).is_empty());
-        assert_eq!(again.due(now + SELDOM).len(), 1, "the named one");
+        assert_eq!(again.due(now + SLOW_RETRY).len(), 1, "the named one");
     }
 
     #[test]
     fn not_everybody_is_remembered() {
         let mut again = Reconnect::default();
-        for _ in 0..2 * LOST {
+        for _ in 0..2 * MAX_LOST {
             again.note(PeerId::random(), None, 0);
         }
-        assert_eq!(again.lost.len(), LOST);
-        assert_eq!(again.due(FIRST).len(), AT_ONCE);
+        assert_eq!(again.lost.len(), MAX_LOST);
+        assert_eq!(again.due(MIN_BACKOFF).len(), DIAL_BATCH);
     }
 }

@@ -17,7 +17,7 @@ use crate::dht;
 /// How long to wait for a node in a region to speak the peer protocol.
 const PEER_TIMEOUT: Millis = 10_000;
 /// Maximum peers awaited at once.
-const UNASKED: usize = 1_024;
+const MAX_AWAITED: usize = 1_024;
 
 /// A region search in progress.
 #[derive(Debug)]
@@ -56,10 +56,10 @@ impl<P> Region<P> {
     }
 
     fn end(mut self, replicas: usize) -> Seen<P> {
-        let place = dht::place_of_key(&self.key);
+        let place = dht::key_position(&self.key);
         let inside = |peer: &PeerId| {
             let spacing = self.spacing;
-            spacing.is_some_and(|spacing| spacing.holds(replicas, &dht::place(peer), &place))
+            spacing.is_some_and(|spacing| spacing.holds(replicas, &dht::position(peer), &place))
         };
         self.peers.retain(inside);
         let others = self.peers.difference(&self.crowd).copied().collect();
@@ -153,7 +153,7 @@ impl Task {
                 tracing::debug!(%peer, %error, "could not dial a peer in a DHT region");
                 continue;
             }
-            if self.desk.unasked.len() < UNASKED {
+            if self.desk.unasked.len() < MAX_AWAITED {
                 let found = found.clone();
                 self.desk.unasked.push(Unasked {
                     peer,

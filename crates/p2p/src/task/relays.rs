@@ -19,11 +19,11 @@ pub(super) const HOP: StreamProtocol = StreamProtocol::new("/libp2p/circuit/rela
 
 const MINUTE: Millis = 60_000;
 /// How long a relay that refused is left alone.
-const REFUSED: (Millis, Millis) = (10 * MINUTE, 10 * MINUTE);
+const REFUSAL_BACKOFF: (Millis, Millis) = (10 * MINUTE, 10 * MINUTE);
 /// First and longest pause before a relay that dropped the connection is asked again.
-const DROPPED: (Millis, Millis) = (2_000, 10 * MINUTE);
+const DROP_BACKOFF: (Millis, Millis) = (2_000, 10 * MINUTE);
 /// A relay's failures are forgotten so long after its last pause.
-const FORGIVEN: Millis = 30 * MINUTE;
+const FAILURE_TTL: Millis = 30 * MINUTE;
 /// First and longest pause between walks of the IPFS DHT in search of relays.
 const EXPLORE: (Millis, Millis) = (5_000, 15 * MINUTE);
 
@@ -73,7 +73,9 @@ impl Task {
     /// Makes and gives up reservations until they are as wanted.
     pub(super) fn keep_relays(&mut self, wanted: Wanted, now: Millis) {
         let relays = &mut self.desk.reach.relays;
-        relays.paused.retain(|_, pause| now < pause.at + FORGIVEN);
+        relays
+            .paused
+            .retain(|_, pause| now < pause.at + FAILURE_TTL);
         let ourspace = self.keep_kind(true, wanted.ourspace, now);
         // A stock relay stays beside OurSpace ones: its address is in provider records and links.
         let held = self.reservations(false).len().min(wanted.total);
@@ -190,7 +192,11 @@ impl Task {
         let now = self.now();
         let refused = granted.is_none() && self.swarm.is_connected(&relay);
         let relays = &mut self.desk.reach.relays;
-        let pause = if refused { REFUSED } else { DROPPED };
+        let pause = if refused {
+            REFUSAL_BACKOFF
+        } else {
+            DROP_BACKOFF
+        };
         relays.paused.entry(relay).or_default().delay(now, pause);
         relays.error =
             Some(error.unwrap_or_else(|| "the connection to the relay closed".to_owned()));

@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// Maximum addresses shared per peer.
-const TOLD: usize = 8;
+const MAX_ADDRESSES: usize = 8;
 
 impl Task {
     /// Handles a peer's identify message.
@@ -103,7 +103,7 @@ impl Task {
             known.extend(
                 bucket
                     .iter()
-                    .map(|entry| dht::place(entry.node.key.preimage())),
+                    .map(|entry| dht::position(entry.node.key.preimage())),
             );
         }
         let spacing = self.queries.note_known(self.swarm.local_peer_id(), &known);
@@ -139,7 +139,7 @@ fn worth_telling(named: &[Multiaddr], away: bool) -> Vec<Multiaddr> {
     four.into_iter()
         .chain(six)
         .chain(relayed)
-        .take(TOLD)
+        .take(MAX_ADDRESSES)
         .collect()
 }
 

@@ -10,7 +10,7 @@ use ourspace_protocol::machine::upkeep::Upkeep;
 use tokio::sync::mpsc;
 
 use super::{
-    Desk, Task, conn_limit,
+    LoopState, Task, conn_limit,
     gossip::Gossip,
     ipfs::{self, Bootstrap},
     onion::Onions,
@@ -105,7 +105,7 @@ impl Task {
 }
 
 /// The listening swarm, and the state that shares parts with its transport.
-fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, Desk), NodeError> {
+fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, LoopState), NodeError> {
     let key = key(&config.seed)?;
     let listen = addresses(&config.listen)?;
     let kinds = Kinds::of(&listen);
@@ -129,7 +129,7 @@ fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, Desk
     }
     let external = addresses(&internet.external_addresses)?;
     let onions = Onions::new(built.tor);
-    let desk = Desk {
+    let desk = LoopState {
         counts: BTreeMap::new(),
         behind: Vec::new(),
         reach: Reach::new(built.relayed, built.neighbours, external, onions),

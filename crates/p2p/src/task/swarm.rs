@@ -256,7 +256,7 @@ impl Task {
                 }
                 Heard::Providers(peers, For::Mail) => self.meet(peers),
                 Heard::AccountProviders(mut peers, account, found) => {
-                    peers.truncate(super::ASKED);
+                    peers.truncate(super::QUERY_FANOUT);
                     self.ask_region(account, peers, Some(found));
                 }
                 Heard::Providers(peers, For::Session(session)) => {
@@ -329,7 +329,7 @@ impl Task {
 
     /// Connects to a feed's providers.
     fn meet(&mut self, peers: Vec<PeerId>) {
-        for peer in peers.into_iter().take(super::ASKED) {
+        for peer in peers.into_iter().take(super::QUERY_FANOUT) {
             let own = peer == *self.swarm.local_peer_id();
             if !own
                 && !self.swarm.is_connected(&peer)

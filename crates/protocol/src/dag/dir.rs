@@ -8,7 +8,7 @@ use core::cmp::Ordering;
 
 use super::block::{Block, BlockSource, DagError, Link, add_tsize, is_name};
 use super::cid::{Cid, Codec};
-use super::entries::{Directory, Entry, Place, entries_within, load_node};
+use super::entries::{Directory, Entry, ShardPos, entries_within, load_node};
 use super::hamt::{self, Host, Named, Outcome, Pending};
 use super::pb::{data_size, link_size, put_data, put_link};
 use super::unixfs::DIRECTORY_DATA;
@@ -19,7 +19,7 @@ pub type Change<'a> = (&'a str, Option<Link>);
 
 /// With at least this many changes to a sharded directory, check up front whether it could shrink
 /// to one block, so that new shards need not be buffered.
-const MANY: usize = 1024;
+const BULK_CHANGES: usize = 1024;
 
 /// Applies `changes` to the tree `root` (`None` for an empty tree) and returns the new root. `out`
 /// receives the new directory blocks, children first. Unchanged blocks are neither read nor
@@ -227,7 +227,7 @@ impl Editor<'_, '_> {
             return self.rewrite(None, &[], &ops);
         };
         let block = load_node(self.source, old.cid)?;
-        match Directory::decode(&block, Place::ROOT)? {
+        match Directory::decode(&block, ShardPos::ROOT)? {
             Directory::Basic(entries) => self.rewrite(Some(old.cid), &entries, &ops),
             Directory::Shard(_) => self.sharded(&block, &ops),
         }
@@ -306,7 +306,7 @@ impl Editor<'_, '_> {
 
     /// Applies operations to a sharded directory.
     fn sharded(&mut self, root: &Block, ops: &[Op<'_, '_>]) -> Result<Option<Link>, DagError> {
-        let many = ops.len() >= MANY;
+        let many = ops.len() >= BULK_CHANGES;
         if many {
             let lost: usize = ops.iter().map(Op::most_lost).sum();
             if let Some(found) = entries_within(self.source, root.cid(), self.most + lost)? {

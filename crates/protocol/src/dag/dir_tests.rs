@@ -129,7 +129,7 @@ fn as_changes(files: &Files) -> Vec<Change<'_>> {
 fn shards(blocks: &Blocks, root: Link) -> bool {
     let block = load_node(blocks, root.cid).unwrap();
     matches!(
-        Directory::decode(&block, Place::ROOT).unwrap(),
+        Directory::decode(&block, ShardPos::ROOT).unwrap(),
         Directory::Shard(_)
     )
 }

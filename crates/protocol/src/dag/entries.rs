@@ -63,7 +63,7 @@ pub fn list(
         }
         Ok(visit(name, link))
     };
-    let mut stack = vec![(directory, Place::ROOT)];
+    let mut stack = vec![(directory, ShardPos::ROOT)];
     while let Some((cid, place)) = stack.pop() {
         let block = load_node(source, cid)?;
         match Directory::decode(&block, place)? {
@@ -98,7 +98,7 @@ pub fn find(
     name: &str,
 ) -> Result<Option<Link>, DagError> {
     let hash = murmur64(name.as_bytes());
-    let (mut cid, mut place) = (directory, Place::ROOT);
+    let (mut cid, mut place) = (directory, ShardPos::ROOT);
     loop {
         let block = load_node(source, cid)?;
         let slots = match Directory::decode(&block, place)? {
@@ -156,7 +156,7 @@ pub(super) fn entries_within(
     const LEAST_BELOW: usize = 2 * link_size(1, 0);
     let mut found = Vec::new();
     let mut bytes = data_size(DIRECTORY_DATA.len());
-    let mut queue = VecDeque::from([(directory, Place::ROOT)]);
+    let mut queue = VecDeque::from([(directory, ShardPos::ROOT)]);
     while let Some((cid, place)) = queue.pop_front() {
         let block = load_node(source, cid)?;
         let Directory::Shard(slots) = Directory::decode(&block, place)? else {
@@ -180,13 +180,13 @@ pub(super) fn entries_within(
 
 /// A shard's position in a sharded directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct ShardPos {
     level: u32,
     /// The first `level` bytes of the hashes of all names below, as a number.
     prefix: u64,
 }
 
-impl Place {
+impl ShardPos {
     pub(super) const ROOT: Self = Self {
         level: 0,
         prefix: 0,
@@ -231,7 +231,7 @@ pub(super) struct Slot<'a> {
 
 impl Slot<'_> {
     /// The child shard's position, if this slot holds one. Decoding has already checked the depth.
-    pub(super) fn below(&self, place: Place) -> Option<Place> {
+    pub(super) fn below(&self, place: ShardPos) -> Option<ShardPos> {
         if self.name.is_empty() {
             place.below(self.index)
         } else {
@@ -248,12 +248,12 @@ pub(super) enum Directory<'a> {
 
 impl<'a> Directory<'a> {
     /// Reads the node at `place` of a directory.
-    pub(super) fn decode(block: &'a Block, place: Place) -> Result<Self, DagError> {
+    pub(super) fn decode(block: &'a Block, place: ShardPos) -> Result<Self, DagError> {
         let cid = block.cid();
         let (node, message) = decode(block)?;
         match message {
             UnixFs::File(_) => Err(DagError::Kind(cid, "directory")),
-            UnixFs::Directory if place != Place::ROOT => Err(DagError::Shape {
+            UnixFs::Directory if place != ShardPos::ROOT => Err(DagError::Shape {
                 cid,
                 what: "expected a shard, found a directory",
             }),
@@ -304,7 +304,7 @@ fn read_slots<'a>(
     cid: Cid,
     node: &PbNode<'a>,
     taken: Slots,
-    place: Place,
+    place: ShardPos,
 ) -> Result<Vec<Slot<'a>>, DagError> {
     let shape = |what| DagError::Shape { cid, what };
     if node.links.len() != taken.count() {

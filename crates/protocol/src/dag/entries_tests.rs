@@ -57,7 +57,7 @@ fn read(blocks: &Blocks, root: Link) -> Result<Vec<String>, DagError> {
 }
 
 fn slot_of(name: &str) -> u8 {
-    Place::ROOT.slot_of(murmur64(name.as_bytes()))
+    ShardPos::ROOT.slot_of(murmur64(name.as_bytes()))
 }
 
 #[test]

@@ -6,7 +6,7 @@
 
 use super::block::{Block, BlockSource, DagError, Link, add_tsize};
 use super::cid::{Cid, Codec};
-use super::entries::{Directory, Place, Slot, load_node};
+use super::entries::{Directory, ShardPos, Slot, load_node};
 use super::murmur::murmur64;
 use super::pb::{put_data, put_link};
 use super::unixfs::{Slots, UnixFs};
@@ -64,7 +64,7 @@ pub(super) fn build(
     emit: &mut dyn FnMut(Block),
 ) -> Result<Link, DagError> {
     entries.sort_unstable_by_key(|entry| entry.hash);
-    build_shard(&entries, Place::ROOT, emit)
+    build_shard(&entries, ShardPos::ROOT, emit)
 }
 
 /// Updates the directory whose root is `root` in one pass over `pending`.
@@ -74,12 +74,12 @@ pub(super) fn update(
     mut pending: Vec<Pending<'_>>,
 ) -> Result<Outcome, DagError> {
     pending.sort_unstable_by_key(|pending| pending.hash);
-    update_shard(host, root, Place::ROOT, &pending)
+    update_shard(host, root, ShardPos::ROOT, &pending)
 }
 
 fn build_shard(
     entries: &[Named<'_>],
-    place: Place,
+    place: ShardPos,
     emit: &mut dyn FnMut(Block),
 ) -> Result<Link, DagError> {
     let mut writer = Writer::default();
@@ -98,7 +98,7 @@ fn build_shard(
     Ok(link)
 }
 
-fn below(place: Place, slot: u8, name: &str) -> Result<Place, DagError> {
+fn below(place: ShardPos, slot: u8, name: &str) -> Result<ShardPos, DagError> {
     place
         .below(slot)
         .ok_or_else(|| DagError::Collision(name.to_owned()))
@@ -107,7 +107,7 @@ fn below(place: Place, slot: u8, name: &str) -> Result<Place, DagError> {
 fn update_shard(
     host: &mut dyn Host,
     block: &Block,
-    place: Place,
+    place: ShardPos,
     pending: &[Pending<'_>],
 ) -> Result<Outcome, DagError> {
     let Directory::Shard(slots) = Directory::decode(block, place)? else {
@@ -136,7 +136,7 @@ fn update_shard(
 fn update_slot(
     host: &mut dyn Host,
     old: Option<Slot<'_>>,
-    (place, index): (Place, u8),
+    (place, index): (ShardPos, u8),
     group: &[Pending<'_>],
 ) -> Result<Outcome, DagError> {
     if let Some(shard) = old.filter(|slot| slot.name.is_empty()) {

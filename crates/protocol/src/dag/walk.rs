@@ -4,7 +4,7 @@ use core::ops::ControlFlow;
 
 use super::block::{Block, BlockSource, DagError, Link};
 use super::cid::{Cid, Codec};
-use super::entries::{Directory, Place, load_node};
+use super::entries::{Directory, ShardPos, load_node};
 use super::read::{FILE_DEPTH, Part};
 use crate::limits::PATH_DEPTH;
 
@@ -125,12 +125,12 @@ impl Walker<'_, '_> {
             return self.tell(Visit::Leaf { cid, size });
         }
         let block = self.load(link.cid)?;
-        match Directory::decode(&block, Place::ROOT) {
+        match Directory::decode(&block, ShardPos::ROOT) {
             Ok(directory) if depth == PATH_DEPTH => {
                 drop(directory);
                 Err(DagError::Limit(link.cid, "depth").into())
             }
-            Ok(directory) => self.directory(&block, &directory, (Place::ROOT, depth)),
+            Ok(directory) => self.directory(&block, &directory, (ShardPos::ROOT, depth)),
             Err(DagError::Kind(..)) => self.file(link, block),
             Err(error) => Err(error.into()),
         }
@@ -140,7 +140,7 @@ impl Walker<'_, '_> {
         &mut self,
         block: &Block,
         directory: &Directory<'_>,
-        (place, depth): (Place, usize),
+        (place, depth): (ShardPos, usize),
     ) -> Result<(), Halt> {
         self.tell(Visit::Node(block))?;
         match directory {

@@ -112,7 +112,7 @@ impl ContactEntries {
             Some(old) if old.issued() == entry.issued => return Ok(Change::default()),
             // A replacement needs no quota, so a withdrawal is always accepted.
             Some(old) => (old.source, None),
-            None => (source, self.make_room(&key, source)?),
+            None => (source, self.evict_for(&key, source)?),
         };
         let stored = Stored { source, bytes };
         self.restore(slot, stored.clone());
@@ -145,7 +145,7 @@ impl ContactEntries {
         old
     }
 
-    fn make_room(&mut self, key: &DhtKey, source: u64) -> Result<Option<Slot>, Rejection> {
+    fn evict_for(&mut self, key: &DhtKey, source: u64) -> Result<Option<Slot>, Rejection> {
         let of_source = self.by_source.get(&source).map_or(0, BTreeSet::len);
         let under_key = self.get(key).filter(|stored| stored.source == source);
         if under_key.count() >= SOURCE_ENTRIES_PER_KEY

@@ -17,17 +17,17 @@ use super::{
 use crate::{hash::sha256, time::Millis};
 
 /// From this many nodes, twice the expected count indicates a cluster; below it, four times.
-const MANY: usize = 20;
+const LARGE_SAMPLE: usize = 20;
 /// Minimum number of nodes for a meaningful sample.
-const FEWEST: usize = 6;
+const MIN_SAMPLE: usize = 6;
 /// Number of estimates retained.
 const SAMPLES: usize = 15;
-/// Probe intervals after and before the first [`EARLY`] probes.
-const PROBE_AGAIN: Millis = 60 * 60 * 1000;
-const PROBE_SOON: Millis = 60 * 1000;
-const EARLY: usize = 3;
+/// Probe intervals after and before the first [`EARLY_PROBES`] probes.
+const PROBE_INTERVAL: Millis = 60 * 60 * 1000;
+const EARLY_INTERVAL: Millis = 60 * 1000;
+const EARLY_PROBES: usize = 3;
 /// Additional lookups that cover a region.
-const AIMS: usize = 4;
+const EXTRA_LOOKUPS: usize = 4;
 /// Maximum hash attempts per lookup target: about 100 ms.
 const TRIES: u64 = 1 << 20;
 
@@ -43,7 +43,7 @@ impl Spacing {
         let mut far: Vec<f64> = nearest.iter().map(|node| share(node, place)).collect();
         far.sort_unstable_by(f64::total_cmp);
         far.truncate(number);
-        let last = far.last().filter(|_| far.len() >= FEWEST)?;
+        let last = far.last().filter(|_| far.len() >= MIN_SAMPLE)?;
         Some(Self(last / far.len() as f64))
     }
 
@@ -73,8 +73,8 @@ impl Spacing {
         far.sort_unstable();
         let crowded = |(at, far): &(usize, &Key)| {
             let (there, expected) = (at + 1, self.expected(far));
-            let few = there >= FEWEST && expected * 4.0 < there as f64;
-            few || (there >= MANY && expected * 2.0 < there as f64)
+            let few = there >= MIN_SAMPLE && expected * 4.0 < there as f64;
+            few || (there >= LARGE_SAMPLE && expected * 2.0 < there as f64)
         };
         let last = far.iter().enumerate().rfind(crowded);
         last.map(|(_, far)| *far)
@@ -90,7 +90,7 @@ impl Spacing {
         let region = self.0 * wanted as f64;
         // The smallest subtree that holds the region.
         let begin = (-region.log2()).floor().max(0.0) as usize;
-        let parts = begin..(begin + AIMS).min(64);
+        let parts = begin..(begin + EXTRA_LOOKUPS).min(64);
         parts
             .filter_map(|bit| {
                 let mut part = *place;
@@ -184,13 +184,13 @@ impl Density {
 
     /// Returns whether a probe is due, and if so schedules the next.
     pub fn take_probe(&mut self, now: Millis) -> bool {
-        let due = *self.probe_at.get_or_insert(now + PROBE_SOON / 2);
+        let due = *self.probe_at.get_or_insert(now + EARLY_INTERVAL / 2);
         if due > now {
             return false;
         }
         let pause = match self.probes.len() {
-            0..EARLY => PROBE_SOON,
-            _ => PROBE_AGAIN,
+            0..EARLY_PROBES => EARLY_INTERVAL,
+            _ => PROBE_INTERVAL,
         };
         self.probe_at = Some(now + pause);
         true

@@ -13,9 +13,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::time::Millis;
 
 /// Leases per account. With only one, the swarm would split into pairs.
-const OF_AN_ACCOUNT: usize = 2;
+const PER_ACCOUNT: usize = 2;
 /// Maximum leases, as a multiple of the connection limit.
-const FOR_A_CONNECTION: usize = 3;
+const PER_CONNECTION: usize = 3;
 
 /// A swarm member's priority for a lease. Lower is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,12 +36,12 @@ pub fn choose<P: Copy + Ord>(
     let mut ranked = Vec::new();
     for mut of_one in members {
         of_one.sort_unstable();
-        ranked.extend(of_one.into_iter().take(OF_AN_ACCOUNT).enumerate());
+        ranked.extend(of_one.into_iter().take(PER_ACCOUNT).enumerate());
     }
     ranked.sort_unstable();
     let mut chosen = BTreeSet::new();
     for (_, (_, peer)) in ranked {
-        if chosen.len() < budget.saturating_mul(FOR_A_CONNECTION) {
+        if chosen.len() < budget.saturating_mul(PER_CONNECTION) {
             chosen.insert(peer);
         }
     }

@@ -21,7 +21,7 @@ use crate::{
 /// honest one may need dialing first.
 const SETTLE: Millis = 2_000;
 /// Maximum wait after the first record.
-const LONGEST: Millis = 12_000;
+const MAX_WAIT: Millis = 12_000;
 
 /// A lookup in progress. `P` is the peer identifier.
 #[derive(Debug)]
@@ -140,7 +140,7 @@ impl<P: Copy + Ord> Lookup<P> {
     /// When the lookup ends if no further response arrives.
     #[must_use]
     pub fn settles_at(&self) -> Option<Millis> {
-        let longest = self.first?.saturating_add(LONGEST);
+        let longest = self.first?.saturating_add(MAX_WAIT);
         Some(self.last.saturating_add(SETTLE).min(longest))
     }
 

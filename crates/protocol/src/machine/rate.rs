@@ -5,7 +5,7 @@
 use crate::time::Millis;
 
 /// Levels are in thousandths, so the leak per millisecond is an integer.
-const FINE: u64 = 1_000;
+const SCALE: u64 = 1_000;
 
 /// A rate limit.
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +37,7 @@ impl Bucket {
 
     /// Charges `much` if it is within the limit, and returns whether it was.
     pub fn take(&mut self, much: u64, now: Millis) -> bool {
-        let fits = much <= self.brim().saturating_sub(self.leak(now)) / FINE;
+        let fits = much <= self.brim().saturating_sub(self.leak(now)) / SCALE;
         if fits {
             self.charge(much, now);
         }
@@ -46,7 +46,7 @@ impl Bucket {
 
     /// Charges `much` unconditionally, for costs that are known only afterward.
     pub fn charge(&mut self, much: u64, now: Millis) {
-        self.level = self.leak(now).saturating_add(much.saturating_mul(FINE));
+        self.level = self.leak(now).saturating_add(much.saturating_mul(SCALE));
     }
 
     /// If the bucket is over its limit, returns the milliseconds until it no longer is.
@@ -61,7 +61,7 @@ impl Bucket {
     }
 
     fn brim(&self) -> u64 {
-        self.rate.burst.saturating_mul(FINE)
+        self.rate.burst.saturating_mul(SCALE)
     }
 
     fn leak(&mut self, now: Millis) -> u64 {

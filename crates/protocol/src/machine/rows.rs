@@ -141,11 +141,11 @@ struct Row {
 }
 
 /// Per-entry overhead in bytes for the decoded heads.
-const BESIDE: usize = 640;
+const OVERHEAD: usize = 640;
 
 impl Row {
     fn cost(&self) -> usize {
-        self.value.len() * 2 + BESIDE
+        self.value.len() * 2 + OVERHEAD
     }
 }
 
@@ -228,7 +228,7 @@ impl Rows {
             followed: situation.followed,
             touched: situation.now,
         };
-        self.make_room(&key, &row, gone)?;
+        self.evict_for(&key, &row, gone)?;
         self.used += row.cost();
         if let Some(old) = self.rows.insert(key, row) {
             self.used -= old.cost();
@@ -275,7 +275,7 @@ impl Rows {
     }
 
     /// Evicts entries until `new` fits, or rejects it if it would be evicted next.
-    fn make_room(&mut self, key: &Key, new: &Row, gone: &mut Vec<Key>) -> Result<(), RowRefusal> {
+    fn evict_for(&mut self, key: &Key, new: &Row, gone: &mut Vec<Key>) -> Result<(), RowRefusal> {
         let old = self.rows.get(key).map_or(0, Row::cost);
         let needed = (self.used + new.cost() - old).saturating_sub(self.room.bytes);
         if needed == 0 {

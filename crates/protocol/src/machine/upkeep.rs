@@ -19,45 +19,45 @@ use crate::{account::Account, time::Millis};
 /// Minimum interval between puts of one entry.
 pub const PUT_AGAIN: Millis = 10 * 60 * 1000;
 /// Time allowed for a put to reach the replicas. A lookup that ends sooner may have raced it.
-const PUT_TAKES: Millis = 60_000;
+const PUT_GRACE: Millis = 60_000;
 /// Interval between checks of an entry (at least half of it after jitter), without and with a
 /// connected follower that also checks it.
-const LOOK_AGAIN: Millis = 12 * 60 * 60 * 1000;
-const LOOK_TOGETHER: Millis = 24 * 60 * 60 * 1000;
+const LOOKUP_INTERVAL: Millis = 12 * 60 * 60 * 1000;
+const SHARED_INTERVAL: Millis = 24 * 60 * 60 * 1000;
 /// Initial and maximum backoff for provider searches while no provider is connected. The maximum
 /// can be long, because nodes that join later search for existing ones.
-const SEARCH_SOON: Millis = 5_000;
-const SEARCH_AGAIN: Millis = 4 * 60 * 60 * 1000;
+const MIN_BACKOFF: Millis = 5_000;
+const MAX_BACKOFF: Millis = 4 * 60 * 60 * 1000;
 /// Extra delay of the first search per account in a bulk join, such as at startup. Gives known
 /// peers time to connect.
-const SEARCH_EACH: Millis = 60;
+const SEARCH_STAGGER: Millis = 60;
 /// Search interval while some, but too few, providers are connected.
-const SEARCH_MORE: Millis = 48 * 60 * 60 * 1000;
-/// Repeated disconnects mean that no provider has capacity for this node. After `PARTINGS` of them
+const TOP_UP_INTERVAL: Millis = 48 * 60 * 60 * 1000;
+/// Repeated disconnects mean that no provider has capacity for this node. After `MAX_DROPS` of them
 /// it backs off to at most `POLL`, catching up on each reconnect.
-const PARTINGS: u32 = 3;
+const MAX_DROPS: u32 = 3;
 const POLL: Millis = 15 * 60 * 1000;
-/// Connections that outlast this do not count toward `PARTINGS`.
-const SHORT: Millis = 2 * 60 * 1000;
+/// Connections that outlast this do not count toward `MAX_DROPS`.
+const STABLE_AFTER: Millis = 2 * 60 * 1000;
 /// Target number of connected providers per feed.
-const ENOUGH: usize = 3;
+const TARGET_PEERS: usize = 3;
 /// Target number of provider records per feed.
-const KEEPERS: u64 = 20;
-/// Maximum tasks per batch; batches are `MOMENT` apart.
-const AT_ONCE: usize = 16;
-const MOMENT: Millis = 1_000;
+const TARGET_PROVIDERS: u64 = 20;
+/// Maximum tasks per batch; batches are `BATCH_GAP` apart.
+const BATCH_SIZE: usize = 16;
+const BATCH_GAP: Millis = 1_000;
 /// Delay from startup to the first provider records. They are rate limited: an initial burst of
-/// `SAID_AT_FIRST`, later bursts of `SAID_AT_ONCE`, and one per `SAID_EACH`, or faster if needed to
-/// publish all before the first expires (`SAID_ALL`).
-const BEGIN: Millis = 5_000;
+/// `PROVIDE_INITIAL`, later bursts of `PROVIDE_BURST`, and one per `PROVIDE_GAP`, or faster if needed to
+/// publish all before the first expires (`PROVIDE_CYCLE`).
+const START_DELAY: Millis = 5_000;
 /// Bulk join threshold, and the longer delay that then applies to all but the local account, so
 /// that startup downloads take priority.
-const MANY: u64 = 16;
-const BEGIN_MANY: Millis = 60_000;
-const SAID_AT_FIRST: u64 = 4;
-const SAID_AT_ONCE: u64 = 16;
-const SAID_EACH: Millis = 240 * 1000;
-const SAID_ALL: Millis = 36 * 60 * 60 * 1000;
+const MANY_FEEDS: u64 = 16;
+const LONG_START_DELAY: Millis = 60_000;
+const PROVIDE_INITIAL: u64 = 4;
+const PROVIDE_BURST: u64 = 16;
+const PROVIDE_GAP: Millis = 240 * 1000;
+const PROVIDE_CYCLE: Millis = 36 * 60 * 60 * 1000;
 
 /// A maintenance task for the caller to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,7 +74,7 @@ pub enum Task {
 
 /// Per-account maintenance state.
 #[derive(Clone, Copy, Debug)]
-struct Care {
+struct FeedState {
     put: Option<Millis>,
     put_at: Option<Millis>,
     look_at: Millis,
@@ -87,12 +87,12 @@ struct Care {
     parted: (u32, Millis),
     /// Whether a search has been due at least once.
     searched: bool,
-    voice: Voice,
+    voice: ProvideState,
 }
 
 /// Whether this node publishes a provider record for a feed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Voice {
+enum ProvideState {
     /// Publishes unless enough other nodes do.
     Willing,
     /// Relies on other providers.
@@ -103,7 +103,7 @@ enum Voice {
 
 /// A rate-limited queue of provider records to publish.
 #[derive(Debug, Default)]
-struct Unsaid {
+struct ProvideQueue {
     /// Accounts with their coarse enqueue times. The local account goes first, then the newest.
     accounts: Vec<(Millis, Account)>,
     /// Tokens available as of `counted`.
@@ -115,17 +115,17 @@ struct Unsaid {
     all: u64,
 }
 
-impl Unsaid {
+impl ProvideQueue {
     /// Interval between provider records.
     fn pause(&self) -> Millis {
-        SAID_EACH.min(SAID_ALL / self.all.max(1))
+        PROVIDE_GAP.min(PROVIDE_CYCLE / self.all.max(1))
     }
 
     fn put(&mut self, account: Account, own: bool, now: Millis) {
         if self.counted == 0 {
-            (self.free, self.counted) = (SAID_AT_FIRST, now + BEGIN);
+            (self.free, self.counted) = (PROVIDE_INITIAL, now + START_DELAY);
         }
-        let since = if own { Millis::MAX } else { now / SAID_EACH };
+        let since = if own { Millis::MAX } else { now / PROVIDE_GAP };
         self.accounts.push((since, account));
     }
 
@@ -154,7 +154,7 @@ impl Unsaid {
         let pause = self.pause();
         let more = (now - self.counted) / pause;
         self.counted += more * pause;
-        self.free = (self.free + more).min(SAID_AT_ONCE) - 1;
+        self.free = (self.free + more).min(PROVIDE_BURST) - 1;
         let latest = self.accounts.iter().map(|(since, _)| *since).max()?;
         let (mut all, others): (Vec<_>, Vec<_>) = std::mem::take(&mut self.accounts)
             .into_iter()
@@ -170,8 +170,8 @@ impl Unsaid {
 /// The DHT maintenance scheduler.
 #[derive(Debug)]
 pub struct Upkeep {
-    accounts: BTreeMap<Account, Care>,
-    unsaid: Unsaid,
+    accounts: BTreeMap<Account, FeedState>,
+    unsaid: ProvideQueue,
     rng: Rng,
     /// Time of the last join, and the number of joins in that burst.
     lately: (Millis, u64),
@@ -185,7 +185,7 @@ impl Upkeep {
     pub fn new(rng: Rng) -> Self {
         Self {
             accounts: BTreeMap::new(),
-            unsaid: Unsaid::default(),
+            unsaid: ProvideQueue::default(),
             rng,
             lately: (0, 0),
             pause: 0,
@@ -195,25 +195,29 @@ impl Upkeep {
     /// Starts maintaining an account. `own` marks the local user's account.
     pub fn join(&mut self, account: Account, own: bool, now: Millis) {
         let (since, joined) = &mut self.lately;
-        if now > *since + MOMENT {
+        if now > *since + BATCH_GAP {
             *joined = 0;
         }
         (*since, *joined) = (now, *joined + 1);
-        let soon = SEARCH_SOON + SEARCH_EACH * *joined;
+        let soon = MIN_BACKOFF + SEARCH_STAGGER * *joined;
         let mut within = |end: Millis| now + self.rng.below(end);
-        let care = Care {
+        let care = FeedState {
             put: None,
             put_at: None,
-            look_at: within(if own { BEGIN } else { LOOK_TOGETHER }),
-            search_at: within(soon) + SEARCH_SOON / 2,
+            look_at: within(if own { START_DELAY } else { SHARED_INTERVAL }),
+            search_at: within(soon) + MIN_BACKOFF / 2,
             searches: 0,
             accompanied: false,
             parted: (0, 0),
             searched: false,
-            voice: if own { Voice::Firm } else { Voice::Willing },
+            voice: if own {
+                ProvideState::Firm
+            } else {
+                ProvideState::Willing
+            },
         };
-        if self.lately.1 > MANY {
-            self.unsaid.others_at = now + BEGIN_MANY;
+        if self.lately.1 > MANY_FEEDS {
+            self.unsaid.others_at = now + LONG_START_DELAY;
         }
         if let Entry::Vacant(new) = self.accounts.entry(account) {
             new.insert(care);
@@ -253,11 +257,11 @@ impl Upkeep {
         members: usize,
         now: Millis,
     ) {
-        let likely = KEEPERS > self.rng.below(members as u64 + 1);
+        let likely = TARGET_PROVIDERS > self.rng.below(members as u64 + 1);
         let Some(care) = self.accounts.get_mut(&account) else {
             return;
         };
-        let under_way = care.put.is_some_and(|put| now < put + PUT_TAKES);
+        let under_way = care.put.is_some_and(|put| now < put + PUT_GRACE);
         if holders * 2 < wanted && likely && !under_way {
             let at = care.put.map_or(now, |put| now.max(put + PUT_AGAIN));
             care.put_at.get_or_insert(at);
@@ -270,9 +274,11 @@ impl Upkeep {
         let Some(care) = self.accounts.get_mut(&account) else {
             return;
         };
-        if keepers as u64 >= KEEPERS && care.voice == Voice::Willing && self.unsaid.remove(account)
+        if keepers as u64 >= TARGET_PROVIDERS
+            && care.voice == ProvideState::Willing
+            && self.unsaid.remove(account)
         {
-            care.voice = Voice::Silent;
+            care.voice = ProvideState::Silent;
         }
         if keepers == 0 && !care.accompanied {
             care.look_at = 0;
@@ -287,9 +293,13 @@ impl Upkeep {
             if care.accompanied && alone {
                 care.searches = 0;
                 let (times, last) = care.parted;
-                let times = if now < last + SHORT { times + 1 } else { 1 };
+                let times = if now < last + STABLE_AFTER {
+                    times + 1
+                } else {
+                    1
+                };
                 care.parted.0 = times.min(16);
-                let pause = POLL.min(SEARCH_SOON << times.saturating_sub(PARTINGS));
+                let pause = POLL.min(MIN_BACKOFF << times.saturating_sub(MAX_DROPS));
                 let soon = now + pause / 2 + self.rng.below(pause);
                 care.search_at = care.search_at.min(soon);
             }
@@ -322,7 +332,7 @@ impl Upkeep {
             return tasks;
         }
         for (account, care) in &mut self.accounts {
-            if tasks.len() >= AT_ONCE {
+            if tasks.len() >= BATCH_SIZE {
                 break;
             }
             if care.put_at.is_some_and(|at| at <= now) {
@@ -331,8 +341,8 @@ impl Upkeep {
             }
             if care.look_at <= now {
                 let pause = match members(*account) {
-                    0 => LOOK_AGAIN,
-                    _ => LOOK_TOGETHER,
+                    0 => LOOKUP_INTERVAL,
+                    _ => SHARED_INTERVAL,
                 };
                 care.look_at = now + pause / 2 + self.rng.below(pause);
                 tasks.push(Task::Look(*account));
@@ -344,15 +354,15 @@ impl Upkeep {
                 care.searched = true;
                 care.accompanied = members > 0;
                 let pause = match care.accompanied {
-                    true => SEARCH_MORE,
-                    false => SEARCH_AGAIN.min(SEARCH_SOON << care.searches.min(16)),
+                    true => TOP_UP_INTERVAL,
+                    false => MAX_BACKOFF.min(MIN_BACKOFF << care.searches.min(16)),
                 };
                 let least = if first { 0 } else { pause / 2 };
                 care.search_at = now + least + self.rng.below(pause);
-                if members < ENOUGH && !first {
+                if members < TARGET_PEERS && !first {
                     tasks.push(Task::Search(*account));
-                    if care.voice == Voice::Silent {
-                        care.voice = Voice::Firm;
+                    if care.voice == ProvideState::Silent {
+                        care.voice = ProvideState::Firm;
                         self.unsaid.put(*account, false, now);
                     }
                 }
@@ -369,21 +379,21 @@ impl Upkeep {
         }
         self.say(now, members, &mut tasks);
         if !tasks.is_empty() {
-            self.pause = now + MOMENT;
+            self.pause = now + BATCH_GAP;
         }
         tasks
     }
 
     /// Adds tasks for due provider records. In a large swarm, only about 20 nodes publish one.
     fn say(&mut self, now: Millis, members: impl Fn(Account) -> usize, tasks: &mut Vec<Task>) {
-        while tasks.len() < AT_ONCE
+        while tasks.len() < BATCH_SIZE
             && let Some(account) = self.unsaid.take(now, &mut self.rng)
             && let Some(care) = self.accounts.get_mut(&account)
         {
             let swarm = members(account) as u64 + 1;
-            let spare = care.voice == Voice::Willing && swarm > KEEPERS;
-            if spare && self.rng.below(swarm) >= KEEPERS {
-                care.voice = Voice::Silent;
+            let spare = care.voice == ProvideState::Willing && swarm > TARGET_PROVIDERS;
+            if spare && self.rng.below(swarm) >= TARGET_PROVIDERS {
+                care.voice = ProvideState::Silent;
             } else {
                 tasks.push(Task::Provide(account));
             }

@@ -22,7 +22,7 @@ use crate::random::Random;
 /// Maximum packet size.
 const PACKET: usize = 2_048;
 /// Packet queue length per host, similar to a home router's. Excess packets are dropped.
-const WAITING: usize = 4_096;
+const QUEUE_LEN: usize = 4_096;
 
 /// Link conditions, the same in both directions and between all hosts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,7 +115,7 @@ impl Link {
             .pop()
             .context("no TUN device")?;
         let device = Arc::new(device);
-        let (send, come) = mpsc::channel(WAITING);
+        let (send, come) = mpsc::channel(QUEUE_LEN);
         lock(&self.state).ports.insert(address, send);
         runtime.spawn(take(Arc::clone(&device), address, Arc::clone(&self.state)));
         runtime.spawn(give(device, come));

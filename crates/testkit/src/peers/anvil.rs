@@ -12,7 +12,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{LIMIT, Lines, peers, text};
+use super::{Lines, TIMEOUT, peers, text};
 
 /// A running chain with an ERC-20 token of six decimals, `TUSD`. It ends when dropped.
 #[derive(Debug)]
@@ -72,7 +72,7 @@ impl Anvil {
         .arg(cache)
         .current_dir(peers.join("node"));
         let mut viem = Lines::start(node)?;
-        let ready = viem.next(LIMIT)?;
+        let ready = viem.next(TIMEOUT)?;
         Ok(Self {
             viem,
             _anvil: anvil,
@@ -88,7 +88,7 @@ impl Anvil {
     /// If it throws.
     pub fn call(&mut self, function: &str, arguments: &Value) -> Result<Value> {
         let order = serde_json::json!([function, arguments]);
-        Ok(self.viem.order(&order, LIMIT)?["result"].take())
+        Ok(self.viem.order(&order, TIMEOUT)?["result"].take())
     }
 }
 

@@ -34,7 +34,7 @@ pub use self::{
 use crate::lab::Host;
 
 /// Command timeout, far longer than any command needs.
-const LIMIT: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A node's resource usage so far.
 #[derive(Clone, Copy, Debug, Default)]
@@ -106,7 +106,7 @@ impl IpfsNode {
 
     fn start(command: Command, folder: TempDir) -> Result<Self> {
         let mut lines = Lines::start(command)?;
-        let told = lines.next(LIMIT).context("the node did not start")?;
+        let told = lines.next(TIMEOUT).context("the node did not start")?;
         Ok(Self {
             address: text(&told, "address")?,
             id: text(&told, "id")?,
@@ -120,7 +120,7 @@ impl IpfsNode {
     /// # Errors
     /// If the command fails or times out.
     pub fn order(&mut self, order: &Value) -> Result<Value> {
-        self.lines.order(order, LIMIT)
+        self.lines.order(order, TIMEOUT)
     }
 
     /// Connects to another node.
@@ -129,7 +129,7 @@ impl IpfsNode {
     /// If the connection fails.
     pub fn connect(&mut self, address: &str) -> Result<()> {
         let order = json!({ "do": "connect", "address": address });
-        self.lines.order(&order, LIMIT).map(drop)
+        self.lines.order(&order, TIMEOUT).map(drop)
     }
 
     /// Adds a directory recursively and returns its CID as the node formats it.
@@ -138,7 +138,7 @@ impl IpfsNode {
     /// If the import fails.
     pub fn add(&mut self, folder: &Path) -> Result<String> {
         let order = json!({ "do": "add", "path": folder });
-        text(&self.lines.order(&order, LIMIT)?, "cid")
+        text(&self.lines.order(&order, TIMEOUT)?, "cid")
     }
 
     /// Fetches a directory from connected peers to `into`, which must not exist. Returns the node's
@@ -148,7 +148,7 @@ impl IpfsNode {
     /// If the fetch fails or times out.
     pub fn fetch(&mut self, cid: &str, into: &Path) -> Result<Value> {
         let order = json!({ "do": "fetch", "cid": cid, "path": into });
-        self.lines.order(&order, LIMIT)
+        self.lines.order(&order, TIMEOUT)
     }
 
     /// Pins a tree and publishes a provider record (Kubo only).
@@ -157,7 +157,7 @@ impl IpfsNode {
     /// If the command fails or times out.
     pub fn pin(&mut self, cid: &str) -> Result<()> {
         let order = json!({ "do": "pin", "cid": cid });
-        self.lines.order(&order, LIMIT).map(drop)
+        self.lines.order(&order, TIMEOUT).map(drop)
     }
 
     /// Finds a CID's providers and their addresses in the DHT (Helia only).
@@ -166,7 +166,7 @@ impl IpfsNode {
     /// If the query fails.
     pub fn providers(&mut self, cid: &str) -> Result<BTreeMap<String, Vec<String>>> {
         let order = json!({ "do": "providers", "cid": cid });
-        let mut told = self.lines.order(&order, LIMIT)?;
+        let mut told = self.lines.order(&order, TIMEOUT)?;
         Ok(serde_json::from_value(told["found"].take())?)
     }
 
@@ -175,7 +175,7 @@ impl IpfsNode {
     /// # Errors
     /// If the node does not respond.
     pub fn used(&mut self) -> Result<Used> {
-        let told = self.lines.order(&json!({ "do": "cost" }), LIMIT)?;
+        let told = self.lines.order(&json!({ "do": "cost" }), TIMEOUT)?;
         let cpu = told["cpu"].as_f64().context("no CPU time")?;
         Ok(Used {
             cpu: Duration::from_secs_f64(cpu),

@@ -64,12 +64,12 @@ impl Swarm {
         self.behaviour.on_swarm_event(event);
     }
 
-    fn asked(&mut self, connection: usize, cid: Cid) {
-        self.asked_for_all(connection, cid, false);
+    fn receive_want(&mut self, connection: usize, cid: Cid) {
+        self.receive_wantlist(connection, cid, false);
     }
 
     /// Delivers a want from the peer, as its entire wantlist if `full`.
-    fn asked_for_all(&mut self, connection: usize, cid: Cid, full: bool) {
+    fn receive_wantlist(&mut self, connection: usize, cid: Cid, full: bool) {
         let incoming = Incoming {
             entries: vec![Entry {
                 name: Name::new(cid),
@@ -118,7 +118,7 @@ async fn a_peer_is_answered_where_it_speaks_and_asked_again_what_was_lost() {
     assert_eq!(on, ConnectionId::new_unchecked(2));
     assert!(first.full && first.entries.len() == 1, "{first:?}");
 
-    swarm.asked(1, here.cid());
+    swarm.receive_want(1, here.cid());
     let (on, answer) = swarm.sends().await;
     assert_eq!(on, ConnectionId::new_unchecked(1));
     assert_eq!(answer.blocks.len(), 1);
@@ -140,7 +140,7 @@ async fn who_asks_for_all_again_and_again_on_two_connections_fills_no_memory() {
     let mut waiting = HashMap::from([(1, 0), (2, 0)]);
     for round in 0..40 {
         let on = 1 + round % 2;
-        swarm.asked_for_all(on, block.cid(), true);
+        swarm.receive_wantlist(on, block.cid(), true);
         while let Ok(told) = tokio::time::timeout(
             Duration::from_millis(50),
             poll_fn(|cx| swarm.behaviour.poll(cx)),

@@ -210,7 +210,7 @@ fn an_endless_list_is_cut_and_counted() {
         .collect();
     let mut server = Server::<u8>::new(Limits::default());
     let effects = server.handle(Input::Wants(1, want(&cids), false));
-    assert_eq!(effects.len(), READS_OF_A_PEER);
+    assert_eq!(effects.len(), READS_PER_PEER);
     server.handle(Input::Wants(1, want(&cids), false));
     assert_eq!(server.served().left_out, 2 * (50_000 - 4096));
 }
@@ -230,5 +230,5 @@ fn a_read_that_ends_after_its_peer_is_dropped() {
     let [Effect::Read(_)] = &again[..] else {
         panic!("another read");
     };
-    assert_eq!((server.reads, server.under_way), (1, MESSAGE_FILLS));
+    assert_eq!((server.reads, server.under_way), (1, BATCH_BYTES));
 }

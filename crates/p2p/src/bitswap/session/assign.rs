@@ -5,24 +5,24 @@ use std::time::Duration;
 use ourspace_protocol::dag::Cid;
 
 use super::{
-    Effect, PROVIDERS, SECOND_CHANCES, Session, Time,
+    Effect, MAX_REDIALS, PROVIDERS, Session, Time,
     provider::{Link, Provider},
 };
 
 /// Wants scanned beyond the free capacity, since the free providers may lack the first ones.
 const LOOK_AHEAD: usize = 256;
 /// Maximum consecutive timeouts of a provider.
-const STRIKES: u32 = 3;
+const MAX_TIMEOUTS: u32 = 3;
 /// Maximum readmissions of a dropped provider; reset when it delivers a block.
-const RETURNS: u8 = 3;
+const MAX_READMISSIONS: u8 = 3;
 /// Dial timeout.
-const DIAL: Duration = Duration::from_secs(15);
+const DIAL_TIMEOUT: Duration = Duration::from_secs(15);
 /// A want is overdue after this many seconds plus four times its expected latency.
 const OVERDUE: f64 = 10.0;
 /// Lag in seconds beyond which a block is also requested from a second provider.
-const MUCH_LONGER: f64 = 0.3;
+const HEDGE_LAG: f64 = 0.3;
 /// Assumed bytes per second when no provider's rate is known.
-const ORDINARY: f64 = 1e6;
+const DEFAULT_RATE: f64 = 1e6;
 
 /// A provider that can take wants.
 struct Free<P> {
@@ -50,13 +50,13 @@ impl<P: Copy + Ord> Session<P> {
                 Some(_) => continue,
             };
             let in_use = self.providers.values().filter(|(one, _)| one.is_in());
-            if returns > RETURNS || in_use.count() >= PROVIDERS {
+            if returns > MAX_READMISSIONS || in_use.count() >= PROVIDERS {
                 continue;
             }
             let link = if up { Link::Up } else { Link::Making(now) };
             let mut provider = Provider::new(link);
             provider.returns = returns;
-            self.providers.insert(peer, (provider, SECOND_CHANCES));
+            self.providers.insert(peer, (provider, MAX_REDIALS));
             for want in self.wants.values_mut() {
                 want.refused.retain(|refused| *refused != peer);
             }
@@ -193,7 +193,7 @@ impl<P: Copy + Ord> Session<P> {
         };
         self.queue.remove(&want.order);
         want.asked.push(peer);
-        provider.asked(cid, now);
+        provider.record_want(cid, now);
         effects.push(Effect::Ask(peer, cid, want.hurried));
     }
 
@@ -201,7 +201,7 @@ impl<P: Copy + Ord> Session<P> {
     fn otherwise(&self) -> f64 {
         let known = self.providers.values().filter_map(|(p, _)| p.rate());
         let best = known.fold(0.0, f64::max);
-        if best > 0.0 { best / 2.0 } else { ORDINARY }
+        if best > 0.0 { best / 2.0 } else { DEFAULT_RATE }
     }
 
     fn free(&self, now: Time) -> Vec<Free<P>> {
@@ -210,7 +210,7 @@ impl<P: Copy + Ord> Session<P> {
         let ready = self.providers.iter().filter(|(_, (p, _))| p.is_ready(now));
         let free = ready.map(|(peer, (provider, _))| Free {
             peer: *peer,
-            room: provider.room(self.typical, most),
+            room: provider.free_slots(self.typical, most),
             wait: provider.wait(self.typical, otherwise),
             each: self.typical as f64 / provider.rate().unwrap_or(otherwise).max(1.0),
         });
@@ -242,7 +242,7 @@ impl<P: Copy + Ord> Session<P> {
             return;
         };
         if let Link::Making(since) = provider.link
-            && now.saturating_sub(since) >= DIAL
+            && now.saturating_sub(since) >= DIAL_TIMEOUT
         {
             return self.out(peer, Link::Out, effects);
         }
@@ -257,7 +257,7 @@ impl<P: Copy + Ord> Session<P> {
                 patience * 2u32.pow(provider.strikes)
             };
             let open = provider.stalled(now + rest);
-            let silent = provider.strikes >= STRIKES;
+            let silent = provider.strikes >= MAX_TIMEOUTS;
             effects.extend(open.iter().map(|cid| Effect::TakeBack(peer, *cid)));
             self.ask_elsewhere(peer, open);
             if silent {
@@ -267,7 +267,7 @@ impl<P: Copy + Ord> Session<P> {
             return;
         }
         // The provider is responsive but may have dropped a want, so retry overdue wants once.
-        let expected = provider.wait(self.typical, ORDINARY / 10.0);
+        let expected = provider.wait(self.typical, DEFAULT_RATE / 10.0);
         let overdue = Duration::from_secs_f64(OVERDUE + 4.0 * expected);
         let late: Vec<Cid> = provider
             .open
@@ -340,6 +340,6 @@ impl<P: Copy + Ord> Session<P> {
             may.then(|| (*peer, other.shortest_wait(self.typical, otherwise)))
         });
         let (fast, wait) = waits.min_by(|a, b| a.1.total_cmp(&b.1))?;
-        (left.min(age) > MUCH_LONGER && left > 2.0 * wait + MUCH_LONGER).then_some(fast)
+        (left.min(age) > HEDGE_LAG && left > 2.0 * wait + HEDGE_LAG).then_some(fast)
     }
 }

@@ -7,12 +7,12 @@ use ourspace_protocol::dag::Cid;
 use super::Time;
 
 /// Initial window, in wants.
-const FIRST_WANTS: usize = 4;
+const INITIAL_WANTS: usize = 4;
 /// Maximum outstanding wants per provider. Kubo silently drops wants beyond 1,024, counting those
 /// that it has just answered.
-const MOST_WANTS: usize = 512;
+const MAX_WANTS: usize = 512;
 /// Window in bytes while the rate is unknown.
-const FIRST_BYTES: usize = 4 * 1024 * 1024;
+const INITIAL_BYTES: usize = 4 * 1024 * 1024;
 /// Minimum duration of a rate sample.
 const SAMPLE: Duration = Duration::from_millis(100);
 
@@ -62,7 +62,7 @@ impl Provider {
             strikes: 0,
             returns: 0,
             rests_until: Time::ZERO,
-            allowed: FIRST_WANTS,
+            allowed: INITIAL_WANTS,
             rate: None,
             sample: (Time::ZERO, 0),
             way: None,
@@ -79,7 +79,7 @@ impl Provider {
     }
 
     /// Free window slots. Zero until a quarter of the window is free, so that wants are batched.
-    pub(super) fn room(&self, typical: usize, most_bytes: usize) -> usize {
+    pub(super) fn free_slots(&self, typical: usize, most_bytes: usize) -> usize {
         let window = self.window(typical, most_bytes);
         let filled = self.open.len();
         if filled * 4 > window * 3 {
@@ -92,9 +92,11 @@ impl Provider {
     /// Window size in wants: about what the provider sends in one second plus two RTTs.
     fn window(&self, typical: usize, most_bytes: usize) -> usize {
         let time = 1.0 + 2.0 * self.way.unwrap_or(0.0);
-        let bytes = self.rate.map_or(FIRST_BYTES, |rate| (rate * time) as usize);
+        let bytes = self
+            .rate
+            .map_or(INITIAL_BYTES, |rate| (rate * time) as usize);
         let wants = bytes.min(most_bytes) / typical.max(1);
-        wants.clamp(1, MOST_WANTS.min(self.allowed))
+        wants.clamp(1, MAX_WANTS.min(self.allowed))
     }
 
     /// Expected seconds until a block requested now arrives. `otherwise` is the fallback rate in
@@ -113,7 +115,7 @@ impl Provider {
         self.rate
     }
 
-    pub(super) fn asked(&mut self, cid: Cid, now: Time) {
+    pub(super) fn record_want(&mut self, cid: Cid, now: Time) {
         if self.open.is_empty() {
             self.heard = now;
             self.sample = (now, 0);
@@ -137,7 +139,7 @@ impl Provider {
         self.heard(now);
         self.returns = 0;
         let asked = self.open.remove(cid);
-        self.allowed = (self.allowed + 1).min(MOST_WANTS);
+        self.allowed = (self.allowed + 1).min(MAX_WANTS);
         self.sample.1 += bytes;
         let took = now.saturating_sub(self.sample.0);
         if took >= SAMPLE {

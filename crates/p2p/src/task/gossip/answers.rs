@@ -14,7 +14,7 @@ use super::{Do, Gossip, send};
 use crate::dht::RowStore;
 
 /// Maximum record bytes per response frame.
-const ANSWER: usize = limits::FRAME_BYTES - 1024;
+const RESPONSE_BYTES: usize = limits::FRAME_BYTES - 1024;
 
 impl Gossip {
     /// Includes this record in future responses, if its account is followed publicly.
@@ -56,7 +56,7 @@ impl Gossip {
         let mut part = Vec::new();
         let mut size = 0;
         for record in records {
-            if size + record.len() > ANSWER {
+            if size + record.len() > RESPONSE_BYTES {
                 let records = std::mem::take(&mut part);
                 let last = false;
                 out.push(send(peer, &Message::Told { id, records, last }));

@@ -19,8 +19,8 @@ const HEAD_START: Millis = 4_000;
 /// First and longest pause between rounds.
 const RETRY: (Millis, Millis) = (10_000, 5 * 60_000);
 /// DHT servers that are remembered, and how many of them one round dials.
-const REMEMBERED: usize = 32;
-const DIALLED: usize = 12;
+const MAX_SAVED: usize = 32;
+const DIALS_PER_ROUND: usize = 12;
 /// Characters of an error that are kept.
 const ERROR_CHARS: usize = 200;
 
@@ -51,7 +51,7 @@ impl Bootstrap {
         Self {
             named,
             fallback,
-            remembered: remembered.into_iter().take(REMEMBERED).collect(),
+            remembered: remembered.into_iter().take(MAX_SAVED).collect(),
             ..Self::default()
         }
     }
@@ -109,7 +109,7 @@ impl Bootstrap {
         }
         self.failed |= !self.errors.is_empty();
         self.round.delay(now, RETRY);
-        let dialled = DIALLED.min(self.remembered.len());
+        let dialled = DIALS_PER_ROUND.min(self.remembered.len());
         let remembered = self.remembered.iter().take(dialled);
         let first: Vec<Multiaddr> = self.named.iter().chain(remembered).cloned().collect();
         // The next round tries the others.
@@ -148,7 +148,7 @@ impl Bootstrap {
         if let Some(address) = at.filter(|_| !self.fallback.iter().any(is_peer)) {
             self.remembered.retain(|known| !is_peer(known));
             self.remembered.push_front(address);
-            self.remembered.truncate(REMEMBERED);
+            self.remembered.truncate(MAX_SAVED);
         }
     }
 

@@ -31,14 +31,14 @@ const ADDRESSES: usize = 32;
 const ATTEMPTS: u8 = 3;
 /// Dials in flight for one search, and connected providers that are enough.
 const DIALS: usize = 6;
-const ENOUGH: usize = 3;
+const TARGET_PROVIDERS: usize = 3;
 /// Pause after a dial has ended: before the next one, or for the peer to open its stream.
 const PAUSE: Millis = 1_500;
 /// Walks that nobody asked for: so many at once, then one in three minutes.
 const WALKS: Millis = 20;
 const WALK_INTERVAL: Millis = 3 * 60_000;
 /// Accounts whose providers are remembered.
-const REMEMBERED: usize = 1_024;
+const MAX_CACHED: usize = 1_024;
 
 /// A consumer of search results.
 #[derive(Debug)]
@@ -250,7 +250,7 @@ impl Task {
     fn advance(&mut self, target: Option<Account>, search: &mut Search, now: Millis) -> bool {
         let all = search.providers.values();
         let mut dials = all.clone().filter(|one| one.dial.is_some()).count();
-        let enough = all.filter(|one| one.reached).count() >= ENOUGH;
+        let enough = all.filter(|one| one.reached).count() >= TARGET_PROVIDERS;
         let mut busy = false;
         for (peer, provider) in search.providers.iter_mut().filter(|(_, one)| !one.reached) {
             if self.peers.speaks(peer) {
@@ -307,9 +307,9 @@ impl Task {
         let mut peers = self.reached_providers(target);
         peers.retain(|known| *known != peer);
         peers.insert(0, peer);
-        peers.truncate(ENOUGH);
+        peers.truncate(TARGET_PROVIDERS);
         let reached = &mut self.ipfs.searches.reached;
-        if reached.len() >= REMEMBERED {
+        if reached.len() >= MAX_CACHED {
             reached.pop_first();
         }
         reached.insert(account, peers);

@@ -18,7 +18,7 @@ use crate::{
 impl Queries {
     /// Records the known nodes and returns the estimated distance between nodes.
     pub(in crate::task) fn note_known(&mut self, own: &PeerId, known: &[Key]) -> Option<Spacing> {
-        self.density.note_known(&dht::place(own), known);
+        self.density.note_known(&dht::position(own), known);
         self.density.spacing()
     }
 
@@ -38,8 +38,8 @@ impl Queries {
     /// has reached only intermediate nodes.
     pub(super) fn near(&self, key: &[u8], mut peers: Vec<PeerId>) -> Vec<PeerId> {
         if let Some(spacing) = self.density.spacing() {
-            let place = dht::place_of_key(key);
-            peers.retain(|peer| spacing.holds(self.replicas, &dht::place(peer), &place));
+            let place = dht::key_position(key);
+            peers.retain(|peer| spacing.holds(self.replicas, &dht::position(peer), &place));
         }
         peers
     }
@@ -47,9 +47,9 @@ impl Queries {
     /// Detects peers clustered abnormally close to a key. Returns the expected spacing and the
     /// cluster's radius.
     pub(super) fn crowded(&self, key: &[u8], peers: &[PeerId]) -> Option<(Spacing, Key)> {
-        let places: Vec<Key> = peers.iter().map(dht::place).collect();
+        let places: Vec<Key> = peers.iter().map(dht::position).collect();
         let spacing = self.density.spacing()?;
-        let far = spacing.crowd(&dht::place_of_key(key), &places)?;
+        let far = spacing.crowd(&dht::key_position(key), &places)?;
         Some((spacing, far))
     }
 
@@ -60,7 +60,7 @@ impl Queries {
         (spacing, far): (Spacing, Key),
         mut region: Region<Purpose>,
     ) -> Vec<Heard> {
-        let place = dht::place_of_key(&region.key);
+        let place = dht::key_position(&region.key);
         // Include a quarter of the region, since the cluster may be larger than observed.
         let near = |node: &Key| {
             distance(node, &place) <= far || spacing.holds(self.replicas / 4, node, &place)
@@ -99,8 +99,8 @@ impl Queries {
             }
             Some(Finding::Part(number)) => return self.found_part(rows, number, peers),
             Some(Finding::Probe(key)) => {
-                let places: Vec<Key> = peers.iter().map(dht::place).collect();
-                self.density.note_probe(&dht::place_of_key(&key), &places);
+                let places: Vec<Key> = peers.iter().map(dht::position).collect();
+                self.density.note_probe(&dht::key_position(&key), &places);
             }
             None => {}
         }
@@ -129,7 +129,7 @@ fn forget(rows: &mut Guarded, near: impl Fn(&Key) -> bool) {
     let mut crowd = Vec::new();
     for bucket in rows.kbuckets() {
         let peers = bucket.iter().map(|entry| *entry.node.key.preimage());
-        crowd.extend(peers.filter(|peer| near(&dht::place(peer))));
+        crowd.extend(peers.filter(|peer| near(&dht::position(peer))));
     }
     for peer in crowd {
         rows.remove_peer(&peer);

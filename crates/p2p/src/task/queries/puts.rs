@@ -25,10 +25,10 @@ use crate::{
 
 /// A put in progress.
 #[derive(Debug)]
-pub(super) struct Putting {
+pub(super) struct PendingPut {
     pub(super) key: Key,
     row: Vec<u8>,
-    tell: Tell,
+    tell: ReplyTo,
     /// The target nodes, once known.
     asked: BTreeSet<PeerId>,
     /// Nodes that acknowledged the entry.
@@ -37,15 +37,15 @@ pub(super) struct Putting {
 
 /// The recipient of a put's result.
 #[derive(Debug)]
-pub(super) enum Tell {
+pub(super) enum ReplyTo {
     Nobody,
     Caller(oneshot::Sender<Stored>),
     /// The lookup that this optimistic put belongs to.
     Lookup(QueryId),
 }
 
-impl Putting {
-    pub(super) fn new(key: Key, row: Vec<u8>, tell: Tell) -> Self {
+impl PendingPut {
+    pub(super) fn new(key: Key, row: Vec<u8>, tell: ReplyTo) -> Self {
         Self {
             key,
             row,
@@ -65,8 +65,8 @@ impl Queries {
         connected: Vec<PeerId>,
         tell: Option<oneshot::Sender<Stored>>,
     ) {
-        let tell = tell.map_or(Tell::Nobody, Tell::Caller);
-        let putting = Putting::new(rows::key_of(account), rows::encode(heads), tell);
+        let tell = tell.map_or(ReplyTo::Nobody, ReplyTo::Caller);
+        let putting = PendingPut::new(rows::key_of(account), rows::encode(heads), tell);
         let query = rows.get_closest_peers(putting.key.to_vec());
         self.finding.insert(query, Finding::Put(putting));
         self.send_ahead(rows, query, connected);
@@ -85,11 +85,11 @@ impl Queries {
             return;
         };
         let mut peers = self.near(&putting.key, peers);
-        let place = dht::place_of_key(&putting.key);
-        peers.sort_by_cached_key(|peer| rows::distance(&dht::place(peer), &place));
+        let place = dht::key_position(&putting.key);
+        peers.sort_by_cached_key(|peer| rows::distance(&dht::position(peer), &place));
         peers.truncate(self.replicas);
         if !peers.is_empty() {
-            let copy = Putting::new(putting.key, putting.row.clone(), Tell::Lookup(lookup));
+            let copy = PendingPut::new(putting.key, putting.row.clone(), ReplyTo::Lookup(lookup));
             self.send_row(rows, copy, peers);
         }
     }
@@ -98,7 +98,7 @@ impl Queries {
     pub(super) fn send_row(
         &mut self,
         rows: &mut Guarded,
-        mut putting: Putting,
+        mut putting: PendingPut,
         peers: Vec<PeerId>,
     ) {
         // Store it locally too, if this node is among the closest.
@@ -129,10 +129,10 @@ impl Queries {
         self.done(putting);
     }
 
-    fn done(&mut self, putting: Putting) {
+    fn done(&mut self, putting: PendingPut) {
         match putting.tell {
-            Tell::Nobody => {}
-            Tell::Caller(caller) => {
+            ReplyTo::Nobody => {}
+            ReplyTo::Caller(caller) => {
                 let stored = Stored {
                     holders: putting.asked.intersection(&putting.holders).count(),
                     asked: putting.asked.len(),
@@ -141,7 +141,7 @@ impl Queries {
                     tracing::debug!("DHT put was canceled by its caller");
                 }
             }
-            Tell::Lookup(lookup) => {
+            ReplyTo::Lookup(lookup) => {
                 if let Some(Finding::Put(waiting)) = self.finding.get_mut(&lookup) {
                     waiting.holders.extend(putting.holders);
                 }

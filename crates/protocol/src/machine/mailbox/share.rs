@@ -33,7 +33,7 @@ impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
         let (rank, favoured) = (self.rank(group), Some((group, number)));
         if self.favoured != favoured {
             self.favoured = favoured;
-            self.place(group, rank);
+            self.rerank(group, rank);
         }
     }
 
@@ -42,7 +42,7 @@ impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
         let rank = self.rank(group);
         let theirs = self.groups.entry(group).or_default();
         self.held += usize::from(theirs.insert((order, key)));
-        self.place(group, rank);
+        self.rerank(group, rank);
         if self.held <= self.room {
             return None;
         }
@@ -60,7 +60,7 @@ impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
         if theirs.is_empty() {
             self.groups.remove(&group);
         }
-        self.place(group, rank);
+        self.rerank(group, rank);
     }
 
     fn rank(&self, group: G) -> Option<(usize, (O, Key), G)> {
@@ -73,7 +73,7 @@ impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
     }
 
     /// Re-ranks a group, given its previous `rank`.
-    fn place(&mut self, group: G, rank: Option<(usize, (O, Key), G)>) {
+    fn rerank(&mut self, group: G, rank: Option<(usize, (O, Key), G)>) {
         if let Some(rank) = rank {
             self.ranks.remove(&rank);
         }

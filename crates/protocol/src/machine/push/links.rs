@@ -17,14 +17,14 @@ use crate::{
 };
 
 /// Maximum topics tracked per peer. Further subscriptions are ignored.
-const TOPICS_OF_A_PEER: usize = 10_240;
+const TOPICS_PER_PEER: usize = 10_240;
 /// Guaranteed forwarding rate per topic.
-const FREE: Rate = Rate {
+const TOPIC_RATE: Rate = Rate {
     burst: 10,
     second: 1,
 };
 /// Additional rate shared by all topics, well below a peer's disconnect threshold (spec 8.5).
-const SHARED: Rate = Rate {
+const SHARED_RATE: Rate = Rate {
     burst: 1_000,
     second: 20,
 };
@@ -64,7 +64,7 @@ impl<P> Default for Topics<P> {
         Self {
             trees: BTreeMap::new(),
             peers: BTreeMap::new(),
-            passed: Bucket::new(SHARED),
+            passed: Bucket::new(SHARED_RATE),
         }
     }
 }
@@ -80,7 +80,7 @@ impl<P: Copy + Ord> Topics<P> {
             links,
             newest: BTreeMap::new(),
             asked: None,
-            passed: Bucket::new(FREE),
+            passed: Bucket::new(TOPIC_RATE),
         });
         for known in known {
             tree.note(known.signer, known.order);
@@ -126,7 +126,7 @@ impl<P: Copy + Ord> Topics<P> {
             let Err(at) = known.binary_search(topic) else {
                 continue;
             };
-            if known.len() >= TOPICS_OF_A_PEER {
+            if known.len() >= TOPICS_PER_PEER {
                 break;
             }
             known.insert(at, *topic);

@@ -49,21 +49,21 @@ const LAZY: usize = 2;
 /// IHAVE fanout after a GRAFT: the tree is broken, so other peers lack the announcement too.
 const LAZY_AFTER_GRAFT: usize = 8;
 /// The author's eager fanout, unless more peers have grafted.
-const FAN: usize = 32;
+const AUTHOR_FANOUT: usize = 32;
 /// Batching delay for IHAVEs.
-const GATHER: Millis = 200;
+const IHAVE_DELAY: Millis = 200;
 /// How long to wait after an IHAVE before sending GRAFT.
 const GRAFT_TIMEOUT: Millis = 300;
 /// Maximum requests for a missing announcement.
 const TRIES: usize = 4;
 /// Maximum interval between polls of a topic.
-const ASK_AGAIN: Millis = 10 * 60 * 1000;
+const POLL_INTERVAL: Millis = 10 * 60 * 1000;
 /// Delay before a new peer is sent its first checksum.
-const FIRST_SUM: Millis = 5_000;
+const CHECKSUM_DELAY: Millis = 5_000;
 /// Interval between checksums, each sent to one peer.
-const SUM_AGAIN: Millis = 60 * 1000;
+const CHECKSUM_INTERVAL: Millis = 60 * 1000;
 /// Maximum missing announcements tracked. One peer's IHAVEs may account for a sixteenth.
-const WAITS: usize = 1024;
+const MAX_MISSING: usize = 1024;
 
 /// The gossip state machine.
 #[derive(Debug)]
@@ -158,8 +158,8 @@ impl<P: Copy + Ord> Push<P> {
             Input::Join { account, known } => {
                 self.topics.join(account, &known);
                 let topic = Topic::of(account);
-                self.ask_at.get_or_insert(now + ASK_AGAIN);
-                let first = self.rng.below(SUM_AGAIN);
+                self.ask_at.get_or_insert(now + POLL_INTERVAL);
+                let first = self.rng.below(CHECKSUM_INTERVAL);
                 self.sum_at.get_or_insert(now + first);
                 self.grow(topic, EAGER, &mut out);
                 self.ask_of(topic, now, &mut out);
@@ -179,7 +179,7 @@ impl<P: Copy + Ord> Push<P> {
                 self.topics.left(peer, &left);
                 let shared = self.topics.joined(peer, &joined);
                 if !shared.is_empty() {
-                    let at = now + FIRST_SUM + self.rng.below(FIRST_SUM);
+                    let at = now + CHECKSUM_DELAY + self.rng.below(CHECKSUM_DELAY);
                     self.first_sums.entry(peer).or_insert(at);
                 }
                 for topic in shared {
@@ -192,7 +192,7 @@ impl<P: Copy + Ord> Push<P> {
                 }
             }
             Input::Publish(news) => self.publish(&news, now, &mut out),
-            Input::News { peer, news } => self.news(peer, &news, now, &mut out),
+            Input::News { peer, news } => self.on_announce(peer, &news, now, &mut out),
             Input::Learnt(news) => self.learnt(&news, now),
             Input::Have { peer, entries } => self.have(peer, &entries, now),
             Input::Graft { peer, entries } => self.graft(peer, &entries, &mut out),
@@ -229,14 +229,14 @@ impl<P: Copy + Ord> Push<P> {
             self.last_word(self.topics.members(topic), (topic, short), now);
             return;
         }
-        let (fan, rest) = self.topics.fan(topic, FAN);
+        let (fan, rest) = self.topics.fan(topic, AUTHOR_FANOUT);
         let sent = |peer| Effect::News(peer, Arc::clone(news));
         out.effects.extend(fan.into_iter().map(sent));
         // The rest get an IHAVE, since they may have no other source.
         self.words(rest, (topic, short), now);
     }
 
-    fn news(&mut self, peer: P, news: &Arc<Announcement>, now: Millis, out: &mut Out<P>) {
+    fn on_announce(&mut self, peer: P, news: &Arc<Announcement>, now: Millis, out: &mut Out<P>) {
         let topic = Topic::of(news.record().record().account);
         let short = Short::of(&news.record().digest());
         let told = match self.waits.remove(&short) {
@@ -329,7 +329,7 @@ impl<P: Copy + Ord> Push<P> {
     /// Queues an IHAVE for the next batch.
     fn word(&mut self, peer: P, entry: (Topic, Short), now: Millis) {
         self.gathered.entry(peer).or_default().push(entry);
-        self.gathered_until.get_or_insert(now + GATHER);
+        self.gathered_until.get_or_insert(now + IHAVE_DELAY);
     }
 
     fn have(&mut self, peer: P, entries: &[(Topic, Short)], now: Millis) {
@@ -341,7 +341,7 @@ impl<P: Copy + Ord> Push<P> {
                 continue;
             }
             if !self.waits.contains_key(short) {
-                if self.waits.len() >= WAITS || told >= WAITS / 16 {
+                if self.waits.len() >= MAX_MISSING || told >= MAX_MISSING / 16 {
                     continue;
                 }
                 told += 1;
@@ -385,7 +385,7 @@ impl<P: Copy + Ord> Push<P> {
         }
         self.ask_for_missing(now, out);
         if self.sum_at.is_some_and(|at| at <= now) {
-            self.sum_at = Some(now + SUM_AGAIN / 2 + self.rng.below(SUM_AGAIN));
+            self.sum_at = Some(now + CHECKSUM_INTERVAL / 2 + self.rng.below(CHECKSUM_INTERVAL));
             for peer in self.rng.take(self.topics.linked(), 1) {
                 self.tell_sum(peer, out);
             }
@@ -395,8 +395,8 @@ impl<P: Copy + Ord> Push<P> {
             self.tell_sum(peer, out);
         }
         if self.ask_at.is_some_and(|at| at <= now) {
-            self.ask_at = Some(now + ASK_AGAIN / 4);
-            for topic in self.topics.unasked(now.saturating_sub(ASK_AGAIN)) {
+            self.ask_at = Some(now + POLL_INTERVAL / 4);
+            for topic in self.topics.unasked(now.saturating_sub(POLL_INTERVAL)) {
                 self.ask_of(topic, now, out);
             }
         }
@@ -454,7 +454,7 @@ impl<P: Copy + Ord> Push<P> {
 
     /// Polls `peer`, unless the topic was polled recently.
     fn ask_peer(&mut self, topic: Topic, peer: P, now: Millis, out: &mut Out<P>) {
-        if let Some(account) = self.topics.ask(topic, now, ASK_AGAIN) {
+        if let Some(account) = self.topics.ask(topic, now, POLL_INTERVAL) {
             out.asks.entry(peer).or_default().insert(account);
         }
     }

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Cache capacity in bytes.
-const MOST: usize = 1024 * 1024;
+const MAX_BYTES: usize = 1024 * 1024;
 
 /// A cache of recent announcements.
 #[derive(Debug, Default)]
@@ -31,7 +31,7 @@ impl Recent {
         let size = news.size();
         self.order.push_back((short, size));
         self.size += size;
-        while self.size > MOST
+        while self.size > MAX_BYTES
             && let Some((oldest, size)) = self.order.pop_front()
         {
             self.by_short.remove(&oldest);
