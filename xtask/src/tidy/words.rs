@@ -24,6 +24,21 @@ const FOLDERS: [&str; 3] = [
 /// Generated parser inputs, which are exempt.
 const NOT_WRITTEN: [&str; 1] = ["fuzz/corpus/"];
 
+/// Words that Rust comments must not use, and the standard terms for them.
+const RETIRED: [(&str, &str); 11] = [
+    ("keeper", "provider"),
+    ("news", "announcement"),
+    ("mailroom", "notice service"),
+    ("patience", "timeout"),
+    ("wish", "option"),
+    ("mend", "fix"),
+    ("liar", "malicious peer"),
+    ("film", "video"),
+    ("door", "auth"),
+    ("verb", "command"),
+    ("whoever", "the caller, a peer or the user"),
+];
+
 pub(super) fn check(tree: &Tree) -> Complaints {
     let texts = tree.texts.iter().filter(|text| is_written(&text.path));
     texts.flat_map(check_text).collect()
@@ -41,8 +56,26 @@ fn check_text(text: &Text) -> Complaints {
         for word in put_off.chain(folders) {
             complaints.push(format!("{}:{number}: says {word}", text.path));
         }
+        if text.path.ends_with(".rs") && line.trim_start().starts_with("//") {
+            complaints.extend(
+                retired(line).map(|(word, term)| {
+                    format!("{}:{number}: says {word}; write {term}", text.path)
+                }),
+            );
+        }
     }
     complaints
+}
+
+/// The retired words of a comment. Code spans are skipped, because public names keep their spelling.
+fn retired(comment: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let prose: Vec<&str> = comment.split('`').step_by(2).collect();
+    let prose = prose.join(" ").to_lowercase();
+    RETIRED.into_iter().filter(move |(word, _)| {
+        ["", "s", "es", "ed"]
+            .iter()
+            .any(|ending| has_word(&prose, &format!("{word}{ending}")))
+    })
 }
 
 /// Whether a line contains `word` as a whole word.
@@ -63,6 +96,15 @@ mod tests {
             path: "a.md".to_owned(),
             text: text.to_owned(),
         })
+    }
+
+    #[test]
+    fn retired_words_are_rejected_in_comments_but_not_in_code() {
+        let found = check_text(&Text {
+            path: "a.rs".to_owned(),
+            text: "let news = 1;\n/// Amends [`News`].\n  // Keepers of `x`.".to_owned(),
+        });
+        assert_eq!(found, ["a.rs:3: says keeper; write provider"]);
     }
 
     #[test]
