@@ -38,9 +38,7 @@ pub(crate) enum Kdf {
         p: u32,
     },
     /// PBKDF2 with HMAC-SHA256.
-    Pbkdf2 {
-        rounds: u32,
-    },
+    Pbkdf2 { rounds: u32 },
 }
 
 impl Kdf {
