@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_get_as_far_as_their_bodies() {
+    fn corpus_responses_decode_to_their_bodies() {
         let plain = include_bytes!("../corpus/answer/plain");
         assert_eq!(body_of(plain).as_deref(), Some(&b"hello"[..]));
         let packed = include_bytes!("../corpus/answer/gzip");

@@ -26,7 +26,7 @@ fn corpus(name: &str) -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn every_target_takes_its_corpus() {
+fn every_target_replays_its_corpus() {
     for target in TARGETS {
         let inputs = corpus(target.name);
         assert!(inputs.len() >= 3, "the corpus of {} is empty", target.name);
@@ -37,7 +37,7 @@ fn every_target_takes_its_corpus() {
 }
 
 #[test]
-fn every_target_takes_broken_input() {
+fn every_target_survives_mutated_input() {
     for target in TARGETS {
         let inputs = corpus(target.name);
         let mut random = Random::new(1);
@@ -52,7 +52,7 @@ fn every_target_takes_broken_input() {
 }
 
 #[test]
-fn no_corpus_is_without_a_target() {
+fn every_corpus_has_a_target() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus");
     for entry in fs::read_dir(folder).unwrap() {
         let name = entry.unwrap().file_name();

@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_have_an_order() {
+    fn quantiles_and_mean_are_computed() {
         let mut values = Values::default();
         assert_eq!(values.at(0.5), 0.0);
         for value in [5.0, 1.0, 4.0, 2.0, 3.0] {

@@ -238,7 +238,7 @@ mod tests {
 
     /// With complete routing tables, the k closest are found and no node is queried twice.
     #[test]
-    fn the_nearest_are_found() {
+    fn query_finds_the_closest_nodes() {
         let places: Vec<(Place, Id)> = (1..200_u32).map(|id| (Place::from(id) << 80, id)).collect();
         let named: Vec<(Place, Id)> = places.iter().take(20).copied().collect();
         let mut query = Query::new((0, 0, None), (), 20);

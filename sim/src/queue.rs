@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn events_come_in_order() {
+    fn events_are_dequeued_in_time_order() {
         let mut queue = Queue::new(10);
         for (at, name) in [(30, 'c'), (20, 'a'), (20, 'b'), (5, 'z')] {
             queue.at(at, name);

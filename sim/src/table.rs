@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn buckets_are_bounded_and_prefer_who_is_connected() {
+    fn buckets_are_bounded_and_prefer_connected_peers() {
         let mut table = Table::new(0, 2);
         let far = 1_u128 << 127;
         for id in 1..=3 {

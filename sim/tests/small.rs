@@ -21,7 +21,7 @@ fn rules(old: bool, regions: bool) -> Rules {
 }
 
 #[test]
-fn nodes_that_come_and_go_find_each_other_s_records() {
+fn records_are_found_under_churn() {
     let lived = scenario::live(120, 4, 1, Rules::real());
     let found = &lived.lookups;
     assert!(found.all > 500);
@@ -33,7 +33,7 @@ fn nodes_that_come_and_go_find_each_other_s_records() {
 }
 
 #[test]
-fn hostile_nodes_hide_nothing() {
+fn lookups_succeed_with_ten_percent_hostile_nodes() {
     for old in [false, true] {
         let found = scenario::tenth_hostile((400, 20), rules(old, true));
         assert!(is_share(0.99, found.newest, found.all), "{old}: {found:?}");
@@ -41,7 +41,7 @@ fn hostile_nodes_hide_nothing() {
 }
 
 #[test]
-fn forty_liars_next_to_a_row_hide_it_only_from_those_who_do_not_search_the_region() {
+fn forty_sybils_eclipse_an_entry_only_without_region_search() {
     let tried = |regions| -> Lookups { scenario::crowded((600, 1), rules(true, regions)) };
     let with = tried(true);
     assert!(is_share(0.99, with.newest, with.all), "{with:?}");
@@ -50,7 +50,7 @@ fn forty_liars_next_to_a_row_hide_it_only_from_those_who_do_not_search_the_regio
 }
 
 #[test]
-fn news_reaches_a_swarm_about_once() {
+fn announcement_reaches_each_swarm_member_about_once() {
     let (spread, _) = scenario::news((300, 20), Delay::Fixed(50)).unwrap();
     assert_eq!(spread.reached, 299);
     assert!(spread.after.at(0.99) <= 500.0);
@@ -58,7 +58,7 @@ fn news_reaches_a_swarm_about_once() {
 }
 
 #[test]
-fn among_a_million_accounts_leases_cover_what_neighbours_do_not() {
+fn leases_cover_all_follows_among_a_million_accounts() {
     let cover = cover(1_000_000, &mut Rng::new(3));
     assert!(cover.by_neighbours < 400, "{cover:?}");
     assert_eq!(cover.by_leases, 500, "{cover:?}");

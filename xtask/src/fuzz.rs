@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_target_and_a_time_are_taken() {
+    fn target_and_duration_are_parsed() {
         let words =
             |text: &str| -> Vec<String> { text.split_whitespace().map(str::to_owned).collect() };
         let call = |target: &str, seconds| Call {

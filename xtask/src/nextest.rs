@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_report_is_counted() {
+    fn counts_are_parsed_from_the_junit_report() {
         let report = r#"<?xml version="1.0" encoding="UTF-8"?>
             <testsuites name="nextest-run" tests="21" failures="2" errors="1" uuid="x">
             <testsuite name="a" tests="20" disabled="0" errors="0" failures="0">"#;
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_listing_is_counted() {
+    fn matching_tests_in_a_listing_are_counted() {
         let listed = serde_json::json!({"rust-suites": {
             "a": {"testcases": {
                 "one": {"filter-match": {"status": "matches"}},

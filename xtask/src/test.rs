@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn options_and_filters_are_told_apart() {
+    fn options_and_filters_are_parsed() {
         let call = parse(&words("--no-peers publish feed")).unwrap();
         assert!(!call.peers);
         assert_eq!(call.filters, ["publish", "feed"]);
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn the_closing_line_of_documentation_tests_is_counted() {
+    fn doctest_summary_line_is_parsed() {
         let line = "test result: FAILED. 3 passed; 1 failed; 0 ignored; 0 measured; 0 filtered out; finished in 0.20s";
         let expected = Counts {
             passed: 3,
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn what_did_not_run_is_not_a_pass() {
+    fn skipped_tests_give_a_nonzero_exit_code() {
         let counts = |failed| Counts { passed: 5, failed };
         assert_eq!(exit_code(counts(0), 0), 0);
         assert_eq!(exit_code(counts(0), 7), 3);

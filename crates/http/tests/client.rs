@@ -37,7 +37,7 @@ async fn text(client: &Client, address: &str) -> String {
 }
 
 #[tokio::test]
-async fn nothing_is_told_about_whoever_asks() {
+async fn requests_send_no_identifying_headers() {
     let village = Village::new();
     let echo = async |request: Request| {
         let mut names: Vec<String> = request.headers().keys().map(ToString::to_string).collect();
@@ -59,7 +59,7 @@ async fn nothing_is_told_about_whoever_asks() {
 }
 
 #[tokio::test]
-async fn what_has_not_changed_is_not_sent_again() {
+async fn conditional_request_returns_not_modified() {
     let village = Village::new();
     let page = async |headers: HeaderMap| {
         let same = headers
@@ -95,7 +95,7 @@ async fn what_has_not_changed_is_not_sent_again() {
 }
 
 #[tokio::test]
-async fn a_host_gets_four_connections_and_keeps_them() {
+async fn pool_reuses_at_most_four_connections_per_host() {
     let village = Village::new();
     let (now, most) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
     let counted = Arc::clone(&most);
@@ -122,7 +122,7 @@ async fn a_host_gets_four_connections_and_keeps_them() {
 }
 
 #[tokio::test]
-async fn a_host_that_hangs_up_between_questions_is_called_again() {
+async fn client_reconnects_after_server_closes_connection() {
     let village = Village::new();
     village
         .say(
@@ -138,7 +138,7 @@ async fn a_host_that_hangs_up_between_questions_is_called_again() {
 }
 
 #[tokio::test]
-async fn only_known_authorities_are_believed() {
+async fn tls_requires_trusted_ca_and_matching_hostname() {
     let village = Village::new();
     let router = Router::new().route("/", get(async || "secret"));
     let server = village.serve("plain.example", router).await;
@@ -160,7 +160,7 @@ async fn only_known_authorities_are_believed() {
 }
 
 #[tokio::test]
-async fn redirects_are_followed_and_told_of() {
+async fn redirects_are_followed_and_permanent_moves_reported() {
     let village = Village::new();
     let router = Router::new()
         .route(
@@ -212,7 +212,7 @@ async fn twenty_redirects_and_locations_of_8_kib_are_followed() {
 }
 
 #[tokio::test]
-async fn redirects_that_lead_nowhere_good_are_not_followed() {
+async fn unsafe_or_invalid_redirects_are_rejected() {
     let village = Village::new();
     let inside = village
         .serve(
@@ -267,7 +267,7 @@ async fn redirects_that_lead_nowhere_good_are_not_followed() {
 }
 
 #[tokio::test]
-async fn who_asks_to_be_left_alone_is() {
+async fn retry_after_pauses_requests_to_that_host_only() {
     let village = Village::new();
     let busy = async || (StatusCode::TOO_MANY_REQUESTS, [(header::RETRY_AFTER, "90")]);
     village

@@ -35,7 +35,7 @@ async fn of(answer: impl Into<Vec<u8>>) -> Result<Vec<u8>, HttpError> {
 }
 
 #[tokio::test]
-async fn wrong_lengths_are_found() {
+async fn invalid_body_lengths_are_detected() {
     let short = of("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nfive!").await;
     assert!(matches!(short, Err(HttpError::Http { .. })), "{short:?}");
     let long = of("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nfourHTTP/1.1 200 no\r\n\r\n").await;
@@ -53,7 +53,7 @@ async fn wrong_lengths_are_found() {
 }
 
 #[tokio::test]
-async fn floods_of_headers_are_cut() {
+async fn header_floods_are_rejected() {
     let many = "X-A: b\r\n".repeat(10_000);
     let long = format!("X-A: {}\r\n", "b".repeat(1_000_000));
     let chunk = format!(
@@ -70,7 +70,7 @@ async fn floods_of_headers_are_cut() {
 }
 
 #[tokio::test]
-async fn what_is_not_http_is_no_answer() {
+async fn non_http_responses_are_rejected() {
     for answer in [
         &b""[..],
         b"\r\n\r\n",
@@ -87,7 +87,7 @@ async fn what_is_not_http_is_no_answer() {
 }
 
 #[tokio::test]
-async fn endless_bodies_end() {
+async fn endless_body_stops_at_size_limit() {
     let village = Village::new();
     village
         .act("a.example", async |mut stream| {
@@ -104,7 +104,7 @@ async fn endless_bodies_end() {
 }
 
 #[tokio::test]
-async fn bombs_do_not_go_off() {
+async fn decompression_bombs_are_rejected() {
     let mut bomb = GzEncoder::new(Vec::new(), Compression::best());
     bomb.write_all(&vec![0; 50 << 20]).unwrap();
     let bomb = bomb.finish().unwrap();
@@ -131,7 +131,7 @@ async fn bombs_do_not_go_off() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn heads_that_never_end_are_not_waited_for() {
+async fn endless_headers_time_out() {
     let village = Village::new();
     village
         .act("a.example", async |mut stream| {
@@ -167,7 +167,7 @@ async fn heads_that_never_end_are_not_waited_for() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn bodies_that_trickle_are_not_waited_for() {
+async fn slow_bodies_time_out() {
     let village = Village::new();
     village
         .act("a.example", async |mut stream| {
@@ -185,7 +185,7 @@ async fn bodies_that_trickle_are_not_waited_for() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_keeps_failing_is_left_alone() {
+async fn failing_host_triggers_backoff() {
     let village = Village::new();
     village.say("a.example", "rubbish\r\n\r\n").await;
     let client = village.client();
@@ -207,7 +207,7 @@ async fn who_keeps_failing_is_left_alone() {
 
 /// A stalling host does not delay requests to other hosts.
 #[tokio::test]
-async fn others_are_served_meanwhile() {
+async fn stalled_host_does_not_block_other_hosts() {
     let village = Village::new();
     village
         .act("bad.example", async |mut stream| {

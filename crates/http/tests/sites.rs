@@ -32,7 +32,7 @@ fn at(names: &[&str]) -> Vec<String> {
 const MANY: &str = "/feed/media/2025/11/many.bin";
 
 #[tokio::test]
-async fn a_tree_comes_whole_with_ranges_and_without() {
+async fn tree_downloads_with_and_without_range_support() {
     for ranges in [true, false] {
         let (village, site) = (Village::new(), feed());
         let (router, seen) = server(&site, ranges);
@@ -53,7 +53,7 @@ async fn a_tree_comes_whole_with_ranges_and_without() {
 }
 
 #[tokio::test]
-async fn a_piece_in_the_middle_is_asked_for_by_its_place() {
+async fn file_chunks_are_fetched_by_offset() {
     for ranges in [true, false] {
         let (village, site) = (Village::new(), feed());
         let (router, seen) = server(&site, ranges);
@@ -80,7 +80,7 @@ async fn a_piece_in_the_middle_is_asked_for_by_its_place() {
 }
 
 #[tokio::test]
-async fn what_a_host_alters_is_refused_and_counted() {
+async fn altered_files_are_rejected_and_counted() {
     let (village, site) = (Village::new(), feed());
     let mut altered = site.clone();
     for (path, bytes) in &mut altered.files {
@@ -103,7 +103,7 @@ async fn what_a_host_alters_is_refused_and_counted() {
 }
 
 #[tokio::test]
-async fn hosts_that_answer_everything_with_a_page_have_nothing() {
+async fn catch_all_page_is_not_accepted_as_a_block() {
     let (village, site) = (Village::new(), feed());
     let page = Router::new().fallback(async || "<!doctype html>welcome");
     village.serve("a.example", page).await;
@@ -115,7 +115,7 @@ async fn hosts_that_answer_everything_with_a_page_have_nothing() {
 }
 
 #[tokio::test]
-async fn a_site_in_the_middle_of_a_change_is_read() {
+async fn site_is_readable_during_an_update() {
     let (village, mut site) = (Village::new(), feed());
     // Section 7.4, step 2: old blocks are available by CID before the file is replaced.
     for path in ["posts/7/index.html", "media/2025/11/many.bin"] {
@@ -135,7 +135,7 @@ async fn a_site_in_the_middle_of_a_change_is_read() {
 }
 
 #[tokio::test]
-async fn blocks_come_from_gateways() {
+async fn blocks_are_fetched_from_gateways() {
     let (village, site) = (Village::new(), feed());
     let blocks = site.blocks.clone();
     let answer = async move |Path(cid): Path<String>,
@@ -164,7 +164,7 @@ async fn blocks_come_from_gateways() {
 }
 
 #[tokio::test]
-async fn hosts_that_are_not_there_are_soon_given_up() {
+async fn unreachable_hosts_fail_fast() {
     let (village, site) = (Village::new(), feed());
     let sites = Sites::new(village.client(), &[]);
     for location in [
@@ -182,7 +182,7 @@ async fn hosts_that_are_not_there_are_soon_given_up() {
 }
 
 #[tokio::test]
-async fn what_is_cancelled_does_not_come() {
+async fn canceled_wants_are_not_delivered() {
     let (village, site) = (Village::new(), feed());
     village.serve("a.example", server(&site, true).0).await;
     let sites = Sites::new(village.client(), &[]);
@@ -205,7 +205,7 @@ async fn what_is_cancelled_does_not_come() {
 }
 
 #[tokio::test]
-async fn records_are_found_beside_the_feed() {
+async fn records_resolve_from_well_known_path() {
     let village = Village::new();
     let key = TestKey::named("http");
     let signed = sign_record(record(&key), None, &key).to_bytes();
@@ -248,7 +248,7 @@ async fn records_are_found_beside_the_feed() {
 }
 
 #[tokio::test]
-async fn a_place_that_never_answers_holds_nobody_up() {
+async fn unresponsive_source_does_not_stall_fetch() {
     let (village, site) = (Village::new(), feed());
     village
         .act("slow.example", async |mut stream| {

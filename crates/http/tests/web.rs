@@ -24,7 +24,7 @@ fn ask(url: &str) -> WebAsk<'_> {
 }
 
 #[tokio::test]
-async fn a_feed_is_fetched_once_and_then_only_when_it_is_new() {
+async fn feed_is_downloaded_again_only_when_modified() {
     let village = Village::new();
     let feed = async |headers: HeaderMap| {
         let known = headers
@@ -82,7 +82,7 @@ async fn a_feed_is_fetched_once_and_then_only_when_it_is_new() {
 }
 
 #[tokio::test]
-async fn a_full_disk_is_said() {
+async fn full_disk_is_reported() {
     struct Full;
     impl io::Write for Full {
         fn write(&mut self, _: &[u8]) -> io::Result<usize> {

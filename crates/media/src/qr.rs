@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn the_terminals_blocks_can_be_read() {
+    fn terminal_qr_code_decodes() {
         let rows = Qr::of(TEXT).unwrap().half_blocks();
         let width = rows[0].chars().count() as u32;
         let rows: Vec<Vec<char>> = rows.iter().map(|row| row.chars().collect()).collect();
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn the_png_can_be_read_and_has_its_quiet_zone() {
+    fn png_decodes_and_has_quiet_zone() {
         let picture = image::load_from_memory(&Qr::of(TEXT).unwrap().png().unwrap()).unwrap();
         let picture = picture.to_luma8();
         let quiet = QUIET as u32 * PIXELS;
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_link_is_read_in_a_small_and_blurred_photo() {
+    fn long_link_decodes_from_small_blurry_photo() {
         let link = TEXT.repeat(6);
         let code = image::load_from_memory(&Qr::of(&link).unwrap().png().unwrap()).unwrap();
         for side in [200, 230, 260] {

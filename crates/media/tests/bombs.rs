@@ -118,7 +118,7 @@ fn promising(side: u16, progressive: bool) -> Vec<u8> {
 }
 
 #[test]
-fn pictures_beyond_the_limits_are_refused_by_their_headers() {
+fn oversized_images_are_rejected_from_headers() {
     let cases = [
         ("60000x60000.png", png(60_000, 1, 1, 0)),
         ("15000x15000.png", png(15_000, 15_000, 8, 0)),
@@ -140,7 +140,7 @@ fn pictures_beyond_the_limits_are_refused_by_their_headers() {
 }
 
 #[test]
-fn pngs_at_the_limit_stay_below_it() {
+fn largest_pngs_stay_within_memory_limit() {
     for (name, bytes, taken) in [
         ("rgba.png", png(14_200, 14_200, 8, 6), true),
         ("long-rgba.png", png(45_000, 3_000, 8, 6), true),
@@ -153,7 +153,7 @@ fn pngs_at_the_limit_stay_below_it() {
 }
 
 #[test]
-fn jpegs_at_the_limit_stay_below_it() {
+fn largest_jpegs_stay_within_memory_limit() {
     for (name, bytes) in [
         ("baseline.jpg", promising(14_200, false)),
         ("progressive.jpg", promising(9_500, true)),
@@ -169,7 +169,7 @@ fn jpegs_at_the_limit_stay_below_it() {
 }
 
 #[test]
-fn gifs_at_the_limit_stay_below_it() {
+fn largest_gifs_stay_within_memory_limit() {
     // A 4-pixel frame on a 41-megapixel canvas, then a huge frame on a 4-pixel canvas.
     let mut screen = gif(2, 2, 1);
     screen[6..10].copy_from_slice(&[0x00, 0x19, 0x00, 0x19]);
@@ -213,7 +213,7 @@ fn webp(width: u32, height: u32, alpha: u8, lossless: i32) -> Vec<u8> {
 }
 
 #[test]
-fn webps_at_the_limit_stay_below_it() {
+fn largest_webps_stay_within_memory_limit() {
     for (name, bytes, taken) in [
         ("lossless.webp", webp(10_000, 7_400, 120, 1), true),
         ("lossy.webp", webp(13_000, 10_500, 255, 0), true),

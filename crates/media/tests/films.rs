@@ -119,7 +119,7 @@ fn find(bytes: &[u8], word: &[u8]) -> Option<usize> {
 }
 
 #[test]
-fn tracks_of_places_and_hidden_bytes_are_left_behind() {
+fn location_tracks_and_unreferenced_bytes_are_stripped() {
     let places = Track {
         handler: b"meta",
         entry: b"mebx",
@@ -159,7 +159,7 @@ fn tracks_of_places_and_hidden_bytes_are_left_behind() {
 }
 
 #[test]
-fn tables_that_lie_are_refused() {
+fn invalid_sample_tables_are_rejected() {
     let refused =
         |chunks: &[(u32, u32)]| done(&build_mp4(b"AAAABBBB", &[pictures(chunks)])).unwrap_err();
     assert!(matches!(
@@ -219,7 +219,7 @@ fn fragmented(data: &[u8], flags: u32, runs: &[u32]) -> Vec<u8> {
 }
 
 #[test]
-fn fragments_become_one_index() {
+fn fragments_are_merged_into_one_index() {
     // Two four-byte samples, followed by unreferenced bytes.
     let one = fragmented(b"AAAABBBBSecret", 0, &[2]);
     let (out, clean) = done(&one).unwrap();
@@ -231,7 +231,7 @@ fn fragments_become_one_index() {
 }
 
 #[test]
-fn fragments_that_lie_are_refused() {
+fn invalid_fragments_are_rejected() {
     for (flags, runs, says) in [
         (0, &[300_u32][..], "truncated"),
         (0, &[u32::MAX], "too many samples"),
@@ -260,7 +260,7 @@ fn fragments_that_lie_are_refused() {
 }
 
 #[test]
-fn counts_of_millions_take_no_memory() {
+fn huge_table_entry_counts_are_rejected() {
     let mut file = build_mp4(b"AAAA", &[pictures(&[(32, 4)])]);
     for table in [b"stsz", b"stco", b"stsc", b"dref"] {
         let at = find(&file, table).unwrap();
@@ -338,7 +338,7 @@ impl Write for Beginning {
 }
 
 #[test]
-fn films_beyond_four_gigabytes_get_wide_places() {
+fn videos_over_4_gib_use_64_bit_chunk_offsets() {
     let size = 5_000_000_000_u64;
     let second = u32::MAX - 7;
     let whole = build_mp4(

@@ -32,7 +32,7 @@ fn pixels(path: &Path) -> String {
 }
 
 #[test]
-fn nothing_that_exiftool_writes_is_left() {
+fn exiftool_metadata_is_stripped() {
     let folder = tempfile::tempdir().unwrap();
     let image = quarters(640, 320);
     let dynamic = DynamicImage::ImageRgb8(image.clone());
@@ -93,7 +93,7 @@ fn nothing_that_exiftool_writes_is_left() {
 /// Photos from seven camera manufacturers, with maker notes. They were downscaled upstream with
 /// their metadata intact.
 #[test]
-fn nothing_that_real_cameras_wrote_is_left() {
+fn real_camera_metadata_is_stripped() {
     let peers = std::env::var_os("OURSPACE_PEERS").unwrap();
     let photos = Path::new(&peers).join("photos/piexif/tests/images");
     let folder = tempfile::tempdir().unwrap();

@@ -165,7 +165,7 @@ fn contains(bytes: &[u8], word: &str) -> bool {
 }
 
 #[test]
-fn streams_stay_and_secrets_go() {
+fn cleaning_preserves_packets_and_strips_metadata() {
     let folder = tempfile::tempdir().unwrap();
     for (name, inputs, options) in SAMPLES {
         let from = make(folder.path(), name, inputs, options);
@@ -257,7 +257,7 @@ fn times(path: &Path) -> Vec<Vec<String>> {
 }
 
 #[test]
-fn what_was_in_fragments_keeps_its_times() {
+fn defragmenting_preserves_timestamps() {
     let folder = tempfile::tempdir().unwrap();
     let parts = SAMPLES
         .iter()
@@ -289,7 +289,7 @@ fn what_was_in_fragments_keeps_its_times() {
 }
 
 #[test]
-fn the_index_comes_first() {
+fn moov_is_moved_before_mdat() {
     let folder = tempfile::tempdir().unwrap();
     for (name, inputs, options) in [SAMPLES[0], SAMPLES[6], SAMPLES[8]] {
         let from = make(folder.path(), name, inputs, options);
@@ -307,7 +307,7 @@ fn the_index_comes_first() {
 }
 
 #[test]
-fn turned_video_keeps_its_turn() {
+fn video_rotation_is_preserved() {
     let folder = tempfile::tempdir().unwrap();
     let from = make(folder.path(), "usual.mp4", "va", H264);
     let turned = folder.path().join("turned.mp4");
@@ -332,7 +332,7 @@ fn turned_video_keeps_its_turn() {
 }
 
 #[test]
-fn what_is_not_taken_is_refused_with_advice() {
+fn unsupported_videos_are_rejected_with_reason() {
     let folder = tempfile::tempdir().unwrap();
     let refused = |name: &str, inputs: &str, options: &str| {
         let path = make(folder.path(), name, inputs, options);
@@ -365,7 +365,7 @@ impl Numbers {
 }
 
 #[test]
-fn damaged_files_never_panic_and_cut_ones_are_refused() {
+fn corrupt_files_never_panic_and_truncated_files_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let mut numbers = Numbers(0x5EED);
     for (name, inputs, options) in SAMPLES {

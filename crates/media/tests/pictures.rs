@@ -113,7 +113,7 @@ fn stray_bytes_between_segments_are_skipped() {
 }
 
 #[test]
-fn an_avatar_is_the_centred_square() {
+fn avatar_is_center_cropped_to_a_square() {
     let mut image = RgbImage::from_pixel(1000, 600, Rgb([255, 0, 0]));
     for (x, _, pixel) in image.enumerate_pixels_mut() {
         if (200..800).contains(&x) {
@@ -150,7 +150,7 @@ fn alpha_is_kept() {
 }
 
 #[test]
-fn colours_are_converted_to_srgb() {
+fn colors_are_converted_to_srgb() {
     let image = DynamicImage::ImageRgb8(RgbImage::from_pixel(64, 64, Rgb([100, 180, 60])));
     let icc = ColorProfile::new_display_p3().encode().unwrap();
     let plain = file(&image, ImageFormat::Png);
@@ -178,7 +178,7 @@ fn colours_are_converted_to_srgb() {
 }
 
 #[test]
-fn grey_and_deep_pictures_are_taken() {
+fn grayscale_and_16_bit_images_are_accepted() {
     let grey = DynamicImage::ImageLuma8(image::GrayImage::from_pixel(700, 20, Luma([90])));
     let deep = DynamicImage::ImageRgba16(DynamicImage::ImageRgb8(quarters(700, 70)).to_rgba16());
     for (image, colour) in [(grey, [90, 90, 90]), (deep, RED)] {
@@ -195,7 +195,7 @@ fn grey_and_deep_pictures_are_taken() {
 }
 
 #[test]
-fn animations_stay_animations_within_limits() {
+fn animations_are_resized_and_keep_their_frames() {
     let bytes = gif(900, 300, 5);
     let made = picture(&bytes, true).unwrap();
     assert_eq!((made.wide.width, made.wide.height), (800, 267));
@@ -241,7 +241,7 @@ fn long_gif(frames: usize) -> Vec<u8> {
 }
 
 #[test]
-fn what_hangs_at_the_end_or_hides_inside_is_gone() {
+fn trailing_data_and_embedded_metadata_are_stripped() {
     let image = DynamicImage::ImageRgb8(quarters(60, 60));
     let photo = with_segment(&jpeg(&quarters(60, 60)), 0xFE, b"Secret comment");
     let photo = with_segment(&photo, 0xE1, b"http://ns.adobe.com/xap/1.0/\0Secret");
@@ -283,7 +283,7 @@ fn what_hangs_at_the_end_or_hides_inside_is_gone() {
 }
 
 #[test]
-fn cut_pictures_are_refused_by_name() {
+fn truncated_images_are_reported_as_truncated() {
     let image = DynamicImage::ImageRgb8(quarters(200, 200));
     let files = [
         jpeg(&quarters(200, 200)),
@@ -305,7 +305,7 @@ fn cut_pictures_are_refused_by_name() {
 }
 
 #[test]
-fn damaged_pictures_never_panic() {
+fn corrupt_images_never_panic() {
     let image = DynamicImage::ImageRgb8(quarters(64, 48));
     let alpha = DynamicImage::ImageRgba8(image.to_rgba8());
     let files = [

@@ -7,7 +7,7 @@ fn refused(head: &[u8]) -> String {
 }
 
 #[test]
-fn what_is_taken_has_its_media_type() {
+fn supported_formats_map_to_media_types() {
     let ogg = |packet: &[u8]| {
         [
             b"OggS\0\x02".as_slice(),
@@ -57,7 +57,7 @@ fn what_is_taken_has_its_media_type() {
 }
 
 #[test]
-fn what_is_refused_says_what_to_do() {
+fn unsupported_format_errors_suggest_a_fix() {
     for svg in [
         b"<svg xmlns='http://www.w3.org/2000/svg'>".as_slice(),
         b"\xEF\xBB\xBF \n<?xml version='1.0'?><!DOCTYPE svg><svg>",
@@ -90,7 +90,7 @@ fn what_is_refused_says_what_to_do() {
 }
 
 #[test]
-fn no_beginning_of_any_bytes_panics() {
+fn sniffing_partial_headers_never_panics() {
     let starts: [&[u8]; 7] = [
         b"\0\0\0\x18ftypisom\0\0\0\0",
         b"ID3\x03\0\0\x7F\x7F\x7F\x7F",
@@ -114,7 +114,7 @@ fn no_beginning_of_any_bytes_panics() {
 }
 
 #[test]
-fn a_web_page_that_begins_like_a_picture_is_refused() {
+fn html_with_image_magic_bytes_is_rejected() {
     for start in [
         b"GIF89a".as_slice(),
         b"\xFF\xD8\xFF",
@@ -136,7 +136,7 @@ fn a_web_page_that_begins_like_a_picture_is_refused() {
 }
 
 #[test]
-fn pictures_and_streams_have_their_own_doors() {
+fn image_and_stream_apis_reject_each_others_formats() {
     let error = clean(
         std::io::Cursor::new(b"GIF89a\x01\0\x01\0\0\0\0;"),
         &mut Vec::new(),

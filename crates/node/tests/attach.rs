@@ -52,7 +52,7 @@ fn kept(place: &Place, path: &str) -> Option<Vec<u8>> {
 }
 
 #[test]
-fn a_picture_is_kept_with_its_post() {
+fn image_is_stored_with_its_post() {
     let place = Place::new();
     let date = NOW - 400 * DAY;
     let mut attacher = Attacher::new(&place.home, date).unwrap();
@@ -104,7 +104,7 @@ fn a_picture_is_kept_with_its_post() {
 }
 
 #[test]
-fn a_file_that_two_posts_name_stays_for_the_other() {
+fn shared_file_is_kept_until_last_post_is_deleted() {
     let place = Place::new();
     let png = picture(300, 200, ImageFormat::Png);
     let mut ids = Vec::new();
@@ -124,7 +124,7 @@ fn a_file_that_two_posts_name_stays_for_the_other() {
 }
 
 #[test]
-fn what_is_refused_leaves_no_file() {
+fn rejected_attachments_leave_no_files() {
     let place = Place::new();
     let home = || files(place.home.path());
     let before = (place.state(), home());
@@ -158,7 +158,7 @@ fn what_is_refused_leaves_no_file() {
 }
 
 #[test]
-fn only_files_are_opened() {
+fn only_regular_files_can_be_attached() {
     let place = Place::new();
     let folder = place.folder.path();
     assert!(matches!(
@@ -177,7 +177,7 @@ fn only_files_are_opened() {
 }
 
 #[test]
-fn a_profile_has_pictures() {
+fn avatar_and_banner_can_be_set_and_cleared() {
     let place = Place::new();
     let png = picture(640, 480, ImageFormat::Png);
     let set = |now| {

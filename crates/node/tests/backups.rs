@@ -51,7 +51,7 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn media_come_along_or_stay() {
+fn backup_optionally_includes_media() {
     let place = Place::new();
     let (small, large) = (vec![7; 5_000], vec![9; 3 << 20]);
     let cids = [keep(&place.home, &small), keep(&place.home, &large)];
@@ -97,7 +97,7 @@ fn media_come_along_or_stay() {
 }
 
 #[test]
-fn what_is_sealed_but_no_home_leaves_nothing() {
+fn restoring_invalid_archive_leaves_no_files() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("file");
     let mut sealed_file = Vec::new();
@@ -110,7 +110,7 @@ fn what_is_sealed_but_no_home_leaves_nothing() {
 }
 
 #[test]
-fn a_file_that_has_lost_its_end_is_noticed() {
+fn truncated_media_file_fails_backup() {
     let place = Place::new();
     keep(&place.home, &vec![9; 3 << 20]);
     let files = entries(&place.home.path().join("files"));
@@ -129,7 +129,7 @@ fn a_file_that_has_lost_its_end_is_noticed() {
 }
 
 #[test]
-fn a_succession_is_checked_before_it_is_told() {
+fn succession_statement_is_validated_against_record() {
     let place = Place::new();
     let draft = Draft {
         text: "a first post".to_owned(),

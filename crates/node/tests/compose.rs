@@ -67,7 +67,7 @@ fn refused<T: std::fmt::Debug>(
 }
 
 #[test]
-fn a_post_is_in_the_timeline_the_search_and_the_record() {
+fn post_appears_in_timeline_search_and_record() {
     let place = Place::new();
     let draft = Draft {
         title: Some(" A  title ".to_owned()),
@@ -104,7 +104,7 @@ fn a_post_is_in_the_timeline_the_search_and_the_record() {
 }
 
 #[test]
-fn a_reply_knows_its_thread() {
+fn reply_references_parent_and_thread_root() {
     let place = Place::new();
     let own = |id| Target::Item(place.account(), id);
     let first = write(&place, NOW, text("first"));
@@ -154,7 +154,7 @@ fn a_reply_knows_its_thread() {
 }
 
 #[test]
-fn the_same_is_liked_and_reposted_once() {
+fn likes_and_reposts_are_idempotent() {
     let place = Place::new();
     let own = write(&place, NOW, text("one"));
     let targets = [
@@ -195,7 +195,7 @@ fn the_same_is_liked_and_reposted_once() {
 }
 
 #[test]
-fn what_is_no_post_is_refused_and_changes_nothing() {
+fn invalid_posts_are_rejected_without_side_effects() {
     let place = Place::new();
     write(&place, NOW, text("there is something"));
     let try_post = |draft| refused(&place, |p| post_text(&p.home, NOW + 1, draft));
@@ -232,7 +232,7 @@ fn what_is_no_post_is_refused_and_changes_nothing() {
 }
 
 #[test]
-fn dates_go_back_and_clocks_do_not() {
+fn posts_can_be_backdated_but_records_stay_monotonic() {
     let place = Place::new();
     let now = write(&place, NOW, text("now"));
     let old = Draft {
@@ -266,7 +266,7 @@ fn dates_go_back_and_clocks_do_not() {
 }
 
 #[test]
-fn an_edit_keeps_what_it_does_not_name() {
+fn edit_preserves_unspecified_fields() {
     let place = Place::new();
     let draft = Draft {
         title: Some("Title".to_owned()),
@@ -317,7 +317,7 @@ fn an_edit_keeps_what_it_does_not_name() {
 }
 
 #[test]
-fn what_is_deleted_stays_deleted() {
+fn deleted_posts_stay_deleted() {
     let place = Place::new();
     let (one, two) = (
         write(&place, NOW, text("one")),
@@ -345,7 +345,7 @@ fn what_is_deleted_stays_deleted() {
 }
 
 #[test]
-fn items_are_found_by_what_people_type() {
+fn items_resolve_by_id_prefix_uri_or_url() {
     let place = Place::new();
     let id = write(&place, NOW, text("find me"));
     let full = id.to_string();
@@ -399,7 +399,7 @@ fn items_are_found_by_what_people_type() {
 }
 
 #[test]
-fn a_profile_changes_where_it_is_different() {
+fn profile_edit_applies_only_changed_fields() {
     let place = Place::new();
     let change = ProfileEdit {
         display_name: Some("Ada".to_owned()),
@@ -454,7 +454,7 @@ fn a_profile_changes_where_it_is_different() {
 }
 
 #[test]
-fn follows_begin_and_end() {
+fn follow_and_unfollow_update_follow_list() {
     let place = Place::new();
     let who = Followee::Account(Account([5; 20]));
     follow(&place.home, NOW, &who, Some("Eve")).unwrap();

@@ -119,7 +119,7 @@ fn tell(from: &Home, to: &Home) {
 }
 
 #[test]
-fn an_interrupted_init_is_finished_and_nothing_is_lost() {
+fn interrupted_init_resumes_without_data_loss() {
     let (folder, home) = empty();
     let path = folder.path().join("home");
     let wallet = SecretKey::generate().unwrap();
@@ -183,7 +183,7 @@ fn an_interrupted_init_is_finished_and_nothing_is_lost() {
 
 /// Tests the error message's advice for a clock that was six months ahead.
 #[test]
-fn a_device_that_signed_far_ahead_has_a_way_out() {
+fn future_dated_signature_is_recoverable() {
     let place = Place::new();
     let ahead = NOW + 200 * DAY;
     place.post(ahead, "from the future").unwrap();
@@ -203,7 +203,7 @@ fn a_device_that_signed_far_ahead_has_a_way_out() {
 }
 
 #[test]
-fn a_successor_is_another_than_the_account() {
+fn account_cannot_be_its_own_successor() {
     let (_folder, home) = empty();
     let wallet = SecretKey::generate().unwrap();
     let own = Some(Successor::of(&wallet));
@@ -220,7 +220,7 @@ fn a_successor_is_another_than_the_account() {
 }
 
 #[test]
-fn the_clock_and_the_grant_decide_who_may_publish() {
+fn publishing_requires_grant_valid_at_current_time() {
     let place = Place::new();
     let warnings = |now| account::warnings(&place.home, now).unwrap();
     let end = NOW + GRANT_LIFE;
@@ -258,7 +258,7 @@ fn the_clock_and_the_grant_decide_who_may_publish() {
 }
 
 #[test]
-fn a_clock_that_was_set_back_renews_nothing() {
+fn clock_rollback_blocks_grant_renewal() {
     let place = Place::new();
     let own = device(&place.home);
     let renew = |now| devices::draft(&place.home, own, true, now);
@@ -288,7 +288,7 @@ fn a_clock_that_was_set_back_renews_nothing() {
 }
 
 #[test]
-fn a_second_device_publishes_beside_the_first() {
+fn second_device_joins_and_publishes() {
     let first = Place::new();
     first.post(NOW + 1, "from the first").unwrap();
     let (_folder, second) = empty();
@@ -347,7 +347,7 @@ fn learn_of_it(first: &Place, stolen: &Home) {
 }
 
 #[test]
-fn a_revoked_device_is_not_believed_and_the_others_go_on() {
+fn revoked_device_is_rejected_and_other_devices_continue() {
     let first = Place::new();
     first.post(NOW + 1, "kept").unwrap();
     let (_a, stolen) = empty();
@@ -416,7 +416,7 @@ fn a_revoked_device_is_not_believed_and_the_others_go_on() {
 }
 
 #[test]
-fn a_revocation_keeps_what_was_published_since_it_was_drafted() {
+fn redrafted_revocation_includes_newer_posts() {
     let first = Place::new();
     let (_folder, second) = empty();
     let answer = first.allow(&second, NOW + 1);
@@ -432,7 +432,7 @@ fn a_revocation_keeps_what_was_published_since_it_was_drafted() {
 }
 
 #[test]
-fn readers_keep_eight_devices_so_a_ninth_is_refused() {
+fn ninth_device_is_rejected() {
     let first = Place::new();
     for number in 1..=7 {
         let other = Account([number; 20]);

@@ -43,7 +43,7 @@ fn damage(home: &Path, name: &str) {
 }
 
 #[test]
-fn a_good_one_is_valid() {
+fn intact_data_directory_is_valid() {
     let place = filled();
     let report = check(&place.home, NOW + 100);
     assert!(report.valid, "{report:?}");
@@ -55,7 +55,7 @@ fn a_good_one_is_valid() {
 }
 
 #[test]
-fn damage_of_the_database_is_found_wherever_it_is() {
+fn corruption_is_detected_in_tables_and_indexes() {
     for name in ["sqlite_autoindex_account_1", "search_data", "post_end"] {
         let (_folder, path) = closed(filled());
         damage(&path, name);

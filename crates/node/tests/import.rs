@@ -112,7 +112,7 @@ fn a_second_import_adds_nothing() {
 }
 
 #[test]
-fn an_edit_in_the_source_is_a_version_and_an_edit_here_stays() {
+fn reimport_applies_source_edits_and_preserves_local_edits() {
     let desk = Fixture::new();
     desk.import(&rss(TWO));
     let edited = TWO.replace(">c<", ">c edited<");
@@ -145,7 +145,7 @@ fn an_edit_in_the_source_is_a_version_and_an_edit_here_stays() {
 }
 
 #[test]
-fn what_was_deleted_here_stays_deleted() {
+fn reimport_skips_locally_deleted_posts() {
     let desk = Fixture::new();
     desk.import(&rss(TWO));
     let id = ItemId::of_import("https://b.example/2");
@@ -170,7 +170,7 @@ fn what_was_deleted_here_stays_deleted() {
 }
 
 #[test]
-fn nothing_happens_dry() {
+fn dry_run_changes_nothing() {
     let desk = Fixture::new();
     let before = desk.place.state();
     let path = desk.write("feed", rss(TWO));
@@ -205,7 +205,7 @@ fn nothing_happens_dry() {
 }
 
 #[test]
-fn threads_stay() {
+fn import_preserves_reply_threads() {
     let desk = Fixture::new();
     let entry = |id: &str, more: &str| {
         format!(
@@ -227,7 +227,7 @@ fn threads_stay() {
 }
 
 #[test]
-fn json_feeds() {
+fn json_feed_items_are_imported() {
     let desk = Fixture::new();
     let report = desk.import(
         r#"{"version":"https://jsonfeed.org/version/1","title":"t","home_page_url":"https://b.example/","items":[
@@ -252,7 +252,7 @@ fn json_feeds() {
 }
 
 #[test]
-fn one_guid_for_several_posts() {
+fn distinct_posts_sharing_a_guid_are_all_imported() {
     let desk = Fixture::new();
     let item = |link: &str, text: &str| {
         format!(
@@ -266,7 +266,7 @@ fn one_guid_for_several_posts() {
 }
 
 #[test]
-fn bad_dates_and_long_texts() {
+fn invalid_dates_and_oversized_text_are_normalized() {
     let desk = Fixture::new();
     let item = |id: u32, date: &str, text: &str| {
         format!(
@@ -293,7 +293,7 @@ fn bad_dates_and_long_texts() {
 }
 
 #[test]
-fn what_is_no_feed_changes_nothing() {
+fn invalid_feeds_are_rejected_without_side_effects() {
     let desk = Fixture::new();
     desk.import(&rss(TWO));
     for (what, says) in [
@@ -344,7 +344,7 @@ fn what_is_no_feed_changes_nothing() {
 }
 
 #[test]
-fn a_pipe_with_a_name_is_read_to_its_end() {
+fn import_reads_from_named_pipe() {
     let desk = Fixture::new();
     let pipe = desk.folder.path().join("pipe");
     let mode = rustix::fs::Mode::from_raw_mode(0o600);
@@ -365,14 +365,14 @@ fn a_pipe_with_a_name_is_read_to_its_end() {
 }
 
 #[test]
-fn a_million_empty_posts() {
+fn a_million_empty_posts_are_skipped() {
     let desk = Fixture::new();
     let report = desk.import(&rss(&"<item/>".repeat(1_000_000)));
     assert_eq!(counts(&report), [1_000_000, 0, 0, 1_000_000]);
 }
 
 #[test]
-fn cut_titles_and_tags_are_said() {
+fn truncated_titles_and_dropped_tags_produce_warnings() {
     let desk = Fixture::new();
     let item = |id: u32, title: &str, tags: usize| {
         let tags: String = (0..tags)
@@ -414,7 +414,7 @@ impl std::io::Read for Endless {
 }
 
 #[test]
-fn an_endless_pipe_of_nothing_is_not_read_on() {
+fn endless_non_feed_input_is_rejected_early() {
     let desk = Fixture::new();
     for byte in [0, b'x', b' '] {
         let mut pipe = Endless(byte, 0);

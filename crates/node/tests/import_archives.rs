@@ -238,7 +238,7 @@ fn check_mastodon(place: &Place, path: &Path) {
 }
 
 #[test]
-fn a_mastodon_archive_in_every_wrapping() {
+fn mastodon_archive_imports_from_zip_tar_or_directory() {
     let folder = TempDir::new().unwrap();
     let zip = write(&folder, "a.zip", &zipped(&archive_files()));
     check_mastodon(&Place::new(), &zip);
@@ -277,7 +277,7 @@ fn names(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn hostile_archives() {
+fn unsafe_or_corrupt_archives_are_rejected() {
     let place = Place::new();
     for name in [
         "../x",
@@ -313,7 +313,7 @@ fn hostile_archives() {
 }
 
 #[test]
-fn links_and_devices_in_archives() {
+fn archives_with_links_or_device_files_are_rejected() {
     let place = Place::new();
     for kind in [
         tar::EntryType::Symlink,
@@ -338,7 +338,7 @@ fn links_and_devices_in_archives() {
 }
 
 #[test]
-fn bombs() {
+fn decompression_bombs_are_rejected() {
     let place = Place::new();
     // 150 MB of one letter compresses to 150 kB. It is never inflated into memory.
     let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
@@ -363,7 +363,7 @@ fn bombs() {
 }
 
 #[test]
-fn a_folder_gives_only_what_lies_in_it() {
+fn directory_import_ignores_symlinks_to_outside_files() {
     let (place, folder) = (Place::new(), TempDir::new().unwrap());
     let secret = write(&folder, "secret.png", &picture(9));
     for (name, bytes) in archive_files() {
@@ -409,7 +409,7 @@ fn export(place: &Place, folder: &Path) {
 }
 
 #[test]
-fn the_own_export_comes_back_as_it_was() {
+fn own_export_round_trips() {
     let (first, folder) = (Place::new(), TempDir::new().unwrap());
     let id = |n: u64| ItemId::of_import(&format!("own {n}"));
     publish(&first.home, NOW - 9, |_| {
@@ -451,7 +451,7 @@ fn the_own_export_comes_back_as_it_was() {
 }
 
 #[test]
-fn the_export_of_somebody_else_becomes_posts() {
+fn export_from_another_account_imports_as_posts() {
     let (place, folder) = (Place::new(), TempDir::new().unwrap());
     let media = sample::MediaSet::stand_in();
     let theirs = sample(&media);

@@ -106,7 +106,7 @@ fn edit(place: &Place, now: Millis, number: u32, change: impl FnOnce(&mut Item))
 }
 
 #[test]
-fn files_that_were_missing_come_with_a_later_import() {
+fn reimport_adds_previously_missing_attachments() {
     let (place, (_folder, [bare, full])) = (Place::new(), archives());
     let first = run(&place, NOW, &bare, false);
     assert_eq!(counts(&first), [5, 5, 0, 0, 0]);
@@ -142,7 +142,7 @@ fn files_that_were_missing_come_with_a_later_import() {
 }
 
 #[test]
-fn an_import_without_the_files_takes_none_away() {
+fn reimport_without_files_keeps_existing_attachments() {
     let (place, (_folder, [bare, full])) = (Place::new(), archives());
     let first = run(&place, NOW, &full, false);
     assert_eq!(counts(&first), [5, 5, 0, 0, 5]);

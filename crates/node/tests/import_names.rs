@@ -85,7 +85,7 @@ fn counts(report: &Report) -> [u64; 3] {
 }
 
 #[test]
-fn what_has_no_date_does_not_replace_what_has_one() {
+fn undated_duplicate_keeps_original_date() {
     // Twice in one source, in either order.
     for turned in [false, true] {
         let desk = Fixture::new();
@@ -117,7 +117,7 @@ fn what_has_no_date_does_not_replace_what_has_one() {
 }
 
 #[test]
-fn a_number_means_a_post_of_its_own_feed_only() {
+fn bare_guids_are_scoped_to_their_feed() {
     const ATOM: &str = "http://www.w3.org/2005/Atom";
     let desk = Fixture::new();
     let feeds = [
@@ -163,7 +163,7 @@ fn a_number_means_a_post_of_its_own_feed_only() {
 }
 
 #[test]
-fn an_address_means_the_same_post_in_every_feed() {
+fn url_guids_are_deduplicated_across_feeds() {
     let desk = Fixture::new();
     for (title, added) in [("A", 1), ("B", 0)] {
         let feed = rss(
@@ -175,7 +175,7 @@ fn an_address_means_the_same_post_in_every_feed() {
 }
 
 #[test]
-fn answers_find_posts_by_bare_names() {
+fn replies_resolve_parents_by_bare_guid() {
     let desk = Fixture::new();
     let entry = |id: &str, more: &str| {
         format!(
@@ -196,7 +196,7 @@ fn answers_find_posts_by_bare_names() {
 }
 
 #[test]
-fn dates_before_1970_are_said_to_be_changed() {
+fn dates_before_1970_are_clamped_with_warning() {
     let desk = Fixture::new();
     let old = "Thu, 01 Jan 1931 00:00:00 GMT";
     let feed = rss(

@@ -26,7 +26,7 @@ fn run(place: &Place, path: &Path) -> Result<Report, ImportError> {
 }
 
 #[test]
-fn an_export_that_is_not_as_signed_is_not_imported() {
+fn tampered_export_is_rejected() {
     let (first, folder) = (filled(), TempDir::new().unwrap());
     exported(&first, folder.path());
     let second = Place::new();
@@ -64,7 +64,7 @@ fn an_export_that_is_not_as_signed_is_not_imported() {
 }
 
 #[test]
-fn an_export_without_a_record_is_said_to_be_unsigned() {
+fn export_without_record_imports_with_warning() {
     let (first, folder) = (filled(), TempDir::new().unwrap());
     exported(&first, folder.path());
     fs::remove_dir_all(folder.path().join(".well-known")).unwrap();
@@ -77,7 +77,7 @@ fn an_export_without_a_record_is_said_to_be_unsigned() {
 }
 
 #[test]
-fn who_somebody_was_under_another_account_comes_when_it_is_asked_for() {
+fn profile_of_another_account_is_imported_only_on_request() {
     let (first, folder) = (filled(), TempDir::new().unwrap());
     let mut attacher = Attacher::new(&first.home, NOW + 50).unwrap();
     let face = attacher.add_avatar(Cursor::new(place::picture(3))).unwrap();

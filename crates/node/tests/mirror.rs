@@ -37,7 +37,7 @@ fn post(place: &Place, now: u64, words: &str) {
 }
 
 #[test]
-fn a_feed_is_fetched_and_served_on() {
+fn mirror_fetches_and_serves_feed() {
     let author = filled();
     let reader = follower(&author, false);
     let account = author.account();
@@ -65,7 +65,7 @@ fn a_feed_is_fetched_and_served_on() {
 
 /// Records signed during a grant stay valid after it expires.
 #[test]
-fn who_comes_after_the_authors_grant_has_ended_gets_the_feed_from_a_mirror() {
+fn mirror_serves_feed_after_author_grant_expires() {
     const YEARS: u64 = 3 * 365 * 24 * 60 * 60 * 1000;
     let author = filled();
     let mirror = follower(&author, false);
@@ -88,7 +88,7 @@ fn who_comes_after_the_authors_grant_has_ended_gets_the_feed_from_a_mirror() {
 /// An old root that a peer started downloading stays available until the author deletes something.
 /// Roots that were never requested do not.
 #[test]
-fn what_others_have_begun_with_can_be_fetched_to_its_end() {
+fn in_progress_fetch_survives_new_publishes() {
     let author = filled();
     let account = author.account();
     let source = served(&author.home);
@@ -114,7 +114,7 @@ fn what_others_have_begun_with_can_be_fetched_to_its_end() {
 
 /// Fetch futures must be `Send`.
 #[test]
-fn what_waits_can_be_moved() {
+fn mirror_futures_are_send() {
     fn moved<T: Send>(_: T) {}
     let author = filled();
     let reader = follower(&author, false);
@@ -130,7 +130,7 @@ fn what_waits_can_be_moved() {
 }
 
 #[test]
-fn a_delta_makes_the_new_tree_without_a_fetch() {
+fn delta_updates_tree_without_fetch() {
     let author = filled();
     let reader = follower(&author, false);
     let account = author.account();
@@ -173,7 +173,7 @@ fn a_delta_makes_the_new_tree_without_a_fetch() {
 }
 
 #[test]
-fn what_is_followed_quietly_is_served_to_nobody() {
+fn quietly_followed_feed_is_not_served() {
     let author = filled();
     let reader = follower(&author, true);
     let account = author.account();

@@ -45,7 +45,7 @@ fn files(place: &Place) -> Vec<(Cid, u64)> {
 }
 
 #[test]
-fn what_is_purged_on_its_way_is_not_kept() {
+fn file_purged_during_download_is_not_stored() {
     let author = filled();
     let account = author.account();
     let reader = follower(&author);
@@ -93,7 +93,7 @@ impl Session for Meddler<'_> {
 }
 
 #[test]
-fn what_was_fetched_before_an_unfollow_is_left_out() {
+fn batch_fetched_before_unfollow_is_discarded() {
     let author = filled();
     let account = author.account();
     let reader = follower(&author);
@@ -117,7 +117,7 @@ fn what_was_fetched_before_an_unfollow_is_left_out() {
 }
 
 #[test]
-fn what_was_rendered_before_a_deletion_is_not_given_after_it() {
+fn deletion_invalidates_cached_pages() {
     let author = filled();
     let source = served(&author.home);
     let before = root(&author.home, author.account()).unwrap();

@@ -57,7 +57,7 @@ fn merge_from(from: &Place, to: &Place, now: Millis) -> Merged {
 }
 
 #[test]
-fn a_new_device_takes_the_feed_and_both_go_on() {
+fn new_device_adopts_feed_and_both_devices_publish() {
     let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
     let account = phone.account();
     put(&phone, NOW, (1..80).map(item).collect(), &[]);
@@ -89,7 +89,7 @@ fn a_new_device_takes_the_feed_and_both_go_on() {
 }
 
 #[test]
-fn what_is_published_while_the_other_feed_comes_in_is_in_the_signed_one() {
+fn posts_published_during_merge_are_in_signed_feed() {
     let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
     // Many pages, with all posts dated in the past.
     let now = NOW + 80_000_000;
@@ -125,7 +125,7 @@ fn what_is_published_while_the_other_feed_comes_in_is_in_the_signed_one() {
 }
 
 #[test]
-fn where_the_feed_lies_as_well_is_said_by_all_devices() {
+fn feed_locations_propagate_to_all_devices() {
     let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
     put(&phone, NOW, vec![item(1)], &[]);
     merge_from(&phone, &laptop, NOW + 1);
@@ -144,7 +144,7 @@ fn where_the_feed_lies_as_well_is_said_by_all_devices() {
 }
 
 #[test]
-fn followers_show_the_union_until_it_is_merged() {
+fn followers_show_union_of_unmerged_heads() {
     let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
     let reader = Place::of("follower");
     let account = phone.account();
@@ -199,7 +199,7 @@ fn owed(place: &Place) -> BTreeSet<(Account, ItemId)> {
 }
 
 #[test]
-fn whoever_one_device_told_of_an_item_the_other_tells_of_its_end() {
+fn deletion_notifies_accounts_mentioned_from_another_device() {
     let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
     let [friend, other] = ["friend", "other"].map(|name| TestKey::named(name).address());
     let about = |n: u32, mentions: &[Account]| {
@@ -223,7 +223,7 @@ fn whoever_one_device_told_of_an_item_the_other_tells_of_its_end() {
 }
 
 #[test]
-fn no_head_is_left_beside_one_that_holds_all_of_it() {
+fn merge_leaves_no_redundant_head() {
     let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
     let account = phone.account();
     put(&phone, NOW, (1..20).map(item).collect(), &[]);
@@ -273,7 +273,7 @@ fn parted() -> (Place, Place, Place) {
 }
 
 #[test]
-fn a_follower_gives_the_versions_of_both_devices() {
+fn follower_serves_heads_of_both_devices() {
     let (phone, laptop, ben) = parted();
     let account = phone.account();
     // The laptop diverges. Its announcement has a delta, so the post is shown immediately.
@@ -295,7 +295,7 @@ fn a_follower_gives_the_versions_of_both_devices() {
 }
 
 #[test]
-fn a_merge_is_made_of_what_a_follower_has() {
+fn follower_rebuilds_merged_tree_from_local_data() {
     let (phone, laptop, ben) = parted();
     let account = phone.account();
     // The laptop merges and goes offline, having sent only announcements.
@@ -331,7 +331,7 @@ fn a_merge_is_made_of_what_a_follower_has() {
 }
 
 #[test]
-fn what_was_shown_early_stays_until_its_tree_is_here() {
+fn posts_from_deltas_stay_visible_until_tree_arrives() {
     let [phone, laptop, tablet] = ["owner"; 3].map(Place::of);
     let ben = Place::of("ben");
     let account = phone.account();
@@ -369,7 +369,7 @@ fn rework(place: &Place, now: Millis, digit: u32) {
 }
 
 #[test]
-fn both_versions_go_from_mirror_to_mirror_whatever_each_has_edited_or_deleted() {
+fn diverged_heads_with_edits_and_deletions_replicate_across_mirrors() {
     for (first, second) in [(NOW + 10, NOW + 11), (NOW + 11, NOW + 10)] {
         let (phone, laptop, mut mirror) = parted();
         let account = phone.account();

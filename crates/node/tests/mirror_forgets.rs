@@ -16,7 +16,7 @@ use ourspace_protocol::{account::Account, dag::BlockSource as _, feed::set::Chan
 use ourspace_testkit::signing::NOW;
 
 #[test]
-fn what_is_purged_is_gone_for_good() {
+fn purged_content_is_never_refetched_or_served() {
     let author = filled();
     let account = author.account();
     let reader = follower(&author, AccountOptions::default());
@@ -57,7 +57,7 @@ fn what_is_purged_is_gone_for_good() {
 }
 
 #[test]
-fn what_was_dropped_before_is_purged_out_of_the_packs_too() {
+fn purge_erases_previously_dropped_files_from_packs() {
     let author = filled();
     let reader = follower(&author, AccountOptions::default());
     let source = served(&author.home);
@@ -83,7 +83,7 @@ fn what_was_dropped_before_is_purged_out_of_the_packs_too() {
 }
 
 #[test]
-fn who_is_unfollowed_is_forgotten() {
+fn unfollow_removes_all_account_data() {
     let author = filled();
     let account = author.account();
     let reader = follower(&author, AccountOptions::default());

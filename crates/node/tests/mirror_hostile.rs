@@ -242,7 +242,7 @@ const WRONG: &[Wrong] = &[
 ];
 
 #[test]
-fn what_is_no_feed_is_refused_once() {
+fn invalid_feed_is_rejected_and_not_refetched() {
     let author = filled();
     let account = author.account();
     for (n, (says, spoil)) in (0..).zip(WRONG) {
@@ -278,7 +278,7 @@ fn what_is_no_feed_is_refused_once() {
 }
 
 #[test]
-fn spoilt_files_and_directories_never_panic() {
+fn corrupt_files_and_directories_never_panic() {
     let author = filled();
     let reader = follower(author.account());
     let mut random = Random::new(7);
@@ -321,7 +321,7 @@ fn spoilt_files_and_directories_never_panic() {
 }
 
 #[test]
-fn spoilt_deltas_never_panic() {
+fn corrupt_deltas_never_panic() {
     let author = filled();
     let account = author.account();
     let reader = follower(account);
@@ -374,7 +374,7 @@ fn spoilt_deltas_never_panic() {
 }
 
 #[test]
-fn what_a_revoked_device_has_published_leaves_the_feed() {
+fn revocation_removes_posts_from_revoked_device() {
     let author = filled();
     let account = author.account();
     let reader = follower(account);

@@ -83,7 +83,7 @@ fn said(text: &str) -> (u64, bool) {
 fn killed(author: &Path, own: &Path, more: Option<u64>, random: &mut Random) -> String {
     let mut child = Command::new(env::current_exe().unwrap())
         .args(["--exact", "--nocapture"])
-        .arg("mirror_killed::killed_while_mirroring")
+        .arg("mirror_killed::mirroring_recovers_after_kill")
         .env(AUTHOR, author)
         .env(OWN, own)
         .stdout(Stdio::piped())
@@ -104,7 +104,7 @@ fn killed(author: &Path, own: &Path, more: Option<u64>, random: &mut Random) -> 
 }
 
 #[test]
-fn killed_while_mirroring() {
+fn mirroring_recovers_after_kill() {
     if is_the_worker() {
         return;
     }

@@ -40,7 +40,7 @@ fn at_some_time(n: u32) -> Item {
 }
 
 #[test]
-fn a_fetch_goes_on_where_it_was_stopped() {
+fn interrupted_fetch_resumes() {
     let author = filled();
     let account = author.account();
     // More than one batch.
@@ -177,7 +177,7 @@ fn hear(author: &Place, reader: &Place, news: &[Outgoing], random: &mut Random) 
 }
 
 #[test]
-fn any_order_of_news_ends_in_the_authors_tree() {
+fn announcements_in_any_order_converge_to_author_tree() {
     let mut by_delta = 0;
     for seed in 0..12 {
         let mut random = Random::new(seed);

@@ -121,7 +121,7 @@ fn a_large_download_resumes_and_fetches_a_repeated_piece_once() {
 }
 
 #[test]
-fn a_lowered_total_drops_what_is_too_much_and_keeps_it_out() {
+fn lowering_global_quota_evicts_excess_without_refetch() {
     let author = filled();
     let account = author.account();
     let reader = follower(&author, AccountOptions::default());
@@ -141,7 +141,7 @@ fn a_lowered_total_drops_what_is_too_much_and_keeps_it_out() {
 }
 
 #[test]
-fn media_that_are_put_off_come_later() {
+fn paused_media_downloads_resume() {
     let author = filled();
     let account = author.account();
     let reader = follower(&author, AccountOptions::default());
@@ -172,7 +172,7 @@ fn media_that_are_put_off_come_later() {
 }
 
 #[test]
-fn two_feeds_that_come_at_once_share_the_room() {
+fn concurrent_feed_downloads_share_global_quota() {
     let (one, other) = (filled(), Place::of("other"));
     let changes = Changes {
         items: (1..4).map(item).collect(),
@@ -209,7 +209,7 @@ fn two_feeds_that_come_at_once_share_the_room() {
 
 /// Pinned media is never evicted, so any excess would be permanent.
 #[test]
-fn of_pinned_accounts_no_more_is_fetched_than_there_is_room_for() {
+fn pinned_account_downloads_respect_quota() {
     let pinned = AccountOptions {
         pinned: true,
         ..AccountOptions::default()
@@ -255,7 +255,7 @@ fn of_pinned_accounts_no_more_is_fetched_than_there_is_room_for() {
 }
 
 #[test]
-fn in_a_full_home_older_media_of_others_give_way() {
+fn full_store_evicts_older_media_from_other_feeds() {
     let (one, other) = (filled(), Place::of("other"));
     let reader = follower(&one, AccountOptions::default());
     pull_media(
@@ -282,7 +282,7 @@ fn in_a_full_home_older_media_of_others_give_way() {
 }
 
 #[test]
-fn what_is_named_and_never_comes_drops_nothing() {
+fn unavailable_media_causes_no_eviction() {
     let (one, other) = (filled(), Place::of("other"));
     let reader = follower(&one, AccountOptions::default());
     let source = served(&one.home);
@@ -305,7 +305,7 @@ fn what_is_named_and_never_comes_drops_nothing() {
 }
 
 #[test]
-fn what_another_feed_has_too_stays_when_one_is_text_only() {
+fn shared_media_survives_when_one_feed_becomes_text_only() {
     let (one, other) = (filled(), Place::of("other"));
     let reader = follower(&one, AccountOptions::default());
     pull_media(
@@ -336,7 +336,7 @@ fn what_another_feed_has_too_stays_when_one_is_text_only() {
 }
 
 #[test]
-fn a_lowered_quota_drops_what_is_too_much() {
+fn lowering_account_quota_evicts_excess() {
     let author = filled();
     let account = author.account();
     let reader = follower(&author, AccountOptions::default());
@@ -367,7 +367,7 @@ fn a_lowered_quota_drops_what_is_too_much() {
 }
 
 #[test]
-fn a_tombstone_drops_the_bytes() {
+fn tombstone_deletes_attached_media() {
     let author = filled();
     let account = author.account();
     let reader = follower(&author, AccountOptions::default());
@@ -394,7 +394,7 @@ fn a_tombstone_drops_the_bytes() {
 }
 
 #[test]
-fn eviction_takes_what_was_read_first_and_nothing_pinned() {
+fn eviction_removes_read_media_and_skips_pinned() {
     let author = filled();
     let account = author.account();
     let reader = follower(&author, AccountOptions::default());

@@ -227,7 +227,7 @@ fn waiting(room: &TestNode, of: Account) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flood_of_strangers_displaces_no_friend_and_forgers_are_named() {
+async fn spam_does_not_evict_friend_notices_and_forgers_are_reported() {
     let wires = Arc::new(Mutex::new(Wires::default()));
     let author = Place::of("author");
     let friend = Place::of("friend");
@@ -287,7 +287,7 @@ async fn a_flood_of_strangers_displaces_no_friend_and_forgers_are_named() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
+async fn mirrors_converge_on_notices_and_deletions() {
     let wires = Arc::new(Mutex::new(Wires::default()));
     let author = Place::of("author");
     let item = post(&author.home, "what do you think?", Relation::Post);
@@ -347,7 +347,7 @@ async fn mirrors_come_to_have_the_same_and_the_deleted_stays_so() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_an_ended_epoch_says_counts_for_nobody_who_knows_of_its_end() {
+async fn notices_from_known_revoked_epochs_are_ignored() {
     let author = start_node(Place::of("author"), "author", &Arc::default(), None);
     let home = &author.home;
     let to = (home.account().unwrap(), post(home, "well?", Relation::Post));
@@ -391,7 +391,7 @@ async fn what_an_ended_epoch_says_counts_for_nobody_who_knows_of_its_end() {
 }
 
 #[test]
-fn who_was_answered_hears_of_a_deletion_among_a_thousand() {
+fn bulk_deletion_notifies_reply_recipient() {
     let place = Place::of("author");
     let (home, other) = (&place.home, TestKey::named("other").address());
     let item = |at: u64| {

@@ -131,7 +131,7 @@ fn bare(text: &str) -> String {
 const OLDER: [&str; 3] = ["ucs", "utf-32", "base64"];
 
 #[test]
-fn real_feeds_are_read_as_others_read_them() {
+fn real_feed_parsing_matches_feedparser() {
     let paths = feeds();
     let theirs = found_by_feedparser(&paths);
     assert_eq!(theirs.len(), paths.len());

@@ -41,7 +41,7 @@ fn tell(from: &Place, to: &Place) -> [u8; 32] {
 }
 
 #[test]
-fn a_record_is_later_than_those_that_it_follows() {
+fn record_timestamp_is_later_than_its_parents() {
     let (phone, laptop) = (Place::new(), Place::new());
     // The laptop's clock is two minutes ahead; the phone receives its record.
     put(&laptop, NOW + 120_000, 1).unwrap();
@@ -59,7 +59,7 @@ fn a_record_is_later_than_those_that_it_follows() {
 }
 
 #[test]
-fn a_record_far_ahead_is_not_followed_by_a_lie() {
+fn publish_fails_while_parent_is_far_in_the_future() {
     let (phone, laptop) = (Place::new(), Place::new());
     put(&laptop, NOW + 3_600_000, 1).unwrap();
     tell(&laptop, &phone);

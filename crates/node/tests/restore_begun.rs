@@ -52,7 +52,7 @@ fn names(folder: &Path) -> Vec<String> {
 }
 
 #[test]
-fn a_home_with_nothing_in_it_makes_room() {
+fn restore_replaces_unused_data_directory() {
     let folder = TempDir::new().unwrap();
     let (file, account) = sealed(folder.path());
     let home = folder.path().join("home");
@@ -85,7 +85,7 @@ fn a_home_with_nothing_in_it_makes_room() {
 }
 
 #[test]
-fn what_could_be_lost_stays() {
+fn restore_never_overwrites_keys_or_pending_setup() {
     let folder = TempDir::new().unwrap();
     let (file, _) = sealed(folder.path());
     let refused = |name: &str, part: &str| {

@@ -84,7 +84,7 @@ fn come_back(from: &Home, to: &Home, now: Millis) -> Merged {
 }
 
 #[test]
-fn with_the_accounts_key_it_is_another_device() {
+fn restore_with_account_key_creates_new_device() {
     let folder = tempfile::tempdir().unwrap();
     let (wallet, path) = (SecretKey::generate().unwrap(), folder.path().join("lost"));
     let lost = account::begin(&path).unwrap();
@@ -122,7 +122,7 @@ fn with_the_accounts_key_it_is_another_device() {
 }
 
 #[test]
-fn with_the_wallet_elsewhere_it_waits_for_what_is_newer() {
+fn restore_with_external_wallet_blocks_publishing_until_synced() {
     let folder = tempfile::tempdir().unwrap();
     let lost = Place::of("owner");
     let account = lost.account();

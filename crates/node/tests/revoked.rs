@@ -178,7 +178,7 @@ fn story() -> Story {
 }
 
 #[test]
-fn a_staying_device_goes_on_from_what_is_kept() {
+fn remaining_device_continues_from_retained_version() {
     let Story {
         phone,
         laptop,
@@ -216,7 +216,7 @@ fn a_staying_device_goes_on_from_what_is_kept() {
 }
 
 #[test]
-fn a_staying_device_with_nothing_of_its_own_signs_nothing() {
+fn remaining_device_without_local_changes_signs_nothing() {
     let [phone, laptop, lost] = devices();
     put(&phone, NOW, (1..40).map(item).collect(), &[]);
     for other in [&laptop, &lost] {
@@ -236,7 +236,7 @@ fn a_staying_device_with_nothing_of_its_own_signs_nothing() {
 }
 
 #[test]
-fn what_the_thief_has_is_not_merged_while_it_is_taken_back() {
+fn revocation_aborts_in_progress_merge_from_stolen_device() {
     let [phone, _, lost] = devices();
     put(&phone, NOW, (1..40).map(item).collect(), &[]);
     merge_from(&phone, &lost, NOW + 1).unwrap();
@@ -261,7 +261,7 @@ fn what_the_thief_has_is_not_merged_while_it_is_taken_back() {
 }
 
 #[test]
-fn who_lacks_what_is_kept_revokes_only_when_it_is_lost() {
+fn revoking_without_retained_version_requires_override() {
     let Story {
         phone,
         laptop,
@@ -288,7 +288,7 @@ fn who_lacks_what_is_kept_revokes_only_when_it_is_lost() {
 }
 
 #[test]
-fn a_device_that_was_found_again_brings_nothing_back_by_itself() {
+fn reauthorized_device_does_not_republish_revoked_posts() {
     let Story { phone, lost, .. } = story();
     let with_sounds = Changes {
         items: vec![item(102), item(103)],
@@ -324,7 +324,7 @@ fn a_device_that_was_found_again_brings_nothing_back_by_itself() {
 }
 
 #[test]
-fn the_lost_device_keeps_what_only_it_has() {
+fn revoked_device_keeps_its_local_posts() {
     let Story { phone, lost, .. } = story();
     revoke(&phone, device(&lost), NOW + 10);
     let before = shown(&lost);
@@ -337,7 +337,7 @@ fn the_lost_device_keeps_what_only_it_has() {
 }
 
 #[test]
-fn followers_have_the_older_feed_until_the_kept_one_is_here() {
+fn followers_keep_old_feed_until_retained_version_arrives() {
     let Story {
         phone,
         laptop,
@@ -380,7 +380,7 @@ fn followers_have_the_older_feed_until_the_kept_one_is_here() {
 }
 
 #[test]
-fn a_follower_who_has_what_is_kept_needs_nobody() {
+fn follower_with_retained_version_rolls_back_without_fetch() {
     let [phone, _, lost] = devices();
     let account = phone.account();
     put(&phone, NOW, (1..200).map(item).collect(), &[]);
@@ -405,7 +405,7 @@ fn a_follower_who_has_what_is_kept_needs_nobody() {
 }
 
 #[test]
-fn what_was_half_here_of_the_thiefs_version_goes() {
+fn revocation_discards_partial_fetch_from_stolen_device() {
     let [phone, _, lost] = devices();
     let account = phone.account();
     // Many pages.

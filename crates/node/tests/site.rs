@@ -21,7 +21,7 @@ use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
 #[test]
-fn what_is_exported_verifies_and_only_changes_are_written() {
+fn export_verifies_and_writes_only_changes() {
     let place = filled();
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("new/site");
@@ -75,7 +75,7 @@ fn what_is_exported_verifies_and_only_changes_are_written() {
 }
 
 #[test]
-fn folders_of_others_are_left_alone() {
+fn export_rejects_directories_it_does_not_own() {
     let place = filled();
     let folder = TempDir::new().unwrap();
     fs::write(folder.path().join("thesis.txt"), "x").unwrap();
@@ -123,7 +123,7 @@ fn folders_of_others_are_left_alone() {
 }
 
 #[test]
-fn the_first_wrong_file_is_named() {
+fn verify_reports_first_modified_file() {
     let place = filled();
     let site = TempDir::new().unwrap();
     exported(&place, site.path());
@@ -231,7 +231,7 @@ fn a_copy_without_blocks_is_checked_by_its_root() {
 }
 
 #[test]
-fn hostile_folders_are_survived() {
+fn verify_handles_symlinks_fifos_and_huge_files() {
     let place = filled();
     let site = TempDir::new().unwrap();
     exported(&place, site.path());
@@ -289,7 +289,7 @@ impl Encoded for std::ffi::OsStr {
 }
 
 #[test]
-fn pages_that_the_sources_do_not_make_are_found_though_signed() {
+fn verify_detects_files_that_differ_from_rendered_sources() {
     // The tree matches the record, but podcast.xml must also match the sources.
     let place = filled();
     let site = TempDir::new().unwrap();
@@ -313,7 +313,7 @@ fn pages_that_the_sources_do_not_make_are_found_though_signed() {
 }
 
 #[test]
-fn a_base_is_the_address_of_a_folder_on_the_web() {
+fn base_url_must_be_a_plain_http_directory_url() {
     for (wrong, says) in [
         ("example.org", "start with https://"),
         ("ftp://x.example/", "start with https://"),

@@ -84,7 +84,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-fn a_half_written_site_is_never_wrong() {
+fn interrupted_export_leaves_site_consistent() {
     let place = filled();
     let folder = TempDir::new().unwrap();
     let (old, site) = (folder.path().join("old"), folder.path().join("site"));
@@ -136,7 +136,7 @@ fn a_half_written_site_is_never_wrong() {
 }
 
 #[test]
-fn the_first_export_may_be_interrupted_too() {
+fn interrupted_first_export_is_detected_and_resumes() {
     let place = filled();
     let folder = TempDir::new().unwrap();
     for stop in [0, 1, 7, 100] {
@@ -209,7 +209,7 @@ fn one_record_comes_first(site: &Path, host: &Path) {
 /// If an upload removes nothing before the records arrive, each intermediate state is unfinished,
 /// never damaged.
 #[test]
-fn an_upload_in_steps_is_unfinished_until_its_last() {
+fn staged_upload_is_incomplete_until_last_step() {
     let place = filled();
     let folder = TempDir::new().unwrap();
     let (site, host) = (folder.path().join("site"), folder.path().join("host"));

@@ -32,7 +32,7 @@ fn to(place: &Place, site: &Path) -> Result<Exported, ExportError> {
 }
 
 #[test]
-fn a_site_of_another_device_is_not_wiped() {
+fn export_does_not_overwrite_posts_from_another_device() {
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("site");
     let (phone, laptop) = (Place::new(), Place::new());
@@ -124,7 +124,7 @@ fn everything(now: Millis) -> Changes {
 }
 
 #[test]
-fn edits_deletions_profile_and_follows_are_not_lost_either() {
+fn export_protects_unmerged_edits_deletions_profile_and_follows() {
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("site");
     let (phone, laptop) = (Place::new(), Place::new());
@@ -168,7 +168,7 @@ fn edits_deletions_profile_and_follows_are_not_lost_either() {
 }
 
 #[test]
-fn one_file_of_the_own_site_is_not_taken_for_somebody_elses_feed() {
+fn importing_single_file_of_own_export_is_rejected() {
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("site");
     let place = Place::new();

@@ -24,7 +24,7 @@ fn errors(site: &Path) -> Vec<(String, String)> {
 }
 
 #[test]
-fn an_export_does_not_go_into_the_home_or_over_a_file() {
+fn export_rejects_data_directory_or_file_as_target() {
     let place = filled();
     let folder = TempDir::new().unwrap();
     let home = place.home.path();
@@ -52,7 +52,7 @@ fn an_export_does_not_go_into_the_home_or_over_a_file() {
 }
 
 #[test]
-fn an_export_names_the_link_that_it_does_not_follow() {
+fn export_reports_symlinks_without_following_them() {
     let place = filled();
     let (folder, elsewhere) = (TempDir::new().unwrap(), TempDir::new().unwrap());
     for name in ["posts", ".well-known", ".well-known/ourspace", "media/2026"] {
@@ -81,7 +81,7 @@ fn an_export_names_the_link_that_it_does_not_follow() {
 }
 
 #[test]
-fn what_a_host_needs_for_itself_is_noted() {
+fn web_host_files_are_noted_but_pass_verification() {
     let place = filled();
     let site = TempDir::new().unwrap();
     exported(&place, site.path());
@@ -129,7 +129,7 @@ fn what_a_host_needs_for_itself_is_noted() {
 }
 
 #[test]
-fn a_record_for_ethereum_must_be_there_and_say_the_same() {
+fn json_record_must_exist_and_match_cbor_record() {
     let place = filled();
     let site = TempDir::new().unwrap();
     exported(&place, site.path());
@@ -150,7 +150,7 @@ fn a_record_for_ethereum_must_be_there_and_say_the_same() {
 }
 
 #[test]
-fn an_altered_block_is_not_called_missing() {
+fn modified_block_is_not_reported_as_missing() {
     let place = filled();
     let site = TempDir::new().unwrap();
     exported(&place, site.path());
@@ -173,7 +173,7 @@ fn an_altered_block_is_not_called_missing() {
 }
 
 #[test]
-fn what_is_dated_after_its_record_is_named() {
+fn verify_reports_items_dated_after_record() {
     let place = filled();
     let site = TempDir::new().unwrap();
     let root: Cid = exported(&place, site.path()).root;
@@ -209,7 +209,7 @@ fn what_is_dated_after_its_record_is_named() {
 }
 
 #[test]
-fn what_is_no_site_is_called_what_it_is() {
+fn verify_explains_why_path_is_not_a_site() {
     let place = filled();
     let folder = TempDir::new().unwrap();
     let found = errors(folder.path());
@@ -239,7 +239,7 @@ fn what_is_no_site_is_called_what_it_is() {
 }
 
 #[test]
-fn a_record_that_is_too_large_and_a_post_that_is_gone_are_named() {
+fn verify_reports_oversized_record_and_missing_post() {
     let place = filled();
     let site = TempDir::new().unwrap();
     exported(&place, site.path());

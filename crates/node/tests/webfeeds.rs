@@ -73,7 +73,7 @@ fn texts(place: &Place) -> Vec<String> {
 }
 
 #[test]
-fn posts_come_into_the_timeline_and_the_search_and_only_once() {
+fn polled_posts_appear_once_in_timeline_and_search() {
     let (place, hosts) = (Place::new(), Hosts::default());
     let account = follow(&place, URL);
     assert_eq!(account, webfeeds::account(URL));
@@ -131,7 +131,7 @@ fn posts_come_into_the_timeline_and_the_search_and_only_once() {
 }
 
 #[test]
-fn posts_without_a_date_keep_the_one_they_got() {
+fn undated_posts_keep_first_assigned_date() {
     let (place, hosts) = (Place::new(), Hosts::default());
     follow(&place, URL);
     hosts.page(
@@ -146,7 +146,7 @@ fn posts_without_a_date_keep_the_one_they_got() {
 }
 
 #[test]
-fn a_page_leads_to_its_feed_and_moves_are_remembered() {
+fn feed_is_discovered_from_page_and_redirects_are_saved() {
     let (place, hosts) = (Place::new(), Hosts::default());
     let account = follow(&place, "https://blog.example");
     let page = "<!doctype html><html><head><title>x</title><link rel=alternate \
@@ -172,7 +172,7 @@ fn a_page_leads_to_its_feed_and_moves_are_remembered() {
 }
 
 #[test]
-fn feeds_that_fail_are_left_alone_longer_and_those_gone_for_good() {
+fn failing_feeds_back_off_and_gone_feeds_stop_polling() {
     let (place, hosts) = (Place::new(), Hosts::default());
     let account = follow(&place, URL);
     let mut now = NOW;
@@ -287,7 +287,7 @@ fn the_newest_episodes_are_fetched_and_older_ones_stay_links() {
 }
 
 #[test]
-fn the_parts_of_an_episode_are_known() {
+fn episode_chapters_are_imported() {
     let (place, hosts) = (Place::new(), Hosts::default());
     follow(&place, URL);
     let parts = "<psc:chapters xmlns:psc='http://podlove.org/simple-chapters' version='1.2'>\
@@ -318,7 +318,7 @@ fn the_parts_of_an_episode_are_known() {
 }
 
 #[test]
-fn episodes_that_did_not_come_are_asked_for_again() {
+fn failed_episode_downloads_are_retried() {
     let (place, hosts) = (Place::new(), Hosts::default());
     let account = follow(&place, URL);
     let answer = Answer {
@@ -346,7 +346,7 @@ fn episodes_that_did_not_come_are_asked_for_again() {
 }
 
 #[test]
-fn what_only_the_host_says_of_the_encoding_holds() {
+fn http_charset_applies_when_feed_declares_none() {
     let (place, hosts) = (Place::new(), Hosts::default());
     let account = follow(&place, URL);
     let page = rss(&item(1, "Café")).replace("A Blog", "Tom &amp;#8217;n&amp;#8217; Jerry");
@@ -365,7 +365,7 @@ fn what_only_the_host_says_of_the_encoding_holds() {
 }
 
 #[test]
-fn an_episode_for_which_there_is_no_room_is_not_fetched_again_and_again() {
+fn over_quota_episode_is_not_repeatedly_downloaded() {
     let (place, hosts) = (Place::new(), Hosts::default());
     let options = WebFeedOptions {
         quota: Some(sound(1).len() as u64 - 1),
@@ -386,7 +386,7 @@ fn an_episode_for_which_there_is_no_room_is_not_fetched_again_and_again() {
 }
 
 #[test]
-fn public_follows_are_listed_and_come_back_from_the_list() {
+fn public_follows_are_listed_and_restored_from_follow_list() {
     let place = Place::new();
     let account = follow(&place, URL);
     let listed = |place: &Place| {
@@ -426,7 +426,7 @@ fn public_follows_are_listed_and_come_back_from_the_list() {
 }
 
 #[test]
-fn hostile_feeds_stay_within_the_rules() {
+fn malicious_feed_items_are_sanitized_and_bounded() {
     let (place, hosts) = (Place::new(), Hosts::default());
     let account = follow(&place, URL);
     let long = "x".repeat(3 * limits::TEXT_BYTES);
@@ -452,7 +452,7 @@ fn hostile_feeds_stay_within_the_rules() {
 }
 
 #[test]
-fn a_domain_may_lead_to_a_person() {
+fn domain_with_signed_record_resolves_to_account() {
     let (place, hosts, author) = (Place::new(), Hosts::default(), Place::of("author"));
     let account = author.account();
     let whom = Followee::Account(place.account());

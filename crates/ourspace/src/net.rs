@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn strangers_reach_nothing_private() {
+    async fn untrusted_dials_to_private_addresses_are_denied() {
         for host in [
             "127.0.0.1",
             "127.1.2.3",
@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn onions_are_never_looked_up() {
+    async fn onion_names_are_never_resolved() {
         for host in ["abc.onion", "ABC.ONION.", "onion", "."] {
             let kind = refusal(host, true).await;
             assert_eq!(kind, io::ErrorKind::NotFound, "{host}");
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_allowed_is_reached() {
+    async fn private_address_is_dialed_when_allowed() {
         let listener = Net.listen("127.0.0.1:0".parse().unwrap()).await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let greeter = tokio::spawn(async move {
@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_keeps_to_this_machine_asks_nobody_about_names() {
+    async fn local_mode_rejects_remote_hosts_without_dns_lookup() {
         // A DNS lookup of these would take longer and give a different error.
         for host in [
             "name.invalid",
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn both_kinds_of_addresses_get_their_turn() {
+    fn ipv6_and_ipv4_addresses_are_interleaved() {
         let address = |text: &str| text.parse::<SocketAddr>().unwrap();
         let found = ["[2001:4860::1]:1", "[2001:4860::2]:1", "1.1.1.1:1"].map(address);
         let turns = ["[2001:4860::1]:1", "1.1.1.1:1", "[2001:4860::2]:1"].map(address);

@@ -36,7 +36,7 @@ fn posted(server: &Server) -> (Guest, String) {
 }
 
 #[test]
-fn a_post_is_written_and_answered_by_forms() {
+fn forms_create_posts_and_replies() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let (guest, post) = posted(&server);
@@ -73,7 +73,7 @@ fn a_post_is_written_and_answered_by_forms() {
 }
 
 #[test]
-fn a_long_thread_comes_in_parts() {
+fn long_thread_is_paginated() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let (guest, post) = posted(&server);
@@ -109,7 +109,7 @@ fn a_long_thread_comes_in_parts() {
 }
 
 #[test]
-fn buttons_do_what_they_say() {
+fn post_action_buttons_update_state() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let (guest, post) = posted(&server);
@@ -146,7 +146,7 @@ fn buttons_do_what_they_say() {
 }
 
 #[test]
-fn nobody_else_is_let_in() {
+fn unauthenticated_and_cross_origin_requests_are_rejected() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
@@ -209,7 +209,7 @@ fn nobody_else_is_let_in() {
 }
 
 #[test]
-fn an_open_page_hears_of_what_comes() {
+fn open_page_receives_live_updates() {
     let author = Node::new();
     let reader = Node::new();
     let guest = Guest::enter(&reader.app);
@@ -261,7 +261,7 @@ fn an_open_page_hears_of_what_comes() {
 }
 
 #[test]
-fn older_posts_are_found_when_the_one_before_them_is_deleted() {
+fn pagination_survives_deletion_of_cursor_post() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
@@ -294,7 +294,7 @@ fn older_posts_are_found_when_the_one_before_them_is_deleted() {
 const DRAFT: &str = r#"{"text": "By a program", "tags": ["api"]}"#;
 
 #[test]
-fn a_program_with_a_token_writes() {
+fn api_client_with_write_token_can_publish() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
@@ -330,7 +330,7 @@ fn a_program_with_a_token_writes() {
 }
 
 #[test]
-fn a_program_does_what_its_token_allows() {
+fn api_enforces_token_permissions() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
@@ -373,7 +373,7 @@ fn a_program_does_what_its_token_allows() {
 }
 
 #[test]
-fn what_is_not_here_yet_is_played_while_it_comes() {
+fn uncached_media_streams_while_downloading() {
     let author = Node::new();
     let reader = Node::new();
     let guest = Guest::enter(&reader.app);
@@ -411,7 +411,7 @@ fn what_is_not_here_yet_is_played_while_it_comes() {
 }
 
 #[test]
-fn settings_hold() {
+fn settings_persist() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
@@ -452,7 +452,7 @@ fn settings_hold() {
 }
 
 #[test]
-fn a_post_shows_where_its_link_leads() {
+fn post_shows_link_preview() {
     let folder = tempfile::tempdir().unwrap();
     let host = WebHost::start(folder.path()).unwrap();
     let page = "<title>Snails</title><meta name=description content='All of them'>\

@@ -31,7 +31,7 @@ pub(crate) fn beginning(place: &Place) -> (Running, impl FnMut() -> serde_json::
 }
 
 #[test]
-fn an_account_is_made_in_a_browser() {
+fn account_is_created_in_browser() {
     let place = Place::empty();
     let (child, mut said) = beginning(&place);
     let first = said();
@@ -84,7 +84,7 @@ fn an_account_is_made_in_a_browser() {
 }
 
 #[test]
-fn a_backup_is_saved_by_the_browser() {
+fn backup_downloads_in_browser() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
@@ -104,7 +104,7 @@ fn a_backup_is_saved_by_the_browser() {
 }
 
 #[test]
-fn an_account_comes_back_by_its_files() {
+fn account_is_restored_from_uploaded_files() {
     let first = Node::new();
     first.post(&["Before the move"]);
     let guest = Guest::enter(&first.app);
@@ -136,7 +136,7 @@ fn an_account_comes_back_by_its_files() {
 }
 
 #[test]
-fn a_further_device_joins() {
+fn additional_device_joins() {
     let first = Node::new();
     let guest = Guest::enter(&first.app);
     let place = Place::empty();
@@ -178,7 +178,7 @@ fn a_further_device_joins() {
 }
 
 #[test]
-fn a_feed_is_packed_and_taken_in_elsewhere() {
+fn exported_zip_imports_into_another_account() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);

@@ -21,7 +21,7 @@ fn done(program: &Program<'_>, line: &str, body: &Value) {
 }
 
 #[test]
-fn a_program_does_what_the_app_does() {
+fn api_supports_the_same_actions_as_the_app() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);

@@ -55,7 +55,7 @@ const FEED: [&str; 9] = [
 ];
 
 #[test]
-fn every_answer_says_what_its_page_may_do() {
+fn every_response_has_security_headers() {
     let place = Place::new();
     fs::write(place.folder().join("tone.wav"), sound()).unwrap();
     place.run(&["post", "a tone", "--media", "tone.wav"]).ok();
@@ -102,7 +102,7 @@ fn every_answer_says_what_its_page_may_do() {
 }
 
 #[test]
-fn a_token_opens_nothing_under_another_name() {
+fn valid_token_with_wrong_host_header_is_rejected() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
@@ -123,7 +123,7 @@ fn a_token_opens_nothing_under_another_name() {
 }
 
 #[test]
-fn no_other_page_listens() {
+fn cross_origin_pages_cannot_open_event_streams() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
@@ -134,7 +134,7 @@ fn no_other_page_listens() {
 }
 
 #[test]
-fn what_no_route_can_read_is_a_problem_too() {
+fn undecodable_path_returns_problem_json() {
     let place = Place::new();
     let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
     let reply = Guest::enter(&server.app).get("/api/v1/items/%ff/x");
@@ -142,7 +142,7 @@ fn what_no_route_can_read_is_a_problem_too() {
 }
 
 #[test]
-fn a_new_link_locks_out_whoever_came_by_the_old_one() {
+fn new_link_flag_rotates_login_code() {
     let place = Place::new();
     // The cookie is derived from the same key as the link's code.
     let code = |more: &[&str]| {

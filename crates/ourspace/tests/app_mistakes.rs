@@ -21,7 +21,7 @@ fn write(guest: &Guest, fields: &[(&str, &[u8])]) -> String {
 }
 
 #[test]
-fn a_form_that_is_sent_twice_publishes_once() {
+fn duplicate_form_submission_publishes_once() {
     let (_place, _server, guest) = served();
     let once = after(&guest.page("/"), "name=\"once\" value=\"").to_owned();
     let words = [("once", once.as_bytes()), ("text", &b"Only once"[..])];
@@ -47,7 +47,7 @@ fn a_form_that_is_sent_twice_publishes_once() {
 }
 
 #[test]
-fn only_what_was_published_just_now_is_offered_to_be_taken_back() {
+fn undo_is_offered_only_for_recent_posts() {
     let (place, _server, guest) = served();
     let new = write(&guest, &[("text", b"Just now")]);
     std::fs::write(place.folder().join("old.xml"), OLD).unwrap();
@@ -64,7 +64,7 @@ fn only_what_was_published_just_now_is_offered_to_be_taken_back() {
 }
 
 #[test]
-fn a_change_made_elsewhere_is_not_undone_without_a_word() {
+fn stale_edit_does_not_overwrite_concurrent_change() {
     let (place, _server, guest) = served();
     let post = write(&guest, &[("text", b"First")]);
     let (_, id) = post.split_once('/').unwrap();
@@ -80,7 +80,7 @@ fn a_change_made_elsewhere_is_not_undone_without_a_word() {
 }
 
 #[test]
-fn what_passes_on_something_that_is_not_here_says_so() {
+fn repost_of_external_page_shows_its_url() {
     let (place, server, guest) = served();
     let page = "https://example.org/a-page";
     place.run(&["post", "--repost", page]).ok();
@@ -94,7 +94,7 @@ fn what_passes_on_something_that_is_not_here_says_so() {
 }
 
 #[test]
-fn who_was_away_is_new_when_they_come() {
+fn late_arriving_posts_appear_in_catch_up() {
     let (mut late, friend, reader) = (Node::new(), Node::new(), Node::new());
     let guest = Guest::enter(&reader.app);
     late.post(&["Good morning"]);
@@ -122,7 +122,7 @@ fn who_was_away_is_new_when_they_come() {
 }
 
 #[test]
-fn a_program_gets_the_files_that_it_is_told_of() {
+fn api_serves_listed_attachments() {
     let (_place, _server, guest) = served();
     let sound = sound();
     write(
@@ -143,7 +143,7 @@ fn a_program_gets_the_files_that_it_is_told_of() {
 }
 
 #[test]
-fn whoever_comes_back_to_what_is_gone_finds_something() {
+fn stale_urls_redirect_or_show_deletion_notice() {
     let (_place, _server, guest) = served();
     for (path, form) in [
         ("/devices/ask", "/devices"),

@@ -17,7 +17,7 @@ use ourspace_testkit::web_host::WebHost;
 use serde_json::json;
 
 #[test]
-fn marks_and_mutes_are_for_oneself() {
+fn bookmarks_and_mutes_apply_locally() {
     let author = Node::new();
     let reader = Node::new();
     let guest = Guest::enter(&reader.app);
@@ -68,7 +68,7 @@ fn marks_and_mutes_are_for_oneself() {
 }
 
 #[test]
-fn whom_friends_follow_is_suggested() {
+fn accounts_followed_by_friends_are_suggested() {
     let friend = Node::new();
     let reader = Node::new();
     let stranger = "0x52908400098527886E0F7030069857D2E4169EE7";
@@ -92,7 +92,7 @@ fn whom_friends_follow_is_suggested() {
 }
 
 #[test]
-fn people_are_put_on_lists_and_what_was_missed_is_told() {
+fn lists_filter_timeline_and_catch_up_shows_missed_posts() {
     let author = Node::new();
     let reader = Node::new();
     let guest = Guest::enter(&reader.app);
@@ -129,7 +129,7 @@ fn people_are_put_on_lists_and_what_was_missed_is_told() {
 }
 
 #[test]
-fn one_hides_what_somebody_else_advises_to_hide() {
+fn subscribed_moderation_list_hides_replies() {
     let judge = Node::new();
     let stranger = Node::new();
     let reader = Node::new();
@@ -178,7 +178,7 @@ fn one_hides_what_somebody_else_advises_to_hide() {
 }
 
 #[test]
-fn programs_publish_lists_subscribe_and_block() {
+fn api_publishes_moderation_lists_subscribes_and_blocks() {
     let (judge, reader) = (Node::new(), Node::new());
     let guests = [&judge, &reader].map(|node| Guest::enter(&node.app));
     let token = |guest| Program::new(guest, &[("name", "w"), ("writes", "1")]);
@@ -212,7 +212,7 @@ fn programs_publish_lists_subscribe_and_block() {
 }
 
 #[test]
-fn an_episode_of_a_podcast_is_played() {
+fn podcast_episode_is_playable() {
     let folder = tempfile::tempdir().unwrap();
     let host = WebHost::start(folder.path()).unwrap();
     let feed = format!(
@@ -279,7 +279,7 @@ fn endless() -> (String, mpsc::Receiver<()>) {
 }
 
 #[test]
-fn a_slow_host_holds_up_no_other() {
+fn slow_host_does_not_block_other_feeds() {
     let (slow, asked) = endless();
     let reader = Node::new();
     let guest = Guest::enter(&reader.app);

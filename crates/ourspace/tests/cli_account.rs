@@ -7,7 +7,7 @@ use crate::support::{PASSWORD, Place};
 use serde_json::Value;
 
 #[test]
-fn an_account_is_made_and_shown() {
+fn init_creates_account_and_whoami_shows_it() {
     let place = Place::empty();
     let made = place.json(&["init", "--yes"]);
     assert_eq!(made["complete"], true);
@@ -72,7 +72,7 @@ fn files(folder: &std::path::Path) -> Vec<std::path::PathBuf> {
 }
 
 #[test]
-fn without_a_password_or_anybody_to_ask_nothing_is_made() {
+fn noninteractive_init_without_password_creates_nothing() {
     let place = Place::empty();
     let run = |arguments: &[&str]| {
         let mut command = place.command(arguments);
@@ -95,7 +95,7 @@ fn without_a_password_or_anybody_to_ask_nothing_is_made() {
 }
 
 #[test]
-fn of_two_at_once_one_makes_the_account() {
+fn only_one_concurrent_init_succeeds() {
     let place = Place::empty();
     let start = || {
         let mut command = place.command(&["init", "--yes", "--json"]);

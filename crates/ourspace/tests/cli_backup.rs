@@ -15,7 +15,7 @@ fn posts(place: &Place) -> Value {
 }
 
 #[test]
-fn a_home_comes_back_whole_or_not_at_all() {
+fn backup_and_restore_are_all_or_nothing() {
     let place = Place::new();
     place.run(&["post", "kept for ever"]).ok();
     // A mistyped password would make the backup impossible to decrypt.
@@ -71,7 +71,7 @@ fn a_home_comes_back_whole_or_not_at_all() {
 }
 
 #[test]
-fn a_backup_that_is_not_whole_restores_nothing() {
+fn corrupt_or_truncated_backup_restores_nothing() {
     let place = Place::new();
     place.run(&["backup", "home.backup"]).ok();
     let whole = fs::read(place.folder().join("home.backup")).unwrap();
@@ -117,7 +117,7 @@ fn a_backup_that_is_not_whole_restores_nothing() {
 }
 
 #[test]
-fn a_lost_account_is_continued_by_its_second_list() {
+fn lost_account_is_recovered_with_successor_phrase() {
     let lost = Place::empty();
     let made = lost.json(&["init", "--yes"]);
     let phrase = |list: &Value| -> String {
@@ -226,7 +226,7 @@ fn keeps_its_statement(place: &Place, lost: &Place, account: &str, statement: &[
 }
 
 #[test]
-fn no_secret_is_ever_said() {
+fn errors_never_print_secrets() {
     let place = Place::empty();
     let list = "legal winner thank year wave sausage worth useful legal winner thank yellow";
     let swapped = "winner legal thank year wave sausage worth useful legal winner thank yellow";

@@ -24,7 +24,7 @@ fn report(added: u64, skipped: u64, before: bool) -> serde_json::Value {
 }
 
 #[test]
-fn a_feed_comes_in_once() {
+fn import_is_idempotent() {
     let place = Place::new();
     fs::write(place.folder().join("feed.xml"), FEED).unwrap();
     let dry = place.json(&["import", "--dry-run", "feed.xml"]);
@@ -55,7 +55,7 @@ fn a_feed_comes_in_once() {
 }
 
 #[test]
-fn without_an_account_it_says_what_to_do() {
+fn import_without_account_suggests_init() {
     let place = Place::empty();
     fs::write(place.folder().join("feed.xml"), FEED).unwrap();
     let refused = place.run(&["import", "feed.xml"]);

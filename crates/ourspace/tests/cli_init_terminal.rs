@@ -115,7 +115,7 @@ fn end(session: &mut PtySession) -> (String, String) {
 }
 
 #[test]
-fn a_person_makes_an_account() {
+fn interactive_init_creates_account() {
     let place = Place::empty();
     let mut session = terminal(&place, &["init"]);
     session.exp_string("You will see two").unwrap();
@@ -160,7 +160,7 @@ fn a_person_makes_an_account() {
 }
 
 #[test]
-fn without_an_account_the_program_leads_into_the_browser() {
+fn first_run_offers_setup_in_browser() {
     let place = Place::empty();
     let mut session = terminal(&place, &[]);
     session
@@ -187,7 +187,7 @@ fn without_an_account_the_program_leads_into_the_browser() {
 }
 
 #[test]
-fn who_gives_up_has_no_account() {
+fn canceled_init_creates_no_account() {
     let place = Place::empty();
     let mut session = terminal(&place, &["init"]);
     choose_password(&mut session, "a password");

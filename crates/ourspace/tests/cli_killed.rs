@@ -42,7 +42,7 @@ fn shown(answer: &str) -> Option<String> {
 }
 
 #[test]
-fn init_killed_at_any_instant() {
+fn init_recovers_from_kill_at_any_point() {
     let init = ["init", "--yes", "--json"];
     let whole = time_of(|| drop(Place::new()));
     let mut finished = 0;
@@ -72,7 +72,7 @@ fn init_killed_at_any_instant() {
 }
 
 #[test]
-fn restore_killed_at_any_instant() {
+fn restore_recovers_from_kill_at_any_point() {
     let place = Place::new();
     place.run(&["post", "kept for ever"]).ok();
     place.run(&["backup", "home.backup"]).ok();

@@ -19,7 +19,7 @@ fn post(place: &Place, arguments: &[&str]) -> String {
 }
 
 #[test]
-fn a_feed_is_read_in_order() {
+fn timeline_lists_newest_posts_first() {
     let place = Place::new();
     assert_eq!(place.json(&["timeline"]), json!([]));
     assert!(place.run(&["timeline"]).ok().contains("ourspace post"));
@@ -65,7 +65,7 @@ fn a_feed_is_read_in_order() {
 }
 
 #[test]
-fn posts_are_found_by_words() {
+fn search_matches_words_phrases_and_tags() {
     let place = Place::new();
     let old = post(&place, &["--date", "2020-02-29T12:00:00Z", "Leap #day"]);
     let one = post(&place, &["First", "things"]);
@@ -93,7 +93,7 @@ fn posts_are_found_by_words() {
 }
 
 #[test]
-fn terminals_obey_no_text() {
+fn show_strips_terminal_control_characters() {
     let place = Place::new();
     let evil = "\u{1b}]0;title\u{7}\u{1b}[31mred\u{9b}2J\u{202e}";
     let id = post(&place, &["--title", evil, evil]);
@@ -106,7 +106,7 @@ fn terminals_obey_no_text() {
 }
 
 #[test]
-fn a_place_says_how_it_is_doing() {
+fn status_reports_data_directory_state() {
     let place = Place::new();
     let id = post(&place, &["gone"]);
     place.run(&["delete", &id, "--yes"]).ok();

@@ -19,7 +19,7 @@ fn refused(place: &Place, done: &Done, code: i32, part: &str) {
 }
 
 #[test]
-fn one_list_is_not_both_account_and_successor() {
+fn recovery_and_successor_phrases_must_differ() {
     let place = Place::empty();
     let both = format!("{LIST}\n{LIST}\n");
     let done = place.run_with(&["init", "--yes", "--mnemonic", "-"], &both);
@@ -40,7 +40,7 @@ fn with_bytes(place: &Place, arguments: &[&str]) -> Done {
 }
 
 #[test]
-fn every_command_has_examples_and_shows_no_marks_of_code() {
+fn help_has_examples_and_no_stray_markup() {
     let place = Place::empty();
     for command in [
         "device list",
@@ -68,7 +68,7 @@ fn every_command_has_examples_and_shows_no_marks_of_code() {
 }
 
 #[test]
-fn what_is_refused_makes_no_home() {
+fn rejected_commands_create_no_data_directory() {
     let place = Place::empty();
     let init = ["init", "--yes", "--mnemonic", "-"];
     refused(&place, &place.run_with(&init, "legal winner"), 1, "2 words");
@@ -130,7 +130,7 @@ fn what_is_refused_makes_no_home() {
 }
 
 #[test]
-fn a_folder_with_other_things_becomes_no_home() {
+fn directory_with_unrelated_files_is_not_initialized() {
     let place = Place::empty();
     fs::create_dir(place.home()).unwrap();
     let novel = place.home().join("novel.txt");
@@ -160,7 +160,7 @@ fn a_folder_with_other_things_becomes_no_home() {
 }
 
 #[test]
-fn errors_of_the_arguments_are_json_too() {
+fn usage_errors_honor_json_flag() {
     let place = Place::empty();
     let wrong: [(&[&str], &str); 7] = [
         (&["--json", "pst"], "pst"),
@@ -195,7 +195,7 @@ fn errors_of_the_arguments_are_json_too() {
 }
 
 #[test]
-fn only_what_the_wallet_signs_is_on_standard_output() {
+fn wallet_init_prints_only_typed_data_to_stdout() {
     let place = Place::empty();
     let unasked = place.run(&["init", "--wallet", OTHER]);
     refused(&place, &unasked, 2, "--yes");
@@ -214,7 +214,7 @@ fn only_what_the_wallet_signs_is_on_standard_output() {
 }
 
 #[test]
-fn who_cannot_sign_is_told_where_it_can_be_done() {
+fn device_without_account_key_explains_where_to_sign() {
     let (first, second) = (Place::new(), Place::empty());
     let code = second.json(&["device", "join"]);
     let device = code["device"].as_str().unwrap();

@@ -70,7 +70,7 @@ fn a_feed_is_exported_and_verified() {
 }
 
 #[test]
-fn wrong_use_is_told() {
+fn invalid_export_and_verify_arguments_are_reported() {
     let place = Place::new();
     fs::write(place.folder().join("notes.txt"), "mine").unwrap();
     let said = place.run(&["export", "."]);

@@ -38,7 +38,7 @@ fn permissions(folder: &Path) -> Vec<(String, u32)> {
 }
 
 #[test]
-fn all_of_a_home_is_private() {
+fn data_directory_has_owner_only_permissions() {
     let place = Place::empty();
     fs::create_dir(place.home()).unwrap();
     fs::set_permissions(place.home(), fs::Permissions::from_mode(0o755)).unwrap();
@@ -50,7 +50,7 @@ fn all_of_a_home_is_private() {
 }
 
 #[test]
-fn what_is_missing_or_damaged_is_named_with_what_to_do() {
+fn missing_or_corrupt_key_errors_name_file_and_fix() {
     let place = Place::new();
     let keys = place.home().join("keys");
     let whole = fs::read(keys.join("account.json")).unwrap();
@@ -77,7 +77,7 @@ fn what_is_missing_or_damaged_is_named_with_what_to_do() {
 }
 
 #[test]
-fn keys_without_their_database_make_no_new_feed() {
+fn lost_database_is_not_replaced_with_empty_feed() {
     let place = Place::new();
     place.run(&["post", "not to be written over"]).ok();
     let (home, keys) = (place.home(), place.home().join("keys"));
@@ -133,7 +133,7 @@ fn keys_without_their_database_make_no_new_feed() {
 }
 
 #[test]
-fn arguments_that_cannot_be_meant_are_refused() {
+fn invalid_arguments_are_rejected() {
     let place = Place::new();
     let refused = |arguments: &[&str], code: i32, part: &str| {
         let done = place.run(arguments);
@@ -193,7 +193,7 @@ fn arguments_that_cannot_be_meant_are_refused() {
 }
 
 #[test]
-fn the_log_says_what_goes_on_and_nothing_secret() {
+fn debug_log_shows_activity_without_secrets() {
     let place = Place::new();
     let log = |level: &str| {
         let mut command = place.command(&["post", "a private thought"]);
@@ -216,7 +216,7 @@ fn the_log_says_what_goes_on_and_nothing_secret() {
 }
 
 #[test]
-fn replies_are_to_something() {
+fn timeline_shows_reply_and_repost_targets() {
     let place = Place::new();
     let first = place.json(&["post", "one"]);
     let id = first["id"].as_str().unwrap();
@@ -230,7 +230,7 @@ fn replies_are_to_something() {
 }
 
 #[test]
-fn who_waits_is_told_for_what() {
+fn pending_setup_errors_show_next_step() {
     let place = Place::empty();
     place.run(&["init", "--yes", "--wallet", OTHER]).ok();
     for command in [&["whoami"][..], &["post", "x"], &["status"]] {
@@ -246,7 +246,7 @@ fn who_waits_is_told_for_what() {
 }
 
 #[test]
-fn a_text_that_begins_with_a_mark_is_taken_without_it() {
+fn byte_order_mark_is_stripped_from_input() {
     let place = Place::empty();
     let list = "legal winner thank year wave sausage worth useful legal winner thank yellow";
     let password = place.folder().join("password");
@@ -267,7 +267,7 @@ fn a_text_that_begins_with_a_mark_is_taken_without_it() {
 }
 
 #[test]
-fn what_is_done_is_said_where_the_answer_cannot_be_written() {
+fn success_is_reported_on_stderr_when_stdout_fails() {
     let place = Place::new();
     for arguments in [&["post", "into the void"][..], &["post", "again", "--json"]] {
         let full = fs::OpenOptions::new()
@@ -289,7 +289,7 @@ fn what_is_done_is_said_where_the_answer_cannot_be_written() {
 }
 
 #[test]
-fn a_backup_without_media_says_so_and_a_failed_one_leaves_nothing() {
+fn no_media_backup_warns_and_failed_backup_leaves_no_files() {
     let place = Place::new();
     place.run(&["backup", "--no-media", "small.backup"]).ok();
     let other = Place::empty();
@@ -344,7 +344,7 @@ fn ending(first: &Path, second: &Path) -> Account {
 }
 
 #[test]
-fn that_a_permission_ends_is_said_once_with_a_way_that_works() {
+fn grant_expiry_warning_appears_once_with_renewal_steps() {
     let (first, second) = (Place::empty(), Place::empty());
     let device = ending(&first.home(), &second.home());
     for command in [

@@ -54,7 +54,7 @@ fn list(folder: &Path, files: &mut BTreeSet<String>) {
 }
 
 #[test]
-fn what_is_posted_is_edited_and_deleted() {
+fn posts_can_be_created_edited_and_deleted() {
     let place = Place::new();
     let posted = place.json(&["post", "--title", "A title", "Hello", "#world"]);
     insta::assert_json_snapshot!(posted, {
@@ -105,7 +105,7 @@ fn what_is_posted_is_edited_and_deleted() {
 }
 
 #[test]
-fn files_are_attached_with_their_own_descriptions() {
+fn each_attachment_gets_its_own_alt_text() {
     let place = Place::new();
     fs::write(place.folder().join("a.png"), picture(ImageFormat::Png)).unwrap();
     // The file name does not determine the type.
@@ -161,7 +161,7 @@ fn refused(place: &Place, cases: &[Case<'_>]) {
 }
 
 #[test]
-fn what_is_no_media_is_refused() {
+fn invalid_media_is_rejected() {
     let place = Place::new();
     let png = picture(ImageFormat::Png);
     let svg = &b"<svg xmlns=\"http://www.w3.org/2000/svg\"/>"[..];
@@ -216,7 +216,7 @@ fn what_is_no_media_is_refused() {
 }
 
 #[test]
-fn what_is_no_post_is_refused() {
+fn invalid_posts_are_rejected() {
     let place = Place::new();
     place.run(&["post", "kept"]).ok();
     let giant = "x".repeat(3 << 20);
@@ -270,7 +270,7 @@ fn what_is_no_post_is_refused() {
 }
 
 #[test]
-fn what_does_not_go_together_is_refused() {
+fn conflicting_post_options_are_rejected() {
     let place = Place::new();
     let one = "https://a.org/";
     refused(
@@ -318,7 +318,7 @@ fn what_does_not_go_together_is_refused() {
 }
 
 #[test]
-fn what_is_no_change_is_refused() {
+fn invalid_post_and_profile_edits_are_rejected() {
     let place = Place::new();
     let kept = place.json(&["post", "kept"]);
     let kept = id(&kept);
@@ -362,7 +362,7 @@ fn what_is_no_change_is_refused() {
 }
 
 #[test]
-fn an_editor_is_a_way_to_write() {
+fn posts_can_be_written_in_external_editor() {
     let place = Place::new();
     let written = place.folder().join("words.md");
     fs::write(&written, "# Written\n\nby hand\n").unwrap();
@@ -411,7 +411,7 @@ fn an_editor_is_a_way_to_write() {
 }
 
 #[test]
-fn posts_at_once_are_all_there() {
+fn concurrent_posts_are_all_published() {
     let place = Place::new();
     let children: Vec<_> = (0..8)
         .map(|n| {

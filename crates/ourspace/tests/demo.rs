@@ -25,7 +25,7 @@ impl Drop for Demo {
 }
 
 #[test]
-fn five_neighbours_follow_each_other_and_are_gone_afterwards() {
+fn demo_runs_five_connected_nodes_and_cleans_up() {
     let place = Place::empty();
     let mut command = place.command(&["demo", "--json"]);
     let log = place.folder().join("demo.log");

@@ -42,7 +42,7 @@ fn misleading(key: &TestKey, timestamp: Millis) -> Arc<Announcement> {
 }
 
 #[test]
-fn most_deltas_of_a_flood_are_not_looked_at_and_nothing_is_lost() {
+fn delta_flood_is_throttled_without_data_loss() {
     let (honest, reader, key) = (Node::new(), Node::new(), TestKey::named("hostile"));
     reader.follow(&honest.account, &honest);
     reader.follow(&key.address().to_string(), &honest);

@@ -10,7 +10,7 @@ use ourspace_testkit::web_host::WebHost;
 const WHOM: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
 
 #[test]
-fn what_is_not_named_stays_as_it_is() {
+fn refollow_preserves_unspecified_options() {
     let place = Place::new();
     let follow = |more: &[&str]| place.json(&[&["follow", WHOM], more].concat());
     let kept = || place.json(&["mirror", WHOM])["accounts"][0].clone();
@@ -53,7 +53,7 @@ fn what_is_not_named_stays_as_it_is() {
 }
 
 #[test]
-fn a_web_host_that_is_named_is_asked_at_every_start() {
+fn configured_web_host_is_polled_on_every_start() {
     let author = Place::new();
     let whoami = author.json(&["whoami"]);
     let account = whoami["account"].as_str().unwrap();
@@ -89,7 +89,7 @@ fn a_web_host_that_is_named_is_asked_at_every_start() {
 }
 
 #[test]
-fn one_altered_file_keeps_no_other_away() {
+fn altered_file_does_not_block_other_files() {
     let author = Place::new();
     let whoami = author.json(&["whoami"]);
     let account = whoami["account"].as_str().unwrap();
@@ -120,7 +120,7 @@ fn one_altered_file_keeps_no_other_away() {
 }
 
 #[test]
-fn items_of_others_are_named_as_the_timeline_shows_them() {
+fn followed_posts_resolve_by_ids_shown_in_timeline() {
     let author = Node::new();
     let id = author.post(&["--title", "A title", "to be found"]);
     let reader = Node::new();
@@ -157,7 +157,7 @@ fn items_of_others_are_named_as_the_timeline_shows_them() {
 }
 
 #[test]
-fn a_record_leads_to_where_the_feed_lies_as_well() {
+fn follower_fetches_from_locations_in_record() {
     let mut author = Node::new();
     let file = author.place.folder().join("a.wav");
     std::fs::write(&file, sound(3)).unwrap();
@@ -185,7 +185,7 @@ fn a_record_leads_to_where_the_feed_lies_as_well() {
 }
 
 #[test]
-fn who_comes_after_a_post_that_nobody_has_gets_what_the_mirrors_have() {
+fn new_follower_gets_older_version_when_newest_is_unavailable() {
     let (mut author, mut mirror, bystander) = (Node::new(), Node::new(), Node::new());
     let whom = author.account.clone();
     author.post(&["kept"]);

@@ -41,7 +41,7 @@ fn holding(node: &Node, secret: &[u8]) -> Option<PathBuf> {
 }
 
 #[test]
-fn what_is_purged_beside_a_node_is_in_none_of_its_files() {
+fn purge_on_running_node_erases_content_from_disk() {
     let (author, reader, cid, secret) = author_and_reader();
     assert!(holds(&reader, &secret));
     let said = reader.place.run(&["purge", &cid]).ok().to_owned();
@@ -85,7 +85,7 @@ fn what_is_purged_beside_a_node_is_in_none_of_its_files() {
 }
 
 #[test]
-fn what_was_deleted_is_in_no_file_when_the_nodes_have_stopped() {
+fn deleted_posts_are_absent_from_disk_after_shutdown() {
     let mut author = Node::new();
     let mut reader = Node::new();
     reader.follow(&author.account, &author);
@@ -103,7 +103,7 @@ fn what_was_deleted_is_in_no_file_when_the_nodes_have_stopped() {
 }
 
 #[test]
-fn a_damaged_file_is_seen_and_comes_again() {
+fn corrupt_file_is_detected_and_refetched() {
     let (_author, reader, cid, secret) = author_and_reader();
     let files = || {
         let said: serde_json::Value =
@@ -128,7 +128,7 @@ fn a_damaged_file_is_seen_and_comes_again() {
 }
 
 #[test]
-fn what_is_one_s_own_is_not_purged() {
+fn own_content_cannot_be_purged() {
     let (author, .., cid, secret) = author_and_reader();
     for own in [&author.account, &cid] {
         let said = author.place.run(&["purge", own]);
@@ -139,7 +139,7 @@ fn what_is_one_s_own_is_not_purged() {
 }
 
 #[test]
-fn where_there_is_more_room_more_comes() {
+fn raising_quota_refetches_media() {
     let (_author, reader, ..) = author_and_reader();
     let kept = reader.place.json(&["mirror", "--total", "1kB"]);
     assert_eq!(
@@ -155,7 +155,7 @@ fn where_there_is_more_room_more_comes() {
 
 /// The nodes reconnect without configured peers, mDNS or a clean shutdown.
 #[test]
-fn who_was_met_is_remembered_whoever_dialled_and_whatever_ended_it() {
+fn inbound_and_outbound_peers_persist_across_crashes() {
     let (mut author, mut reader, ..) = author_and_reader();
     let account = author.account.clone();
     let reads = |reader: &Node, words: &str| reader.texts(&account).contains(&words.to_owned());
@@ -184,7 +184,7 @@ fn remembered(node: &Node) -> Vec<String> {
 }
 
 #[test]
-fn what_a_secret_follow_lacks_comes_after_a_restart() {
+fn quiet_follow_fetches_missing_media_after_restart() {
     let author = Node::new();
     let file = author.place.folder().join("a.wav");
     std::fs::write(&file, sound(5)).unwrap();

@@ -80,7 +80,7 @@ fn follow(place: &Place, account: &str, text: &str) {
 }
 
 #[test]
-fn two_who_know_nobody_meet_by_rendezvous_and_need_no_first_node_twice() {
+fn nodes_meet_by_rendezvous_and_restart_without_bootstrap_node() {
     let net = MainlineNet::new(20).unwrap();
     let [author, other, reader] = [Place::new(), Place::new(), Place::new()];
     author

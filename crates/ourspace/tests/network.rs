@@ -19,7 +19,7 @@ fn all_is_kept(follower: &Node, whom: &str) {
 }
 
 #[test]
-fn a_feed_is_followed_kept_and_served_on_when_its_author_is_gone() {
+fn follower_mirrors_and_serves_feed_while_author_is_offline() {
     let mut author = Node::new();
     author.post(&["before anybody followed"]);
     let mut follower = Node::new();
@@ -76,7 +76,7 @@ fn a_feed_is_followed_kept_and_served_on_when_its_author_is_gone() {
 }
 
 #[test]
-fn what_is_edited_deleted_and_forgotten_is_so_everywhere() {
+fn edits_and_deletions_propagate_and_unfollow_clears_feed() {
     let author = Node::new();
     let follower = Node::new();
     follower.follow(&author.account, &author);
@@ -104,7 +104,7 @@ fn what_is_edited_deleted_and_forgotten_is_so_everywhere() {
 }
 
 #[test]
-fn a_feed_on_any_web_host_is_found_kept_and_served_on() {
+fn feed_on_static_web_host_is_mirrored_and_served() {
     // The author never runs a node, and publishes on a plain web host.
     let author = Place::new();
     let account = author.json(&["whoami"])["account"]
@@ -141,7 +141,7 @@ fn a_feed_on_any_web_host_is_found_kept_and_served_on() {
 }
 
 #[test]
-fn two_devices_publish_while_parted_and_nothing_is_lost() {
+fn partitioned_devices_merge_without_data_loss() {
     let mut laptop = Node::new();
     let account = laptop.account.clone();
     let first = laptop.post(&["edited here, deleted there"]);
@@ -196,7 +196,7 @@ const RSS: &str = r#"<?xml version="1.0"?><rss version="2.0"><channel><title>Ord
 <pubDate>Fri, 02 Jan 2026 03:04:05 GMT</pubDate></item></channel></rss>"#;
 
 #[test]
-fn a_link_is_all_that_a_follower_needs() {
+fn invite_link_is_enough_to_follow() {
     let author = Node::new();
     author.post(&["found by a link"]);
     let code = author.place.folder().join("link.svg");
@@ -223,7 +223,7 @@ fn a_link_is_all_that_a_follower_needs() {
 }
 
 #[test]
-fn without_a_node_it_is_said_what_to_do() {
+fn commands_without_running_node_explain_how_to_start_it() {
     let place = Place::new();
     for words in [&["peers"][..], &["publish"]] {
         let said = place.run(words);

@@ -67,7 +67,7 @@ fn all_is_there(nodes: &[Node], said: &[Acknowledged], target: &str) {
 }
 
 #[test]
-fn nodes_are_killed_at_any_instant_and_nothing_acknowledged_is_lost() {
+fn acknowledged_writes_survive_random_kills() {
     let kills = env::var("OURSPACE_SOAK_KILLS").map_or(6, |kills| kills.parse().unwrap());
     let mut random = Random::new(u64::from(std::process::id()));
     println!("seed {}", std::process::id());

@@ -17,7 +17,7 @@ fn asked() -> (Node, Node, String) {
 }
 
 #[test]
-fn a_stranger_answers_while_the_author_is_away_and_all_see_it_and_its_end() {
+fn stranger_reply_and_deletion_propagate_despite_offline_author() {
     let (mut author, mirror, target) = asked();
     until("word of the follower", || {
         author.place.json(&["notifications"]) != serde_json::json!([])
@@ -75,7 +75,7 @@ fn a_stranger_answers_while_the_author_is_away_and_all_see_it_and_its_end() {
 }
 
 #[test]
-fn what_was_said_last_is_heard_though_its_author_leaves_at_once() {
+fn notices_sent_just_before_shutdown_are_delivered() {
     let (author, mirror, target) = asked();
     let mut stranger = Node::new();
     stranger.dial(&author);

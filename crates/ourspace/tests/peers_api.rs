@@ -58,7 +58,7 @@ impl Api {
 }
 
 #[test]
-fn the_description_is_true() {
+fn api_conforms_to_openapi_spec() {
     let api = Api::new();
     let program = api.program();
     let scratch = tempfile::tempdir().unwrap();
@@ -86,7 +86,7 @@ fn the_description_is_true() {
 }
 
 #[test]
-fn a_client_of_tus_sends_a_large_file() {
+fn tus_client_resumes_large_upload() {
     let api = Api::new();
     let program = api.program();
     let scratch = tempfile::tempdir().unwrap();
@@ -120,7 +120,7 @@ fn a_client_of_tus_sends_a_large_file() {
 }
 
 #[test]
-fn the_example_posts_and_shows() {
+fn example_script_posts_and_prints_timeline() {
     let api = Api::new();
     let program = api.program();
     let picture = Path::new(env!("CARGO_MANIFEST_DIR")).join("demo/lake.jpg");

@@ -43,7 +43,7 @@ fn beginning(place: &Place) -> (App, Value) {
 }
 
 #[test]
-fn a_newcomer_finds_their_way_in_a_browser() {
+fn new_user_completes_walkthrough_in_browser() {
     let neighbour = Node::new();
     neighbour.place.run(&["profile", "--name", "Bea"]).ok();
     neighbour.post(&["Bread from the oven, still warm."]);
@@ -63,7 +63,7 @@ fn a_newcomer_finds_their_way_in_a_browser() {
 }
 
 #[test]
-fn keys_alone_lead_everywhere_and_films_play() {
+fn keyboard_navigation_and_video_playback_work() {
     let reader = Node::new();
     let place = Place::empty();
     let (_app, app) = beginning(&place);
@@ -79,7 +79,7 @@ fn keys_alone_lead_everywhere_and_films_play() {
 }
 
 #[test]
-fn a_wallet_in_the_browser_signs_once_and_for_each_device() {
+fn browser_wallet_signs_initial_and_device_grants() {
     sign_in_the_browser(false);
 }
 
@@ -111,7 +111,7 @@ fn sign_in_the_browser(text_only: bool) {
 }
 
 #[test]
-fn anybodys_browser_checks_a_feed() {
+fn visitor_browser_verifies_public_feed() {
     let author = Node::new();
     author.place.run(&["profile", "--name", "Ada"]).ok();
     std::fs::write(author.place.folder().join("tone.wav"), served::sound()).unwrap();
@@ -172,7 +172,7 @@ fn anybodys_browser_checks_a_feed() {
 
 /// Each line becomes a post; some also serve as names, titles, warnings and alt text.
 #[test]
-fn what_strangers_write_stays_text() {
+fn untrusted_content_renders_as_inert_text() {
     let stranger = Node::new();
     let reader = Node::new();
     let lines: Vec<&str> = include_str!("peers/strangers.txt").lines().collect();
@@ -223,7 +223,7 @@ fn what_strangers_write_stays_text() {
 }
 
 #[test]
-fn open_pages_keep_up_with_each_other() {
+fn open_pages_stay_in_sync() {
     let (author, reader) = (Node::new(), Node::new());
     author
         .place
@@ -243,7 +243,7 @@ fn open_pages_keep_up_with_each_other() {
 }
 
 #[test]
-fn a_thread_grows_while_its_author_is_away() {
+fn thread_receives_replies_while_author_is_offline() {
     let mut author = Node::new();
     let follower = Node::new();
     let newcomer = Node::new();

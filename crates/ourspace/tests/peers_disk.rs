@@ -32,7 +32,7 @@ fn text(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn a_full_disk_is_said_and_changes_nothing() {
+fn full_disk_is_reported_without_changing_state() {
     let place = Place::new();
     place.run(&["post", "before"]).ok();
     let bytes = |seed: u32| -> Vec<u8> {
@@ -79,7 +79,7 @@ fn a_full_disk_is_said_and_changes_nothing() {
 }
 
 #[test]
-fn a_disk_that_is_full_while_importing_is_named() {
+fn full_disk_during_import_is_reported() {
     let place = Place::new();
     let post = |n: u32| {
         let text = "word ".repeat(2_000);
@@ -128,7 +128,7 @@ fn wav(samples: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn a_read_only_home_is_read_and_not_written() {
+fn read_only_data_directory_allows_reads_and_rejects_writes() {
     let place = Place::new();
     place.run(&["post", "before"]).ok();
     let output = on_a_disk(

@@ -11,7 +11,7 @@ fn peers() -> PathBuf {
 }
 
 #[test]
-fn streams_that_end_at_once_cost_next_to_nothing() {
+fn immediately_closed_streams_use_negligible_cpu() {
     let node = Node::new();
     let status = node.place.json(&["status"]);
     let listen = status["listen"].as_array().unwrap().iter();

@@ -227,7 +227,7 @@ fn alter(site: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn its_rss_is_followed_like_anybodys() {
+async fn exported_site_can_be_followed_as_web_feed() {
     let (author, _) = exported();
     let server = Server::of(&author.folder().join("site"));
     let (_place, home) = reader();

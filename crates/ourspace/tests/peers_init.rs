@@ -69,7 +69,7 @@ fn personal(text: &Value) -> String {
 }
 
 #[test]
-fn wallets_elsewhere_sign_the_first_grant_and_the_next() {
+fn external_wallets_sign_initial_and_later_grants() {
     for text in [false, true] {
         let place = Place::empty();
         let init = ["init", "--yes", "--wallet", ADDRESS];
@@ -110,7 +110,7 @@ fn wallets_elsewhere_sign_the_first_grant_and_the_next() {
 }
 
 #[test]
-fn a_key_store_of_eth_account_is_taken() {
+fn eth_account_keystore_is_imported() {
     let place = Place::empty();
     let file = eth_account(
         "Account.encrypt(asked['secret'], 'its own password')",

@@ -75,7 +75,7 @@ fn fetch(peer: &mut IpfsNode, root: &str, files: &BTreeMap<String, Vec<u8>>) {
 }
 
 #[test]
-fn stock_nodes_find_a_feed_and_keep_it_alive() {
+fn standard_ipfs_nodes_discover_and_pin_feed() {
     // The shared bootstrap node, which follows and mirrors nothing.
     let common = Node::new();
     // New roots are announced at most every ten minutes, so this one must be the first.

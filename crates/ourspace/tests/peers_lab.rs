@@ -195,7 +195,7 @@ fn second_device(first: &Place) -> Place {
 }
 
 #[test]
-fn news_gets_through_all_routers_and_over_a_cut() {
+fn announcements_cross_all_nat_types_and_survive_a_partition() {
     let net = Net::start();
     first_contact(&net);
     news(&net);
@@ -303,7 +303,7 @@ fn cut(net: &Net) {
 
 /// ISPs reassign addresses overnight, and laptops change networks.
 #[test]
-fn news_comes_whoever_of_the_two_gets_another_address() {
+fn announcements_arrive_after_either_peer_changes_address() {
     let mut lab = Lab::new(WEATHER).unwrap();
     let mut start = |known: Option<&str>| {
         let host = lab.host(Nat::Open).unwrap();
@@ -329,7 +329,7 @@ fn news_comes_whoever_of_the_two_gets_another_address() {
 
 /// Some networks allow only TCP, which by default takes 15 minutes to detect a dead peer.
 #[test]
-fn who_is_gone_is_noticed_where_only_tcp_gets_through() {
+fn dead_peer_is_detected_on_a_tcp_only_network() {
     let mut lab = Lab::new(WEATHER).unwrap();
     let (home, strict) = (lab.host(Nat::Open).unwrap(), lab.host(Nat::Open).unwrap());
     let rules = "add table ip strict; \

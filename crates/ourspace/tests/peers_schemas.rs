@@ -141,7 +141,7 @@ fn ask_everything(asked: &mut Recorder) {
 }
 
 #[test]
-fn every_answer_is_as_its_schema_says() {
+fn every_response_matches_its_schema() {
     let mut asked = Recorder {
         place: Place::new(),
         answers: Vec::new(),

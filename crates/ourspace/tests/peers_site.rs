@@ -154,14 +154,14 @@ fn posts(place: &Place) -> usize {
 }
 
 #[test]
-fn the_folder_is_the_tree_that_the_record_names() {
+fn exported_directory_hashes_to_the_record_root() {
     let (place, site) = place();
     let root = node_says(&["root", site.to_str().unwrap()]);
     assert_eq!(root, place.json(&["whoami"])["root"]);
 }
 
 #[test]
-fn ethereum_tools_name_the_signers() {
+fn ethereum_tools_recover_the_signers() {
     let place = Place::new();
     place.json(&["post", "Hello"]);
     place.json(&["export", "site"]);
@@ -199,7 +199,7 @@ fn ethereum_tools_name_the_signers() {
 }
 
 #[test]
-fn what_is_served_is_what_is_exported() {
+fn served_files_match_exported_files() {
     let (place, site) = place();
     let server = Server::start(&mut place.command(&["--json", "--local", "--port", "0"]));
     let list = fs::read_to_string(site.join(".well-known/ourspace/files")).unwrap();
@@ -246,7 +246,7 @@ fn judge(place: &Place, verified: &Value) {
 }
 
 #[test]
-fn xsltproc_makes_a_page_of_the_exported_feed() {
+fn xsltproc_renders_the_exported_feed() {
     let (place, site) = place();
     let mut xsltproc = Command::new("xsltproc");
     let page = run(

@@ -29,7 +29,7 @@ fn address(node: &Node) -> String {
 }
 
 #[test]
-fn who_restores_and_posts_at_once_loses_nothing() {
+fn posting_right_after_a_restore_loses_no_data() {
     let mut lost = Node::new();
     let ada = lost.account.clone();
     let ben = Node::new();
@@ -74,7 +74,7 @@ fn who_restores_and_posts_at_once_loses_nothing() {
 }
 
 #[test]
-fn a_device_that_was_taken_back_leaves_nothing_at_those_that_stay() {
+fn revoked_device_changes_are_undone_on_remaining_devices() {
     let mut phone = Node::new();
     let ada = phone.account.clone();
     let kept = phone.post(&["kept"]);

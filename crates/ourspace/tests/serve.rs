@@ -14,7 +14,7 @@ use ourspace_testkit::signing::NOW;
 use ourspace_wallet::SecretKey;
 
 #[test]
-fn the_feed_is_served_and_only_to_this_machine() {
+fn feed_is_served_to_localhost_only() {
     let place = Place::new();
     let server = Server::start(&place, &[]);
     let page = server.get("/").ok();
@@ -186,7 +186,7 @@ fn blocks(server: &Server, id: &str) {
 }
 
 #[test]
-fn media_come_in_ranges() {
+fn media_supports_range_requests() {
     let place = Place::new();
     let sound = sound();
     std::fs::write(place.folder().join("a.wav"), &sound).unwrap();
@@ -246,7 +246,7 @@ fn media_come_in_ranges() {
 
 /// Log messages from library crates reach the terminal.
 #[test]
-fn what_cannot_be_served_is_logged() {
+fn media_serving_errors_are_logged() {
     let place = Place::new();
     std::fs::write(place.folder().join("a.wav"), sound()).unwrap();
     let posted = place.json(&["post", "Listen", "--media", "a.wav"]);
@@ -278,7 +278,7 @@ fn what_cannot_be_served_is_logged() {
 }
 
 #[test]
-fn a_successors_statement_is_served() {
+fn succession_statement_is_served() {
     const PATH: &str = "/.well-known/ourspace/succession.cbor";
     let place = Place::new();
     let key = SecretKey::generate().unwrap();

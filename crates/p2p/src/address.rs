@@ -326,7 +326,7 @@ mod tests {
     const PEER: &str = "12D3KooWLCY4gacWkCSKCwveJb5322AwXdZDL29g7Gos3zHT9SvW";
 
     #[test]
-    fn addresses_of_nodes_have_a_host_and_a_port() {
+    fn peer_addresses_require_a_host_and_port() {
         for right in [
             "/ip4/192.0.2.7/tcp/4011".to_owned(),
             format!("/ip6/2001:db8::7/udp/4011/quic-v1/p2p/{PEER}"),

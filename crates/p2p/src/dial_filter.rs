@@ -249,7 +249,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_of_other_peoples_networks_are_not_dialled() {
+    fn private_addresses_of_other_networks_are_not_dialed() {
         let (one, other) = (PeerId::random(), PeerId::random());
         let at = |ip: &str, peer: PeerId| -> Multiaddr {
             format!("/ip4/{ip}/udp/4011/quic-v1/p2p/{peer}")

@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_flood_of_connections_leaves_the_door_open_for_others() {
+    async fn connection_flood_does_not_block_other_subnets() {
         let time = Arc::new(AtomicU64::new(10_000));
         let clock = Arc::clone(&time);
         let clock: Clock = Arc::new(move || clock.load(Ordering::Relaxed));

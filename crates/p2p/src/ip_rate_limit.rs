@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn connections_of_one_part_share_what_it_may() {
+    fn connections_from_one_subnet_share_a_rate_limit() {
         let mut meters = Meters::new(Rate {
             burst: 100,
             second: 1,

@@ -293,12 +293,12 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn what_is_only_told_arrives_over_tcp() {
+    async fn one_way_messages_arrive_over_tcp() {
         what_is_only_told_arrives("/ip4/127.0.0.1/tcp/0").await;
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn what_is_only_told_arrives_over_quic() {
+    async fn one_way_messages_arrive_over_quic() {
         what_is_only_told_arrives("/ip4/127.0.0.1/udp/0/quic-v1").await;
     }
 }

@@ -94,7 +94,7 @@ mod tests {
     use futures::{AsyncReadExt as _, AsyncWriteExt as _, executor::block_on, io::Cursor};
 
     #[test]
-    fn each_direction_has_its_count() {
+    fn bytes_are_counted_per_direction() {
         let meter = Meter::default();
         let mut all = Vec::new();
         block_on(

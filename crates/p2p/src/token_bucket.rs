@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_remembered_is_bounded() {
+    fn tracked_senders_are_bounded() {
         let rate = Rate {
             burst: 10,
             second: 1,

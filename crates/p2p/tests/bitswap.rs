@@ -41,7 +41,7 @@ fn misbehaved(node: &Node, what: Misbehaviour) -> Event {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_tree_comes_over_tcp_and_over_memory() {
+async fn tree_is_fetched_over_tcp_and_memory_transports() {
     let files = tree::files(64 << 20, 3000);
     let (blocks, root) = tree::build(&files);
     for way in [Way::Tcp, Way::Memory] {
@@ -64,7 +64,7 @@ async fn a_tree_comes_over_tcp_and_over_memory() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn of_several_providers_the_lying_silent_and_slow_ones_hurt_nobody() {
+async fn fetch_tolerates_dishonest_unresponsive_and_slow_providers() {
     let (blocks, pieces) = file(96);
     let silent = Arc::new(Silent::default());
     let liar = start(Arc::new(Lying(blocks.clone()))).await;
@@ -133,7 +133,7 @@ async fn a_provider_that_dies_in_the_middle_is_replaced() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cancelled_blocks_do_not_come_and_hurried_ones_come_first() {
+async fn canceled_blocks_are_skipped_and_prioritized_ones_arrive_first() {
     let (blocks, pieces) = file(64);
     let pace = Duration::from_millis(20);
     let from = start(Arc::new(Slow(blocks.clone(), pace))).await;
@@ -157,7 +157,7 @@ async fn cancelled_blocks_do_not_come_and_hurried_ones_come_first() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_nobody_has_is_searched_for_and_then_missing() {
+async fn unavailable_block_is_reported_missing_after_a_search() {
     let (blocks, pieces) = file(4);
     let nobody = Node::empty(Way::Tcp).await;
     let somebody = start(Arc::new(blocks.clone())).await;
@@ -209,7 +209,7 @@ async fn sessions_share_a_provider_and_end_by_being_dropped() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_session_whose_node_is_gone_says_so() {
+async fn session_reports_missing_blocks_after_node_shutdown() {
     let to = Node::empty(Way::Memory).await;
     let mut session = to.handle.open(&[]);
     let absent = Cid::of(Codec::Raw, b"x");
@@ -220,7 +220,7 @@ async fn a_session_whose_node_is_gone_says_so() {
 
 /// Small blocks are sent immediately, so the connection looks idle between requests.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_asks_now_and_then_is_not_hung_up_on() {
+async fn intermittent_requests_keep_the_connection_open() {
     let (blocks, _) = tree::build(&tree::files(0, 9));
     let (from, to) = (
         Node::with(Way::Tcp, &blocks).await,

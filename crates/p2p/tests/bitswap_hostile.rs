@@ -44,7 +44,7 @@ async fn wait_for_violation(node: &Node, what: impl Fn(&Wrong) -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn floods_and_slow_readers_leave_others_their_speed() {
+async fn floods_and_slow_readers_do_not_slow_other_peers() {
     let (blocks, root) = tree::build(&tree::files(48 << 20, 500));
     let node = Node::with(Way::Tcp, &blocks).await;
     let time = async |node: &Node| {
@@ -98,7 +98,7 @@ async fn floods_and_slow_readers_leave_others_their_speed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_does_not_read_is_told_of_and_loses_what_waits() {
+async fn stalled_reader_is_reported_and_its_queue_dropped() {
     let (blocks, _) = tree::build(&tree::files(32 << 20, 0));
     let limits = Limits {
         slow_reader: Duration::from_millis(500),
@@ -119,7 +119,7 @@ async fn who_does_not_read_is_told_of_and_loses_what_waits() {
 
 /// Asserts the minimum time that the rate limit allows, so a slow machine cannot fail it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn blocks_that_nobody_asked_for_wait_at_their_sender() {
+async fn unsolicited_blocks_are_throttled() {
     let node = Node::empty(Way::Tcp).await;
     let mut stranger = Stranger::dial(&node.address).await;
     let mut stream = stranger.open(V1_2).await;
@@ -144,7 +144,7 @@ async fn blocks_that_nobody_asked_for_wait_at_their_sender() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn garbage_and_too_many_streams_are_told_of() {
+async fn malformed_messages_and_excess_streams_are_reported() {
     let node = Node::empty(Way::Tcp).await;
     let mut stranger = Stranger::dial(&node.address).await;
     let mut stream = stranger.open(V1_2).await;
@@ -169,7 +169,7 @@ async fn garbage_and_too_many_streams_are_told_of() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn older_versions_are_answered() {
+async fn older_protocol_versions_are_served() {
     let bytes = b"an old block".to_vec();
     let cid = Cid::of(Codec::DagPb, &bytes);
     let absent = Cid::of(Codec::DagPb, b"absent");

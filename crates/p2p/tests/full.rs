@@ -81,7 +81,7 @@ fn plain(number: u8) -> Config {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whom_many_have_dialled_can_still_dial_and_soon_has_room_again() {
+async fn node_at_inbound_limit_can_dial_and_soon_frees_slots() {
     let hub = Hub::keeping(0, plain(100)).await;
     let mut others = Vec::new();
     for number in 0..12 {
@@ -106,7 +106,7 @@ async fn whom_many_have_dialled_can_still_dial_and_soon_has_room_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_is_fetching_is_not_hung_up_on() {
+async fn fetching_peer_survives_connection_pruning() {
     let block = Block::new(Codec::Raw, b"a part of a film".to_vec());
     let blocks = Arc::new(HashMap::from([(block.cid(), block.bytes().to_vec())]));
     let hub = Hub::keeping(
@@ -131,7 +131,7 @@ async fn who_is_fetching_is_not_hung_up_on() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_is_reached_through_a_relay_is_not_hung_up_on_by_it() {
+async fn relay_client_survives_connection_pruning() {
     let by_tcp = |number| Config {
         listen: vec!["/ip4/127.0.0.1/tcp/0".to_owned()],
         ..plain(number)

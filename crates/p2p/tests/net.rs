@@ -14,7 +14,7 @@ use ourspace_testkit::signing::TestKey;
 use tokio_util::sync::CancellationToken;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_one_puts_any_other_finds() {
+async fn published_dht_entry_is_found_by_other_nodes() {
     let nodes = net(24, 8).await;
     quiet(&nodes).await;
     let author = TestKey::named("author");
@@ -48,7 +48,7 @@ async fn what_one_puts_any_other_finds() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_row_does_not_wait_for_a_node_that_has_stopped_to_answer() {
+async fn dht_put_does_not_wait_for_an_unresponsive_node() {
     let nodes = net(3, 8).await;
     // This node's task is not polled after it joins, so it stays connected but never responds.
     let mut config = config(9, 8);
@@ -72,7 +72,7 @@ async fn a_row_does_not_wait_for_a_node_that_has_stopped_to_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn news_reaches_followers_and_nobody_else() {
+async fn announcements_reach_only_followers() {
     let mut nodes = net(16, 8).await;
     quiet(&nodes).await;
     let author = TestKey::named("author");
@@ -98,7 +98,7 @@ async fn news_reaches_followers_and_nobody_else() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_was_started_anew_hears_news_although_the_old_connection_seems_to_be_there() {
+async fn announcements_flow_after_a_restart_despite_a_stale_connection() {
     let author = TestKey::named("author");
     let (account, at) = (author.address(), now());
     let first = start(config(1, 8)).await;
@@ -125,7 +125,7 @@ async fn who_was_started_anew_hears_news_although_the_old_connection_seems_to_be
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn news_of_more_friends_than_there_are_connections_comes_all_the_same() {
+async fn announcements_arrive_when_follows_exceed_the_connection_limit() {
     let mut few = config(200, 8);
     // With leases, this allows four connections.
     few.budget.connections = 1;
@@ -163,7 +163,7 @@ async fn news_of_more_friends_than_there_are_connections_comes_all_the_same() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn those_who_bring_news_stay_beyond_the_budget_and_who_has_enough_does_not_come_back() {
+async fn forwarding_peers_survive_pruning_and_pruned_peers_do_not_redial() {
     let mut nodes: Vec<Running> = Vec::new();
     for number in 0..16 {
         let mut config = config(number, 8);
@@ -199,7 +199,7 @@ async fn those_who_bring_news_stay_beyond_the_budget_and_who_has_enough_does_not
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_follows_no_longer_does_not_go_on_saying_so() {
+async fn unfollowing_stops_providing_the_feed() {
     let nodes = net(2, 8).await;
     let (node, account) = (&nodes[0].node, TestKey::named("author").address());
     let provided = async || node.status().await.unwrap().counts["keys_provided"];
@@ -210,7 +210,7 @@ async fn who_follows_no_longer_does_not_go_on_saying_so() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_without_memory_to_spare_lets_nobody_in() {
+async fn node_over_its_memory_limit_denies_inbound_connections() {
     let by_tcp = |number, memory| {
         let mut config = config(number, 8);
         config.listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned()];

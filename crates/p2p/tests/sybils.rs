@@ -177,11 +177,11 @@ async fn newest_is_found_around(old_is_told: bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_newest_is_found_around_liars_that_say_nothing() {
+async fn newest_record_is_found_despite_withholding_sybils() {
     newest_is_found_around(false).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_newest_is_found_around_liars_that_tell_the_old() {
+async fn newest_record_is_found_despite_sybils_serving_stale_ones() {
     newest_is_found_around(true).await;
 }

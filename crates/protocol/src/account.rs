@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_typing_error_is_noticed() {
+    fn mistyped_address_is_rejected() {
         let wrong = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAeD";
         assert_eq!(wrong.parse::<Account>(), Err(AccountError::Checksum));
         assert_eq!("0x12".parse::<Account>(), Err(AccountError::Form));

@@ -339,7 +339,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn heads_are_shortest_both_ways() {
+    fn shortest_header_encoding_is_written_and_required() {
         for value in [
             0,
             23,
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn lengths_are_never_believed() {
+    fn declared_lengths_are_not_trusted() {
         let huge = [0x5b, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1];
         assert_eq!(Reader::new(&huge).bytes(), Err(CborError::Truncated));
         assert_eq!(

@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read() {
+    fn invite_links_round_trip() {
         let (one, six) = (address(), format!("/ip6/2001:db8::7/tcp/4011/p2p/{PEER}"));
         let relayed = format!("{one}/p2p-circuit/p2p/{PEER}");
         let account = ACCOUNT.parse().unwrap();
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn what_leads_elsewhere_is_refused() {
+    fn invalid_invite_links_are_rejected() {
         let wrong = |text: &str| text.parse::<Link>().unwrap_err();
         assert_eq!(wrong(ACCOUNT), LinkError::Form);
         assert_eq!(

@@ -472,7 +472,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn memory_of_grants_is_bounded() {
+    fn grant_cache_is_bounded() {
         let mut known = KnownGrants::new();
         for number in 0..5_000_u64 {
             let key = sha256(&number.to_be_bytes());

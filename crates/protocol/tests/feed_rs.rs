@@ -65,12 +65,12 @@ fn compare(ending: &str, form: &FeedType) {
 }
 
 #[test]
-fn the_rss_is_read() {
+fn feed_rs_parses_the_rss_feed() {
     compare("xml", &FeedType::RSS2);
 }
 
 #[test]
-fn the_json_is_read() {
+fn feed_rs_parses_the_json_feed() {
     compare("json", &FeedType::JSON);
 }
 

@@ -214,7 +214,7 @@ proptest! {
 
     /// Files in the tree can be re-rendered from the state, byte for byte.
     #[test]
-    fn rendered_files_are_the_named_ones(all in vec(changes(), 1..8)) {
+    fn rendered_files_match_their_tree_links(all in vec(changes(), 1..8)) {
         let feed = Feed::of(&all);
         for (path, link) in feed.tree.iter().filter(|(path, _)| !path.starts_with("media/")) {
             let bytes = rendered(&feed.state, ACCOUNT, path).unwrap();

@@ -41,7 +41,7 @@ fn on_disk(folder: &Path, prefix: &str, all: &mut BTreeMap<String, Vec<u8>>) {
 }
 
 #[test]
-fn the_sample_feed_is_what_it_was() {
+fn sample_feed_matches_golden_files() {
     let folder = folder().join("tree");
     let tree = tree();
     assert_eq!(tree, self::tree(), "two renderings of one feed differ");
@@ -76,7 +76,7 @@ fn the_sample_feed_is_what_it_was() {
 
 /// `markdown.json` is a list of `{"text", "html"}` that includes the unit tests' `attacks.txt`.
 #[test]
-fn markdown_is_what_it_was() {
+fn markdown_matches_golden_output() {
     let path = folder().join("markdown.json");
     let cases: Vec<Value> = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
     assert!(cases.len() > 150, "the corpus is cut short");
@@ -172,7 +172,7 @@ fn resolve(from: &str, url: &str) -> String {
 /// Crates whose code or tables affect the output are pinned in both the lock file and the manifest
 /// (`cargo install` may ignore the lock file).
 #[test]
-fn the_render_path_is_pinned() {
+fn renderer_dependencies_are_pinned() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let lock = fs::read_to_string(root.join("Cargo.lock")).unwrap();
     let manifest = fs::read_to_string(root.join("Cargo.toml")).unwrap();

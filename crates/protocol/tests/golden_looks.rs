@@ -186,7 +186,7 @@ fn face(n: u8) -> Value {
 }
 
 #[test]
-fn looks_are_what_they_were() {
+fn items_and_avatars_match_golden_output() {
     let items = [excerpts(), attachments(), colours(), relations()];
     let looks: Vec<Value> = items
         .into_iter()

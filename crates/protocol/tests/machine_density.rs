@@ -52,7 +52,7 @@ fn learnt(nodes: &[Key], rng: &mut Rng) -> Density {
 }
 
 #[test]
-fn the_size_of_the_network_is_told_from_a_few_places() {
+fn network_size_is_estimated_from_a_few_probes() {
     for size in [12_u64, 200, 10_000] {
         let nodes = net(size);
         let mut density = learnt(&nodes, &mut Rng::new(size));
@@ -67,7 +67,7 @@ fn the_size_of_the_network_is_told_from_a_few_places() {
 }
 
 #[test]
-fn crowds_are_seen_and_chance_is_not_taken_for_one() {
+fn sybil_clusters_are_detected_with_few_false_positives() {
     let nodes = net(3_000);
     let spacing = learnt(&nodes, &mut Rng::new(7)).spacing().unwrap();
     let mut wrong = 0;
@@ -87,7 +87,7 @@ fn crowds_are_seen_and_chance_is_not_taken_for_one() {
 }
 
 #[test]
-fn a_crowd_at_one_s_own_place_says_nothing_about_the_network() {
+fn sybil_cluster_at_own_key_does_not_skew_the_size_estimate() {
     let nodes = net(3_000);
     let own = position("own");
     let mut density = learnt(&nodes, &mut Rng::new(3));
@@ -99,7 +99,7 @@ fn a_crowd_at_one_s_own_place_says_nothing_about_the_network() {
 /// With forty Sybils closest to the key, the additional lookups still find the region's honest
 /// nodes.
 #[test]
-fn the_region_is_seen_around_a_crowd() {
+fn region_search_finds_honest_nodes_around_a_sybil_cluster() {
     let nodes = net(3_000);
     let mut rng = Rng::new(5);
     let spacing = learnt(&nodes, &mut rng).spacing().unwrap();
@@ -125,7 +125,7 @@ fn the_region_is_seen_around_a_crowd() {
 }
 
 #[test]
-fn probes_come_soon_and_then_seldom() {
+fn probes_start_early_then_back_off() {
     let nodes = net(50);
     let mut density = Density::new(20);
     let mut probes = Vec::new();
@@ -143,7 +143,7 @@ fn probes_come_soon_and_then_seldom() {
 }
 
 #[test]
-fn of_a_crowd_only_so_many_count_as_stand_there_by_chance() {
+fn closer_node_count_discounts_a_sybil_cluster() {
     let nodes = net(1_000);
     let spacing = learnt(&nodes, &mut Rng::new(2)).spacing();
     let row = position("row");

@@ -22,7 +22,7 @@ fn heads(author: &TestKey, at: u64) -> Heads {
 }
 
 #[test]
-fn a_stranger_is_not_content_with_many_who_agree() {
+fn cold_lookup_does_not_settle_early_on_matching_responses() {
     let author = TestKey::named("author");
     let (old, new) = (heads(&author, NOW - 9), heads(&author, NOW - 5));
     let (old, new) = (rows::encode(&old), rows::encode(&new));
@@ -50,7 +50,7 @@ fn a_stranger_is_not_content_with_many_who_agree() {
 }
 
 #[test]
-fn slow_answers_are_waited_for_but_not_for_ever() {
+fn lookup_waits_for_slow_responses_until_a_deadline() {
     let author = TestKey::named("author");
     let old = rows::encode(&heads(&author, NOW - 9));
     let known = &mut KnownGrants::new();
@@ -63,7 +63,7 @@ fn slow_answers_are_waited_for_but_not_for_ever() {
 }
 
 #[test]
-fn who_knows_the_newest_has_heard_enough_when_half_have_it() {
+fn lookup_settles_when_half_the_peers_have_the_known_record() {
     let author = TestKey::named("author");
     let (old, new) = (heads(&author, NOW - 9), heads(&author, NOW - 5));
     let known = &mut KnownGrants::new();
@@ -85,7 +85,7 @@ fn who_knows_the_newest_has_heard_enough_when_half_have_it() {
 }
 
 #[test]
-fn a_record_is_not_hidden_by_what_is_beside_it() {
+fn valid_record_is_accepted_from_an_entry_containing_junk() {
     let author = TestKey::named("author");
     let row = rows::encode(&heads(&author, NOW - 5));
     // The same record, followed by an invalid one.

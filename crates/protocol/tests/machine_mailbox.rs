@@ -31,7 +31,7 @@ fn entry(mark: u64, standing: Standing) -> Entry {
 }
 
 #[test]
-fn a_hundred_thousand_strangers_displace_nobody_who_is_near() {
+fn spam_from_strangers_does_not_evict_near_authors() {
     let mut mailbox = Mailbox::new(SECRET, []);
     for friend in 0..100 {
         for item in 0..10 {
@@ -64,7 +64,7 @@ fn a_hundred_thousand_strangers_displace_nobody_who_is_near() {
 }
 
 #[test]
-fn what_is_still_to_be_handed_over_gives_way_to_nobody() {
+fn undelivered_own_notices_are_not_evicted_by_others() {
     let mut mailbox = Mailbox::new(SECRET, []);
     // Our own notices are the oldest, and outnumber any other author's.
     for item in 0..10 {
@@ -97,7 +97,7 @@ fn what_is_still_to_be_handed_over_gives_way_to_nobody() {
 }
 
 #[test]
-fn whoever_is_near_and_sends_too_much_only_displaces_themselves() {
+fn flooding_near_author_evicts_only_their_own_notices() {
     let mut mailbox = Mailbox::new(SECRET, []);
     for friend in 0..50 {
         mailbox.offer(key(friend, 1), entry(friend, Standing::Near), NOW);
@@ -120,7 +120,7 @@ fn whoever_is_near_and_sends_too_much_only_displaces_themselves() {
 }
 
 #[test]
-fn one_for_each_item_and_a_deletion_stays() {
+fn one_notice_is_stored_per_item_and_deletion_is_final() {
     let mut mailbox = Mailbox::new(SECRET, []);
     let first = entry(1, Standing::Near);
     let edited = Entry {
@@ -147,7 +147,7 @@ fn one_for_each_item_and_a_deletion_stays() {
 }
 
 #[test]
-fn two_that_are_compared_become_one() {
+fn mailboxes_converge_after_sync() {
     let fill = |from: u64, to: u64| {
         let mut mailbox = Mailbox::new(SECRET, []);
         for item in from..to {
@@ -173,7 +173,7 @@ fn two_that_are_compared_become_one() {
 }
 
 #[test]
-fn two_full_ones_come_to_rest() {
+fn sync_between_full_mailboxes_terminates() {
     let mut one = Mailbox::new(1, []);
     let mut other = Mailbox::new(2, []);
     for spam in 0..1_000 {

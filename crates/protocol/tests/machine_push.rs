@@ -200,7 +200,7 @@ fn publish(world: &mut World, news: Arc<Announcement>) -> (usize, Vec<Millis>) {
 }
 
 #[test]
-fn news_reaches_everybody_about_once() {
+fn announcement_reaches_every_node_about_once() {
     let author = TestKey::named("author");
     let mut world = World::new(200, 20, author.address());
     world.run(NOW + 5_000);
@@ -220,7 +220,7 @@ fn news_reaches_everybody_about_once() {
 }
 
 #[test]
-fn whoever_knows_only_the_author_gets_the_news_however_many_they_are() {
+fn announcement_reaches_all_followers_in_a_star_topology() {
     let author = TestKey::named("author");
     let mut world = World::apart(100, author.address());
     for follower in 1..100 {
@@ -235,7 +235,7 @@ fn whoever_knows_only_the_author_gets_the_news_however_many_they_are() {
 }
 
 #[test]
-fn nodes_that_keep_news_to_themselves_hold_up_nobody_for_long() {
+fn non_forwarding_nodes_delay_delivery_only_briefly() {
     let author = TestKey::named("author");
     let mut world = World::new(200, 20, author.address());
     world.run(NOW + 5_000);
@@ -253,7 +253,7 @@ fn nodes_that_keep_news_to_themselves_hold_up_nobody_for_long() {
 }
 
 #[test]
-fn the_loss_of_a_node_is_mended_before_the_next_news() {
+fn tree_is_repaired_after_node_loss_before_the_next_announcement() {
     let author = TestKey::named("author");
     let mut world = World::new(100, 12, author.address());
     world.run(NOW + 5_000);
@@ -278,7 +278,7 @@ fn the_loss_of_a_node_is_mended_before_the_next_news() {
 }
 
 #[test]
-fn old_and_repeated_news_goes_no_further() {
+fn stale_and_duplicate_announcements_are_not_forwarded() {
     let author = TestKey::named("author");
     let mut node: Push<Peer> = Push::new(3);
     let account = author.address();
@@ -335,7 +335,7 @@ fn old_and_repeated_news_goes_no_further() {
 }
 
 #[test]
-fn who_is_met_after_the_news_hears_of_it_at_once() {
+fn newly_connected_peer_promptly_gets_the_missed_announcement() {
     let author = TestKey::named("author");
     let mut world = World::new(2, 2, author.address());
     world.run(NOW + 5_000);
@@ -366,7 +366,7 @@ fn who_is_met_after_the_news_hears_of_it_at_once() {
 
 /// A mirror gets the record from a web host and is its peers' only source.
 #[test]
-fn what_one_has_learnt_by_another_way_reaches_all_who_are_near() {
+fn record_learned_out_of_band_is_propagated_to_peers() {
     let author = TestKey::named("author");
     let mut world = World::new(5, 2, author.address());
     for peer in 2..4 {
@@ -384,7 +384,7 @@ fn what_one_has_learnt_by_another_way_reaches_all_who_are_near() {
 }
 
 #[test]
-fn who_passes_news_on_is_known_to_have_it() {
+fn forwarding_peer_becomes_a_swarm_member() {
     let author = TestKey::named("alice");
     let account = author.address();
     let mut node: Push<Peer> = Push::new(1);
@@ -398,7 +398,7 @@ fn who_passes_news_on_is_known_to_have_it() {
 }
 
 #[test]
-fn a_flood_of_an_author_is_not_passed_on_and_the_newest_of_it_is() {
+fn author_flood_is_throttled_but_the_newest_record_is_forwarded() {
     let author = TestKey::named("author");
     let flood: Vec<_> = (0..2_500)
         .map(|number| announcement(&author, number))
@@ -438,7 +438,7 @@ fn grown(author: &TestKey) -> World {
 }
 
 #[test]
-fn who_asks_the_author_for_news_takes_it_from_nobody_else() {
+fn grafting_onto_the_author_does_not_delay_other_followers() {
     let author = TestKey::named("author");
     let mut world = grown(&author);
     for peer in 50..60 {
@@ -450,7 +450,7 @@ fn who_asks_the_author_for_news_takes_it_from_nobody_else() {
 }
 
 #[test]
-fn a_lost_branch_is_replaced_however_many_are_left() {
+fn lost_branch_is_replaced_regardless_of_branch_count() {
     let node = &mut grown(&TestKey::named("author")).nodes[0];
     let before = node.branches();
     assert!(before.len() > 10);

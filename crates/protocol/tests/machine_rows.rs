@@ -47,7 +47,7 @@ fn put(rows: &mut Rows, key: Key, value: &[u8]) -> Result<Put, RowRefusal> {
 }
 
 #[test]
-fn a_row_only_gets_newer() {
+fn entry_is_updated_only_by_newer_records() {
     let author = TestKey::named("author");
     let key = rows::key_of(author.address());
     let mut keeper = Rows::new([0; 32], Room::default());
@@ -75,7 +75,7 @@ fn a_row_only_gets_newer() {
 }
 
 #[test]
-fn what_is_not_believed_is_not_kept() {
+fn invalid_entries_are_not_stored() {
     let (author, other) = (TestKey::named("author"), TestKey::named("other"));
     let key = rows::key_of(author.address());
     let mut keeper = Rows::new([0; 32], Room::default());
@@ -106,7 +106,7 @@ fn what_is_not_believed_is_not_kept() {
 }
 
 #[test]
-fn rows_that_are_far_go_first_and_followed_ones_stay() {
+fn distant_entries_are_evicted_first_and_followed_ones_are_kept() {
     let room = Room {
         bytes: 40_000,
         nearer: 3,
@@ -162,7 +162,7 @@ fn rows_that_are_far_go_first_and_followed_ones_stay() {
 }
 
 #[test]
-fn who_is_far_from_a_key_names_few_and_who_is_near_names_all() {
+fn node_far_from_a_key_returns_fewer_peers() {
     let named = |own: u8, holds| {
         let mut named: Vec<u8> = (0..40).step_by(2).collect();
         rows::thin_out(&mut named, |node| [*node; 32], &[own; 32], holds);

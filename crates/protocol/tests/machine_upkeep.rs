@@ -69,13 +69,13 @@ fn is_provide(task: &Task) -> bool {
 }
 
 #[test]
-fn nobody_is_searched_for_where_enough_are_connected() {
+fn no_search_runs_when_enough_members_are_connected() {
     let done = run(&mut following(500), START + 12 * HOUR, (3, 1));
     assert_eq!(count(&done, is_search), 0);
 }
 
 #[test]
-fn who_has_company_searches_every_other_day() {
+fn node_with_a_swarm_member_searches_every_two_days() {
     let mut upkeep = following(500);
     let done = run(&mut upkeep, START + MINUTE, (1, 2));
     assert!(count(&done, is_search) < 5, "all of them at the start");
@@ -91,7 +91,7 @@ fn who_has_company_searches_every_other_day() {
 }
 
 #[test]
-fn who_is_alone_searches_soon_and_again_and_looks_for_the_row() {
+fn isolated_node_searches_early_retries_and_looks_up_the_entry() {
     let mut upkeep = following(1);
     let done = run(&mut upkeep, START + 30 * SECOND, (0, 0));
     let (at, _) = done.iter().find(|(_, task)| is_search(task)).unwrap();
@@ -105,7 +105,7 @@ fn who_is_alone_searches_soon_and_again_and_looks_for_the_row() {
 }
 
 #[test]
-fn at_a_start_there_is_time_to_meet_those_who_are_known() {
+fn startup_delays_searches_so_known_peers_can_connect() {
     let mut upkeep = following(500);
     // No peers are connected for five seconds.
     let alone = run(&mut upkeep, START + 5 * SECOND, (0, 0));
@@ -123,7 +123,7 @@ fn at_a_start_there_is_time_to_meet_those_who_are_known() {
 }
 
 #[test]
-fn a_look_that_ends_while_the_row_is_put_does_not_have_it_put_again() {
+fn lookup_finishing_during_a_put_does_not_repeat_the_put() {
     let mut upkeep = following(1);
     let puts = |upkeep: &mut Upkeep, until| {
         let done = run(upkeep, until, (1, 1));
@@ -140,7 +140,7 @@ fn a_look_that_ends_while_the_row_is_put_does_not_have_it_put_again() {
 }
 
 #[test]
-fn a_row_is_not_looked_for_at_once_where_somebody_is_named() {
+fn entry_lookup_is_deferred_when_providers_are_found() {
     let looks = |named| {
         let mut upkeep = following(500);
         // Each account's first search, with no peers connected yet.
@@ -160,7 +160,7 @@ fn a_row_is_not_looked_for_at_once_where_somebody_is_named() {
 }
 
 #[test]
-fn when_the_last_one_goes_another_is_searched_for() {
+fn losing_the_last_member_triggers_a_search() {
     let mut upkeep = following(20);
     drop(run(&mut upkeep, START + HOUR, (1, 2)));
     let now = START + HOUR;
@@ -179,7 +179,7 @@ fn when_the_last_one_goes_another_is_searched_for() {
 }
 
 #[test]
-fn what_is_kept_is_said_little_by_little() {
+fn provider_records_are_published_gradually() {
     let mut upkeep = following(500);
     let done = run(&mut upkeep, START + 36 * HOUR, (3, 1));
     let mut said = BTreeMap::new();
@@ -207,7 +207,7 @@ fn what_is_kept_is_said_little_by_little() {
 }
 
 #[test]
-fn what_comes_while_nobody_is_there_is_done_when_somebody_is() {
+fn tasks_due_while_offline_run_once_a_peer_connects() {
     let mut upkeep = following(1);
     upkeep.published(account(0), START);
     let met = START + 20 * MINUTE;
@@ -221,7 +221,7 @@ fn what_comes_while_nobody_is_there_is_done_when_somebody_is() {
 }
 
 #[test]
-fn of_many_keepers_some_twenty_say_so_and_the_others_when_these_are_gone() {
+fn about_twenty_mirrors_provide_and_the_rest_take_over_on_loss() {
     for swarm in [40, 150, 1_000] {
         let mut at_first = 0;
         for seed in 0..swarm {
@@ -241,14 +241,14 @@ fn of_many_keepers_some_twenty_say_so_and_the_others_when_these_are_gone() {
 }
 
 #[test]
-fn keepers_that_are_named_and_gone_silence_nobody_for_good() {
+fn stale_provider_records_do_not_suppress_providing_forever() {
     let mut upkeep = following(100);
     let said = run(&mut upkeep, START + 30 * HOUR, (0, 20));
     assert_eq!(count(&said, is_provide), 100);
 }
 
 #[test]
-fn a_revocation_does_not_wait_for_its_turn() {
+fn revocation_bypasses_the_put_rate_limit() {
     let mut upkeep = following(1);
     upkeep.published(account(0), START);
     let now = START + MINUTE;
@@ -260,7 +260,7 @@ fn a_revocation_does_not_wait_for_its_turn() {
 }
 
 #[test]
-fn who_is_let_in_for_half_a_minute_each_time_polls() {
+fn repeatedly_pruned_node_falls_back_to_polling() {
     let mut upkeep = following(1);
     let (mut until, mut met) = (0, Vec::new());
     for now in (START..START + 4 * HOUR).step_by(1_000) {

@@ -77,7 +77,7 @@ fn mail() -> Vec<Mail> {
 }
 
 #[test]
-fn what_is_written_is_read() {
+fn messages_round_trip() {
     for message in all() {
         let bytes = message.to_bytes();
         assert!(bytes.len() <= limits::FRAME_BYTES, "{message:?}");
@@ -86,7 +86,7 @@ fn what_is_written_is_read() {
 }
 
 #[test]
-fn too_much_is_refused_and_the_unknown_is_told_apart() {
+fn oversized_and_unknown_messages_yield_distinct_errors() {
     let too_much = [
         Message::Hello {
             clock: 1,
@@ -134,7 +134,7 @@ fn too_much_is_refused_and_the_unknown_is_told_apart() {
 
 proptest! {
     #[test]
-    fn broken_messages_are_no_panic_and_no_second_spelling(
+    fn mutated_messages_are_rejected_or_canonical(
         which in 0usize..16, at in any::<usize>(), byte in any::<u8>(), cut in any::<usize>(),
     ) {
         let mut bytes = all()[which].to_bytes();

@@ -72,7 +72,7 @@ impl Site {
 }
 
 #[test]
-fn feedparser_reads_what_was_written() {
+fn feedparser_parses_the_rendered_feed() {
     let site = Site::new();
     let feed = ask(python()
         .arg("-c")
@@ -133,7 +133,7 @@ fn feedparser_reads_what_was_written() {
 }
 
 #[test]
-fn xsltproc_makes_a_page_of_the_feed() {
+fn xsltproc_renders_the_feed() {
     let site = Site::new();
     let page = run(Command::new("xsltproc")
         .current_dir(site.path())

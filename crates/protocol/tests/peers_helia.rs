@@ -163,7 +163,7 @@ fn compare(jobs: &[Job]) {
 }
 
 #[test]
-fn files_of_all_shapes() {
+fn file_cids_match_helia() {
     const MIB: usize = 1 << 20;
     let single = |size, chunk, width| Job {
         wrap: false,
@@ -186,7 +186,7 @@ fn files_of_all_shapes() {
 }
 
 #[test]
-fn folders_of_all_sizes() {
+fn flat_directory_cids_match_helia() {
     let flat = |count: u32| {
         folder(
             (0..count)
@@ -221,7 +221,7 @@ fn folders_of_all_sizes() {
 }
 
 #[test]
-fn nested_folders() {
+fn nested_directory_cids_match_helia() {
     let mut files = Vec::new();
     for at in 0..2_500u32 {
         files.push(file(format!("posts/{at:08}/index.html"), 40, at));

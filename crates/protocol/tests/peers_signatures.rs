@@ -154,7 +154,7 @@ fn expected(value: &Json) -> [String; 4] {
 }
 
 #[test]
-fn three_libraries_hash_and_sign_alike() {
+fn hashes_and_signatures_match_three_js_libraries() {
     let values = signed_values();
     let answers = node(&json!({"sign": asked(&values)}));
     for (value, answer) in values.iter().zip(answers.as_array().unwrap()) {
@@ -175,7 +175,7 @@ fn three_libraries_hash_and_sign_alike() {
 }
 
 #[test]
-fn eth_account_hashes_and_signs_alike() {
+fn hashes_and_signatures_match_eth_account() {
     let values = signed_values();
     let answers = python(
         "from eth_account import Account\n\
@@ -232,7 +232,7 @@ fn changed_grant(change: fn(&mut Json)) -> Json {
 }
 
 #[test]
-fn metamask_refuses_what_we_avoid() {
+fn metamask_rejects_the_typed_data_forms_we_avoid() {
     let changes: [Refused; 4] = [
         ("verifying contract", |data| {
             data["domain"]["verifyingContract"] = data["message"]["account"].clone();

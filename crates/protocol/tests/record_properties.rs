@@ -92,7 +92,7 @@ fn a_record_has_one_encoding() {
 }
 
 #[test]
-fn no_changed_bit_is_believed() {
+fn any_bit_flip_or_truncation_fails_verification() {
     let mut random = Random::new(2);
     for devices in [0, 1] {
         let bytes = valid(&mut random, devices).to_bytes();
@@ -113,7 +113,7 @@ fn no_changed_bit_is_believed() {
 }
 
 #[test]
-fn knowing_the_grant_changes_no_verdict() {
+fn grant_cache_does_not_change_verification_results() {
     let mut random = Random::new(3);
     let mut known = KnownGrants::new();
     for _ in 0..400 {
@@ -206,7 +206,7 @@ fn heads_do_not_depend_on_the_order() {
 }
 
 #[test]
-fn a_strangers_record_is_never_mixed_in() {
+fn heads_reject_a_record_from_another_account() {
     let stranger = TestKey::named("stranger");
     let mut theirs = record(&stranger);
     theirs.epoch = 9;
@@ -219,7 +219,7 @@ fn a_strangers_record_is_never_mixed_in() {
 }
 
 #[test]
-fn a_record_names_its_own_head_and_the_newest_that_are_included() {
+fn parents_are_the_own_head_plus_the_newest_merged_heads() {
     let mut random = Random::new(6);
     let mut heads = Heads::new();
     while heads.iter().count() < 7 {

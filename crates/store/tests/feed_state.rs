@@ -202,7 +202,7 @@ fn compare(a: &dyn FeedState, b: &dyn FeedState, keys: &[ItemKey]) {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(96))]
     #[test]
-    fn the_database_is_the_model(
+    fn database_matches_the_in_memory_model(
         changes in proptest::collection::vec((any::<bool>(), proptest::collection::vec(op(), 1..12)), 1..6),
         keys in proptest::collection::vec(key(), 1..4),
     ) {
@@ -236,7 +236,7 @@ proptest! {
 }
 
 #[test]
-fn a_snapshot_is_read_only_and_stands_still() {
+fn snapshot_is_read_only_and_isolated() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let account = Account([1; 20]);
@@ -286,7 +286,7 @@ fn a_snapshot_is_read_only_and_stands_still() {
 }
 
 #[test]
-fn the_timeline_goes_back_page_by_page() {
+fn timeline_paginates_newest_first() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let account = Account([1; 20]);

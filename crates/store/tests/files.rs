@@ -20,7 +20,7 @@ use ourspace_store::{Kept, KeptFile, Store, StoreError};
 use crate::common::{MIB, add, add_to, bytes, dag, kept, read, store, volumes};
 
 #[test]
-fn files_of_every_size_come_back() {
+fn files_of_every_size_round_trip() {
     let (_home, store) = store();
     let lengths = [0, 1, 4096, MIB - 1, MIB, MIB + 1, 3 * MIB, 7 * MIB + 5];
     let files: Vec<_> = (1u64..).zip(lengths).map(|(n, l)| bytes(n, l)).collect();
@@ -96,7 +96,7 @@ fn ranges_are_read_by_seeking() {
 }
 
 #[test]
-fn a_file_is_kept_once() {
+fn files_are_deduplicated() {
     let (home, store) = store();
     let (small, large) = (bytes(1, 5000), bytes(2, 2 * MIB));
     // A large file that repeats one chunk, and a small file equal to that chunk.
@@ -146,7 +146,7 @@ fn a_file_in_use_is_not_released() {
 }
 
 #[test]
-fn who_reads_a_file_reads_it_to_its_end() {
+fn open_file_stays_readable_after_a_purge() {
     let (_home, store) = store();
     let files = [bytes(1, 4000), bytes(2, 2 * MIB)];
     let cids = add(&store, &[&files[0], &files[1]]);
@@ -172,7 +172,7 @@ fn who_reads_a_file_reads_it_to_its_end() {
 }
 
 #[test]
-fn damage_on_the_disk_is_found_and_mended() {
+fn disk_corruption_is_detected_and_repaired() {
     let (home, store) = store();
     let files = [bytes(1, 5000), bytes(2, 2 * MIB + 7)];
     let list = [files[0].as_slice(), files[1].as_slice()];
@@ -215,7 +215,7 @@ fn damage_on_the_disk_is_found_and_mended() {
 }
 
 #[test]
-fn stages_belong_to_their_store() {
+fn stage_from_another_store_is_rejected() {
     let (_home, store) = store();
     let elsewhere = tempfile::tempdir().unwrap();
     let other = Store::open(elsewhere.path()).unwrap();
@@ -247,7 +247,7 @@ fn a_second_writer_waits() {
 }
 
 #[test]
-fn the_store_says_how_large_it_is() {
+fn store_reports_its_size() {
     let (_home, store) = store();
     let empty = store.read().unwrap().info().unwrap();
     assert_eq!((empty.records, empty.outgoing), (0, 0));

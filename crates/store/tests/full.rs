@@ -52,9 +52,9 @@ fn volumes(home: &Path) -> Vec<(String, u64)> {
 }
 
 #[test]
-fn a_full_disk() {
+fn writes_fail_cleanly_on_a_full_disk() {
     let Some(disk) = env::var_os(DISK) else {
-        return on_a_small_disk("a_full_disk");
+        return on_a_small_disk("writes_fail_cleanly_on_a_full_disk");
     };
     let home = Path::new(&disk).join("home");
     let store = Store::open(&home).unwrap();
@@ -96,9 +96,9 @@ fn a_full_disk() {
 }
 
 #[test]
-fn a_home_that_cannot_be_written() {
+fn read_only_data_directory_opens_only_for_reading() {
     let Some(disk) = env::var_os(DISK) else {
-        return on_a_small_disk("a_home_that_cannot_be_written");
+        return on_a_small_disk("read_only_data_directory_opens_only_for_reading");
     };
     let disk = Path::new(&disk);
     let home = disk.join("home");

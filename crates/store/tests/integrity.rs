@@ -69,7 +69,7 @@ fn lines(home: &Path) -> Vec<String> {
 }
 
 #[test]
-fn a_whole_database_has_nothing_to_say() {
+fn intact_database_reports_no_problems() {
     let home = home();
     assert_eq!(lines(home.path()), [""; 0]);
     // The check writes nothing, so it works on read-only storage.
@@ -79,7 +79,7 @@ fn a_whole_database_has_nothing_to_say() {
 }
 
 #[test]
-fn every_damaged_index_is_found_in_a_few_lines() {
+fn corrupt_indexes_are_reported_concisely() {
     for name in ["sqlite_autoindex_account_1", "post", "post_end"] {
         let home = home();
         let (found, size) = pages(home.path(), name);

@@ -38,7 +38,7 @@ fn id(n: u32) -> ItemId {
 }
 
 #[test]
-fn a_home_of_the_first_layout_is_brought_up_to_date() {
+fn schema_v1_is_migrated_to_the_current_version() {
     let home = old_home();
     assert_eq!(layout(home.path()), 1);
     let store = Store::open(home.path()).unwrap();
@@ -83,7 +83,7 @@ fn named(reader: &ourspace_store::Reader<'_>, cid: &Cid) -> BTreeSet<String> {
 }
 
 #[test]
-fn who_only_reads_an_older_home_has_it_brought_up_to_date_first() {
+fn read_only_open_migrates_an_older_schema_first() {
     let home = old_home();
     let store = Store::open_reader(home.path()).unwrap();
     assert_eq!(layout(home.path()), 17);

@@ -10,7 +10,7 @@ fn store() -> (tempfile::TempDir, Store) {
 }
 
 #[test]
-fn posts_are_marked_and_found_by_when() {
+fn bookmarks_are_listed_newest_first() {
     let (_home, store) = store();
     let id = |n: u8| ItemId([n; 10]);
     let who = Account([1; 20]);
@@ -36,7 +36,7 @@ fn posts_are_marked_and_found_by_when() {
 }
 
 #[test]
-fn what_is_muted_comes_back_when_its_time_is_over() {
+fn timed_mutes_expire() {
     let (_home, store) = store();
     let who = Muted::Account(Account([1; 20]));
     let thread = Muted::Thread(Account([2; 20]), ItemId([3; 10]));

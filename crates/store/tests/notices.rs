@@ -54,7 +54,7 @@ fn notice(sender: u8, item: u8, standing: Standing) -> KeptNotice {
 }
 
 #[test]
-fn all_of_them_together_are_bounded_strangers_first() {
+fn global_notice_quota_evicts_strangers_first() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(folder.path()).unwrap();
     let done: Result<usize, StoreError> = store.write(|writer| {
@@ -92,7 +92,7 @@ fn near(store: &Store, from: u8, to: u8) -> bool {
 }
 
 #[test]
-fn near_is_within_two_hops_of_what_is_here_also_after_a_migration() {
+fn near_means_within_two_hops_before_and_after_migration() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     follows(&store, 1, &[2, 3]);
@@ -121,7 +121,7 @@ fn near_is_within_two_hops_of_what_is_here_also_after_a_migration() {
 }
 
 #[test]
-fn what_is_kept_is_found_handed_over_and_forgotten() {
+fn notices_are_stored_queried_delivered_and_removed() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let (target, own) = (account(1), account(7));
@@ -177,7 +177,7 @@ fn what_is_kept_is_found_handed_over_and_forgotten() {
 }
 
 #[test]
-fn what_strangers_have_said_to_oneself_stays() {
+fn own_notices_from_strangers_outlive_mailbox_expiry() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let (target, theirs) = (account(1), notice(8, 2, Standing::Stranger(u64::MAX)));
@@ -197,7 +197,7 @@ fn what_strangers_have_said_to_oneself_stays() {
 }
 
 #[test]
-fn a_strangers_name_goes_with_their_last_notice() {
+fn stranger_name_is_deleted_with_their_last_notice() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let said = |store: &Store, who| store.read().unwrap().told_name(account(who)).unwrap();
@@ -227,7 +227,7 @@ fn a_strangers_name_goes_with_their_last_notice() {
 }
 
 #[test]
-fn what_is_about_an_item_is_found_also_in_a_home_of_older_days() {
+fn replies_to_an_item_are_found_before_and_after_migration() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let (first, second) = (ItemId([1; 10]), ItemId([2; 10]));

@@ -95,13 +95,13 @@ fn last(calls: &[Call], name: &str, file: &str) -> usize {
 }
 
 #[test]
-fn bytes_are_synced_before_they_are_named() {
+fn file_data_is_synced_before_the_database_references_it() {
     if let Some(home) = env::var_os(HOME) {
         return work(Path::new(&home));
     }
     let place = tempfile::tempdir().unwrap();
     let (home, log) = (place.path().join("home"), place.path().join("log"));
-    let test = "peers_strace::bytes_are_synced_before_they_are_named";
+    let test = "peers_strace::file_data_is_synced_before_the_database_references_it";
     let traced = Command::new("strace")
         .args(["-f", "-y", "-s", "64", "-e", CALLS, "-o"])
         .arg(&log)

@@ -75,7 +75,7 @@ fn in_memory(histories: &[Changes]) -> dag::Link {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(12))]
     #[test]
-    fn the_store_gives_the_same_root(
+    fn store_root_matches_the_in_memory_root(
         histories in proptest::collection::vec(changes(), 1..5),
         order in any::<prop::sample::Index>(),
     ) {

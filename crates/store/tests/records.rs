@@ -66,7 +66,7 @@ fn the_newest_record_of_each_signer_is_kept() {
 }
 
 #[test]
-fn what_was_changed_on_disk_is_not_believed() {
+fn records_tampered_with_on_disk_are_rejected() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let wallet = TestKey::named("alice");
@@ -147,7 +147,7 @@ fn grants_are_kept_for_each_device() {
 }
 
 #[test]
-fn the_last_whole_record_is_no_head_also_where_it_lay_among_them() {
+fn migration_separates_the_last_complete_record_from_heads() {
     let home = tempfile::tempdir().unwrap();
     let wallet = TestKey::named("alice");
     let (old, new) = (

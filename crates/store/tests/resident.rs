@@ -31,7 +31,7 @@ fn resident(home: &std::path::Path) -> Store {
 }
 
 #[test]
-fn what_a_node_is_at_is_left_alone_by_commands() {
+fn commands_preserve_files_staged_by_a_running_node() {
     let home = tempfile::tempdir().unwrap();
     let node = resident(home.path());
     // The node is staging a small and a large file while a command opens the store.
@@ -55,7 +55,7 @@ fn what_a_node_is_at_is_left_alone_by_commands() {
 }
 
 #[test]
-fn a_node_sees_what_commands_change_and_there_is_one_node() {
+fn node_sees_command_writes_and_a_second_node_is_rejected() {
     let home = tempfile::tempdir().unwrap();
     let node = resident(home.path());
     let put = |store: &Store, value: &str| -> Result<(), StoreError> {

@@ -56,7 +56,7 @@ fn store(texts: &[&str]) -> (tempfile::TempDir, Store) {
 }
 
 #[test]
-fn words_are_found_whatever_their_case_and_accents() {
+fn search_ignores_case_and_accents() {
     let texts = [
         "Ein schönes Café",
         "the CAFE closed",
@@ -127,7 +127,7 @@ fn words_are_found_in_every_script() {
 }
 
 #[test]
-fn the_last_word_may_be_unfinished() {
+fn last_word_matches_as_a_prefix() {
     let (_home, store) = store(&["internet", "international", "in the net", "intern"]);
     assert_eq!(
         find(&store, "inte"),
@@ -142,7 +142,7 @@ fn the_last_word_may_be_unfinished() {
 }
 
 #[test]
-fn phrases_must_follow_each_other() {
+fn phrase_search_requires_consecutive_words() {
     let texts = [
         "the quick brown fox",
         "brown the quick fox",
@@ -170,7 +170,7 @@ fn phrases_must_follow_each_other() {
 }
 
 #[test]
-fn tags_and_mentions_are_words_of_their_own() {
+fn tags_and_mentions_are_distinct_tokens() {
     let (_home, store) = store(&["no tag: rust \u{e000}rust", "x"]);
     let mut tagged = Item::new(id(7), 1_800_000_000_000, "tagged");
     tagged.labels.tags = vec!["Rust".to_owned(), "größe-1".to_owned()];
@@ -194,7 +194,7 @@ fn tags_and_mentions_are_words_of_their_own() {
 }
 
 #[test]
-fn edits_and_deletions_are_seen() {
+fn index_reflects_edits_and_deletions() {
     let (_home, store) = store(&["first thought", "second thought"]);
     let edited = Item {
         edits: 1,
@@ -233,7 +233,7 @@ fn all(store: &Store, query: &str, account: Option<Account>) -> Vec<Hit> {
 }
 
 #[test]
-fn pages_go_through_everything_newest_first_also_after_a_back_dated_import() {
+fn results_paginate_newest_first_even_after_a_backdated_import() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let post = |n: u32, date: u64| {
@@ -284,7 +284,7 @@ fn pages_go_through_everything_newest_first_also_after_a_back_dated_import() {
 }
 
 #[test]
-fn an_older_index_is_made_anew() {
+fn outdated_index_is_rebuilt() {
     let (home, store) = store(&["one two", "two three"]);
     store.write(|w| w.put_setting("store.search", &0)).unwrap();
     drop(store);
@@ -301,7 +301,7 @@ fn an_older_index_is_made_anew() {
 }
 
 #[test]
-fn posts_come_back_from_behind_a_dictionary() {
+fn posts_round_trip_with_dictionary_compression() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let words = [

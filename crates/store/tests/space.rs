@@ -13,7 +13,7 @@ use proptest::prelude::*;
 use crate::common::{MIB, add, add_to, bytes, dag, kept, read, store, volumes};
 
 #[test]
-fn what_is_not_kept_leaves_nothing() {
+fn uncommitted_stages_leave_nothing_on_disk() {
     let (home, store) = store();
     let first = add(&store, &[b"a small file"]);
     let before = volumes(home.path());
@@ -51,7 +51,7 @@ impl Read for Failing {
 }
 
 #[test]
-fn stages_side_by_side() {
+fn concurrent_stages_store_every_file() {
     let (home, store) = store();
     let files: Vec<Vec<u8>> = (0..40).map(|n| bytes(n, 30_000)).collect();
     std::thread::scope(|scope| {
@@ -106,7 +106,7 @@ fn a_pack_that_is_mostly_dead_is_compacted() {
 }
 
 #[test]
-fn what_is_purged_is_in_no_file() {
+fn purged_bytes_are_erased_from_disk() {
     let (home, store) = store();
     let secret = bytes(7, 3000);
     let others: Vec<Vec<u8>> = (100..110).map(|n| bytes(n, 3000)).collect();
@@ -139,7 +139,7 @@ fn what_is_purged_is_in_no_file() {
 }
 
 #[test]
-fn rubbish_is_removed_and_no_stranger_is_touched() {
+fn orphaned_data_is_removed_and_unrelated_files_are_untouched() {
     let (home, store) = store();
     let cids = add(&store, &[&bytes(1, 1000), &bytes(2, 2 * MIB)]);
     drop(store);
@@ -167,7 +167,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(12))]
     /// Any history ends with the files that a plain map would hold.
     #[test]
-    fn any_history_keeps_what_it_should(
+    fn stored_files_match_the_model_after_any_operations(
         ops in proptest::collection::vec((0u64..30, 0u8..10, any::<bool>()), 1..60),
         reopen in 0usize..60,
     ) {
@@ -216,7 +216,7 @@ proptest! {
 }
 
 #[test]
-fn what_a_guest_purges_the_node_drops_from_its_packs() {
+fn node_erases_files_purged_by_another_process_from_its_packs() {
     let home = tempfile::tempdir().unwrap();
     let node = Store::open_resident(home.path(), std::time::Duration::ZERO).unwrap();
     let secret = b"what must not be here any more".repeat(40);
@@ -252,7 +252,7 @@ fn what_a_guest_purges_the_node_drops_from_its_packs() {
 }
 
 #[test]
-fn the_node_frees_what_a_change_could_not() {
+fn node_reclaims_space_that_a_transaction_could_not() {
     let home = tempfile::tempdir().unwrap();
     let node = Store::open_resident(home.path(), std::time::Duration::ZERO).unwrap();
     let files: Vec<_> = (0..4).map(|seed| bytes(seed, 50_000)).collect();

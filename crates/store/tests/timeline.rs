@@ -54,7 +54,7 @@ fn pages(store: &Store, size: usize) -> Vec<(ItemKey, Account)> {
 }
 
 #[test]
-fn crowds_hide_nobody_s_posts() {
+fn pagination_skips_no_posts_when_timestamps_cluster() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     // Three authors: identical dates (as in imports), ten posts per second, and occasional posts.

@@ -103,7 +103,7 @@ fn change() -> impl Strategy<Value = Vec<(String, Option<Link>)>> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
-    fn trees_are_kept_without_a_rest(
+    fn tree_updates_leave_no_orphaned_nodes(
         changes in proptest::collection::vec((any::<bool>(), proptest::collection::vec(change(), 1..9)), 1..9),
     ) {
         let home = tempfile::tempdir().unwrap();
@@ -128,7 +128,7 @@ proptest! {
 }
 
 #[test]
-fn a_large_folder_grows_shrinks_and_leaves_nothing() {
+fn large_directory_grows_and_shrinks_without_orphaned_nodes() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let mut files = BTreeMap::new();
@@ -157,7 +157,7 @@ fn a_large_folder_grows_shrinks_and_leaves_nothing() {
 }
 
 #[test]
-fn a_change_that_is_taken_back_leaves_the_tree() {
+fn rollback_leaves_the_tree_unchanged() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let paths: PathChanges = post(1, Some(link(1))).into_iter().collect();

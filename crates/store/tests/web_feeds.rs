@@ -43,7 +43,7 @@ fn follow(store: &Store, feed: &WebFeed) {
 }
 
 #[test]
-fn a_web_feed_is_in_the_timeline_and_among_no_follows() {
+fn web_feed_appears_in_the_timeline_but_not_in_follows() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let known = feed(1, 5);
@@ -71,7 +71,7 @@ fn a_web_feed_is_in_the_timeline_and_among_no_follows() {
 }
 
 #[test]
-fn those_that_are_due_come_in_the_order_of_their_waiting() {
+fn due_feeds_are_listed_most_overdue_first() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let gone = WebFeed {

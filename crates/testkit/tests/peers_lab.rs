@@ -11,7 +11,7 @@ use std::{
 use ourspace_testkit::lab::{Lab, Nat, Weather};
 
 #[test]
-fn routers_are_of_the_kind_that_they_are_called() {
+fn nats_behave_as_their_configured_type() {
     let weather = Weather {
         delay: Duration::from_millis(5),
         ..Weather::FINE
@@ -27,7 +27,7 @@ fn routers_are_of_the_kind_that_they_are_called() {
 }
 
 #[test]
-fn the_link_is_as_late_and_as_bad_as_it_is_told() {
+fn link_applies_the_configured_delay_and_loss() {
     let mut lab = Lab::new(Weather::FINE).unwrap();
     let (one, other) = (lab.host(Nat::Open).unwrap(), lab.host(Nat::Open).unwrap());
     let bare = one.ping(&other, 50).unwrap();
@@ -60,7 +60,7 @@ fn the_link_is_as_late_and_as_bad_as_it_is_told() {
 }
 
 #[test]
-fn what_a_killed_lab_leaves_is_swept() {
+fn leftovers_of_a_killed_lab_are_cleaned_up() {
     // Fake a dead process's namespace by naming it with an impossible PID.
     let name = "ourspace-lab-4194304-1-0-1";
     let made = Command::new("ip").args(["netns", "add", name]).status();

@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbours_wait_for_everybody_else() {
+    fn addresses_in_an_already_seen_subnet_are_deferred() {
         let mut sieve = AddressFilter::new(false);
         assert!(sieve.admits(address("1.2.3.4:5")));
         assert!(!sieve.admits(address("1.2.3.4:5")), "twice");
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn only_addresses_of_somebody_pass() {
+    fn only_routable_unicast_addresses_are_admitted() {
         let odd = ["1.2.3.4:0", "0.0.0.0:1", "224.0.0.1:1", "255.255.255.255:1"];
         let mut open = AddressFilter::new(false);
         let mut private = AddressFilter::new(true);
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_is_cut() {
+    fn address_flood_is_capped() {
         let mut sieve = AddressFilter::new(false);
         let flood = (0..100_000u32).map(|n| SocketAddrV4::new((0x0100_0000 + n * 77).into(), 1));
         let passed = flood.filter(|address| sieve.admits(*address)).count();

@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_those_of_the_scheme() {
+    fn keys_match_reference_values() {
         // Computed by Python's hashlib.
         let account = Account([0x11; 20]);
         assert_eq!(
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn both_sides_of_a_boundary_are_looked_at() {
+    fn lookups_cover_both_periods_near_a_boundary() {
         let start = 2916 * WEEK;
         assert_eq!(weeks(start), [2916, 2915]);
         assert_eq!(weeks(start + AFTER - 1), [2916, 2915]);

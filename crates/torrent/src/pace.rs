@@ -47,7 +47,7 @@ mod tests {
     }
 
     #[test]
-    fn few_announce_always_and_many_in_part() {
+    fn announce_probability_falls_as_the_swarm_grows() {
         for others in [0, 1, 49, 50] {
             assert!(holder_announces(others, u64::MAX), "{others}");
         }
@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crowd_settles_at_the_number_that_is_wanted() {
+    fn announcer_count_stabilizes_in_a_large_swarm() {
         // Each of 1,000 providers in turn counts the announced ones and decides again.
         let mut random = Random::new(2);
         let mut rolling = std::collections::VecDeque::new();
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_announces_in_step() {
+    fn announce_intervals_are_jittered() {
         let mut random = Random::new(3);
         let pauses: Vec<u64> = (0..1000)
             .map(|_| pause(random.number()).as_secs())

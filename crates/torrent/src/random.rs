@@ -24,7 +24,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_shards_are_two() {
+    fn shard_pairs_are_distinct_and_cover_all_shards() {
         let mut drawn = [false; SHARDS as usize];
         for _ in 0..500 {
             let [first, second] = shards();

@@ -23,7 +23,7 @@ fn net(nodes: usize) -> (Testnet, Net) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn holders_are_found_across_the_end_of_a_week() {
+async fn providers_are_found_across_a_week_boundary() {
     const WEEK: u64 = 7 * 24 * 3600 * 1000;
     let (_testnet, net) = net(20);
     let (account, bytes) = signed("rendezvous");
@@ -55,7 +55,7 @@ async fn holders_are_found_across_the_end_of_a_week() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nodes_of_the_network_are_found_by_the_hour() {
+async fn nodes_are_found_under_hourly_shard_keys() {
     let (_testnet, net) = net(20);
     // In a small network every node announces, in a random shard.
     let port = net.answering(None).await;
@@ -111,7 +111,7 @@ async fn the_only_node_of_a_network_is_found_by_every_search() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_comes_to_a_crowd_mostly_holds_back() {
+async fn node_skips_some_announces_in_a_large_swarm() {
     let (_testnet, net) = net(20);
     let (account, _) = signed("rendezvous");
     let key = keys::of_account(account, keys::week(NOW));
@@ -127,14 +127,14 @@ async fn who_comes_to_a_crowd_mostly_holds_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn five_honest_ones_are_found_among_450_others() {
+async fn five_honest_peers_are_found_among_450_others() {
     let (_testnet, net) = net(30);
     let took = crowd(&net).await;
     assert!(took < Duration::from_secs(15), "{took:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn switched_off_it_does_nothing() {
+async fn disabled_rendezvous_does_nothing() {
     let (_testnet, net) = net(4);
     let (account, _) = signed("rendezvous");
     let rendezvous = net.rendezvous();
@@ -150,7 +150,7 @@ async fn switched_off_it_does_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_a_dht_it_ends_all_the_same() {
+async fn operations_terminate_when_the_dht_is_unreachable() {
     let alone = Rendezvous::new(Settings {
         on: true,
         bootstrap: vec!["127.0.0.1:9".to_owned()],
@@ -170,7 +170,7 @@ async fn without_a_dht_it_ends_all_the_same() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn many_lookups_at_once_wait_for_each_other() {
+async fn concurrent_lookups_all_complete() {
     let (_testnet, net) = net(20);
     let accounts: Vec<Account> = (0..16).map(|n| Account([n; 20])).collect();
     for (account, port) in accounts.iter().zip(3000..) {

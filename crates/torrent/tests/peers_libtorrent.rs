@@ -27,13 +27,13 @@ const SCRIPT: &str = "ip link set lo up && ip link add v0 type veth peer name v1
     && ip route add default via 10.9.0.2 && exec \"$@\"";
 
 #[test]
-fn five_honest_ones_are_found_among_450_others() {
+fn five_honest_peers_are_found_among_450_others() {
     if env::var_os(INSIDE).is_some() {
         inside();
         return;
     }
     let test = env::current_exe().unwrap();
-    let name = "peers_libtorrent::five_honest_ones_are_found_among_450_others";
+    let name = "peers_libtorrent::five_honest_peers_are_found_among_450_others";
     let run = Command::new("unshare")
         .args(["-rn", "sh", "-c", SCRIPT, "sh"])
         .arg(test)

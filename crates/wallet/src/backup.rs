@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn whole_backups_open_with_their_password_only() {
+    fn backup_decrypts_only_with_its_password() {
         let mut sealed = Vec::new();
         seal(&mut content(100_000).as_slice(), &mut sealed, "pässword").unwrap();
         assert_eq!(sealed.len(), START + 100_000 + 2 * TAG_BYTES);
@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn every_size_around_a_chunk_comes_back() {
+    fn sizes_around_a_chunk_boundary_round_trip() {
         for len in [
             0,
             1,
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn the_beginning_is_checked_before_the_password() {
+    fn header_is_checked_before_the_password() {
         let sealed = sealed(10);
         let error = |bytes: &[u8]| open(&mut &*bytes, &mut Vec::new(), "").unwrap_err();
         assert!(matches!(error(b""), BackupError::NotABackup));
@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn every_changed_byte_is_noticed() {
+    fn modified_bytes_are_detected() {
         let len = CHUNK_BYTES + 40;
         let whole = sealed(len)[START..].to_vec();
         for at in (0..whole.len())
@@ -415,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn every_missing_end_is_noticed() {
+    fn truncation_is_detected() {
         let whole = sealed(2 * CHUNK_BYTES + 100)[START..].to_vec();
         for end in (0..whole.len())
             .step_by(2003)
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_of_reader_and_writer_are_passed_on() {
+    fn write_errors_are_propagated() {
         struct Full;
         impl Write for Full {
             fn write(&mut self, _: &[u8]) -> io::Result<usize> {

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_device_key_comes_back() {
+    fn device_key_round_trips() {
         let (_home, path, key) = device();
         assert_eq!(
             fs::metadata(&path).unwrap().permissions().mode() & 0o777,
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_others_can_use_is_refused() {
+    fn key_file_with_loose_permissions_is_rejected() {
         let (_home, path, _key) = device();
         for mode in [0o640, 0o604, 0o660, 0o644, 0o620, 0o610, 0o777] {
             fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_file_is_refused_without_telling_what_it_holds() {
+    fn corrupt_file_is_rejected_without_leaking_the_key() {
         let (_home, path, key) = device();
         let whole = fs::read(&path).unwrap();
         let secret = HEXLOWER.encode(key.expose());
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_file_is_told_apart() {
+    fn missing_file_is_reported_as_not_found() {
         let home = tempfile::tempdir().unwrap();
         let error = load(&home.path().join("device.json")).unwrap_err();
         assert!(matches!(error, DeviceError::File(error) if error.is_not_found()));

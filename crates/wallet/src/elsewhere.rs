@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn all_spellings_become_the_same() {
+    fn all_signature_encodings_normalize_identically() {
         for number in 0_u8..40 {
             let ours = key().sign_digest(&keccak256(&[number]));
             let ((rs, parity), (high, high_parity)) = (parts(&ours), high(&ours));
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_high_s_in_64_bytes_is_lowered_too() {
+    fn high_s_in_a_compact_signature_is_normalized() {
         // EIP-2098 can encode a high s only between half the order and 2^255, the parity bit. Here
         // r is the generator's x.
         let r = "79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798";
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_signature_is_refused_by_name() {
+    fn invalid_signatures_are_rejected_with_specific_errors() {
         let good = with_v(parts(&key().sign_digest(&[9; 32])).0, 27);
         let text = HEXLOWER.encode(&good);
         for wrong in [
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn somebody_elses_signature_is_named() {
+    fn wrong_signer_is_reported_in_the_error() {
         let other = SecretKey::from_bytes(&[0x22; 32]).unwrap();
         let text = other.sign_digest(&wanted().digest()).to_string();
         assert_eq!(
@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn no_bytes_are_too_strange() {
+    fn signature_parsing_is_idempotent_on_arbitrary_bytes() {
         proptest::proptest!(|(bytes in proptest::collection::vec(0_u8.., 60..70))| {
             if let Ok(signature) = from_bytes(&bytes) {
                 // Normalization is idempotent.

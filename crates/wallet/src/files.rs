@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn strange_files_are_refused() {
+    fn oversized_and_non_regular_files_are_rejected() {
         let home = tempfile::tempdir().unwrap();
         let path = home.path().join("large");
         fs::write(&path, [7; 11]).unwrap();
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_crash_left_is_cleared_away() {
+    fn temp_file_left_by_a_crash_is_removed() {
         let home = tempfile::tempdir().unwrap();
         let path = home.path().join("key");
         fs::write(home.path().join(".key.new"), b"half").unwrap();
@@ -322,7 +322,7 @@ mod tests {
     /// Kills a process that rewrites a file in a loop, then checks the file. The child runs this
     /// same test, with the path in an environment variable.
     #[test]
-    fn killed_at_any_instant_the_file_is_whole() {
+    fn file_stays_intact_when_the_writer_is_killed() {
         const ROLE: &str = "OURSPACE_TEST_REWRITE";
         if let Some(path) = std::env::var_os(ROLE) {
             return rewrite(Path::new(&path));
@@ -333,7 +333,7 @@ mod tests {
             let writer = Command::new(std::env::current_exe().unwrap())
                 .args([
                     "--exact",
-                    "files::tests::killed_at_any_instant_the_file_is_whole",
+                    "files::tests::file_stays_intact_when_the_writer_is_killed",
                 ])
                 .env(ROLE, &path)
                 .stdout(Stdio::null())

@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_survives_paper_mail_and_qr_codes() {
+    fn request_decoding_ignores_case_and_whitespace() {
         let request = Request::new(&key(2)).unwrap();
         let text = request.encode();
         assert_eq!(text.len(), 176);
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn every_changed_letter_of_a_request_is_noticed() {
+    fn any_modified_request_character_is_detected() {
         let text = Request::new(&key(2)).unwrap().encode();
         for at in 0..text.len() {
             let mut changed = text.clone();
@@ -287,14 +287,14 @@ mod tests {
     }
 
     #[test]
-    fn a_request_for_somebody_elses_device_is_refused() {
+    fn request_for_another_device_is_rejected() {
         let mut request = Request::new(&key(2)).unwrap();
         request.device = key(4).address();
         assert_eq!(Request::decode(&request.encode()), Err(JoinError::Proof));
     }
 
     #[test]
-    fn an_answer_is_believed_by_its_device_only() {
+    fn response_is_accepted_only_by_its_device() {
         let signed = granted(grant::PUBLISH);
         let text = encode_answer(&signed);
         assert!(text.len() < 400, "fits a QR code: {}", text.len());
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_answer_is_refused() {
+    fn invalid_response_is_rejected() {
         let device = key(2).address();
         let text = encode_answer(&granted(grant::PUBLISH));
         for at in 0..text.len() {
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn no_text_is_too_strange() {
+    fn arbitrary_text_is_rejected() {
         proptest::proptest!(|(text in "(ourspace-(join|grant):1:)?\\PC{0,300}")| {
             let believed = Request::decode(&text).is_ok()
                 || decode_answer(&text, &Account([1; 20])).is_ok();

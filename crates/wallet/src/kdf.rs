@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn vectors_of_the_rfcs() {
+    fn matches_rfc_7914_vectors() {
         // RFC 7914, section 12 (first 32 of 64 bytes), and section 11 for PBKDF2.
         let scrypt = Kdf::scrypt(16, 1, 1).unwrap().derive("", b"").unwrap();
         assert_eq!(
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn limits() {
+    fn invalid_or_too_costly_parameters_are_rejected() {
         use KdfError::{Impossible, TooCostly};
         // Exactly 1 GiB, and the next size.
         assert!(Kdf::scrypt(1 << 20, 8, 1).is_ok());

@@ -127,7 +127,7 @@ mod tests {
     use ourspace_protocol::hash::keccak256;
 
     #[test]
-    fn addresses_are_ethereums() {
+    fn addresses_match_ethereum_vectors() {
         let mut one = [0; 32];
         one[31] = 1;
         let key = SecretKey::from_bytes(&one).unwrap();
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn the_signature_of_eip_712s_example() {
+    fn signature_matches_the_eip_712_example() {
         // EIP-712, "Mail": the digest and the signature by keccak("cow"), v = 28.
         let digest = "be609aee343fb3c4b28e1df9e632fca64fcfaede20f02e86244efddf30957bd2";
         let rs = "4355c47d63924e8a72e509b65029052eb6c299d53a04e167c5775fd466751c9d\
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn every_signature_is_low_and_names_its_signer() {
+    fn every_signature_has_low_s_and_recovers_its_signer() {
         let key = SecretKey::generate().unwrap();
         for number in 0_u32..500 {
             let digest = keccak256(&number.to_be_bytes());
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn impossible_keys_are_refused() {
+    fn out_of_range_keys_are_rejected() {
         assert_eq!(
             SecretKey::from_bytes(&[0; 32]).unwrap_err(),
             KeyError::OutOfRange

@@ -382,7 +382,7 @@ mod tests {
     ];
 
     #[test]
-    fn vectors_of_bip_39() {
+    fn matches_bip_39_vectors() {
         for (entropy, words, seed) in VECTORS {
             let parsed = Mnemonic::parse(words).unwrap();
             assert_eq!(HEXLOWER.encode(&parsed.entropy), entropy);
@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn the_account_every_wallet_shows() {
+    fn derives_the_standard_wallet_account() {
         let words = "test test test test test test test test test test test junk";
         let key = Mnemonic::parse(words).unwrap().account_key().unwrap();
         assert_eq!(
@@ -402,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn new_lists_are_valid_and_differ() {
+    fn generated_phrases_are_valid_and_distinct() {
         for (length, words) in [(Length::Twelve, 12), (Length::TwentyFour, 24)] {
             let one = Mnemonic::generate(length).unwrap();
             assert_eq!(one.words().len(), words);
@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn every_entropy_survives_its_words() {
+    fn entropy_round_trips_through_the_phrase() {
         proptest::proptest!(|(bytes: [u8; 32], fours in 4_usize..=8)| {
             let entropy = Zeroizing::new(bytes[..fours * 4].to_vec());
             let mnemonic = Mnemonic { entropy };
@@ -429,7 +429,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_say_where_and_what() {
+    fn errors_give_the_word_position_and_a_suggestion() {
         let error = |text: &str| Mnemonic::parse(text).unwrap_err().to_string();
         assert_eq!(
             error("legal winner thank"),
@@ -471,14 +471,14 @@ mod tests {
     }
 
     #[test]
-    fn no_text_is_too_strange() {
+    fn arbitrary_text_never_panics() {
         proptest::proptest!(|(text in "\\PC{0,400}")| {
             drop(Mnemonic::parse(&text));
         });
     }
 
     #[test]
-    fn debug_and_errors_do_not_tell_the_words() {
+    fn debug_and_errors_do_not_leak_the_phrase() {
         let shown = format!("{:?}", Mnemonic::parse(VECTORS[1].1).unwrap());
         assert_eq!(shown, "Mnemonic(12 words)");
         let error = Mnemonic::parse(&VECTORS[1].1.replacen("wave", "xqxqxqxq", 1)).unwrap_err();

@@ -137,7 +137,7 @@ mod tests {
         "legal winner thank year wave sausage worth useful legal winner thank yellow";
 
     #[test]
-    fn the_words_alone_give_the_same_commitment_for_ever() {
+    fn commitment_derived_from_the_phrase_is_stable() {
         let successor = Successor::of(&Mnemonic::parse(WORDS).unwrap().account_key().unwrap());
         assert_eq!(
             successor.address.to_string(),
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_successor_comes_back_from_its_file() {
+    fn successor_file_round_trips() {
         let home = tempfile::tempdir().unwrap();
         let path = home.path().join("successor.json");
         let key = SecretKey::generate().unwrap();
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_file_is_refused() {
+    fn modified_file_is_rejected() {
         let home = tempfile::tempdir().unwrap();
         let path = home.path().join("successor.json");
         Successor::of(&SecretKey::generate().unwrap())

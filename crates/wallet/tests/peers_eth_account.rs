@@ -70,7 +70,7 @@ fn we_open_eth_accounts_key_stores() {
 }
 
 #[test]
-fn the_same_words_give_the_same_account() {
+fn eth_account_derives_the_same_account_from_a_phrase() {
     let lists: Vec<Mnemonic> = (0..20)
         .map(|at| {
             if at % 2 == 0 {

@@ -262,7 +262,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_language_has_every_text() {
+    fn every_locale_has_every_message() {
         let (_, _, _, english) = LANGUAGES[0];
         let english: BTreeSet<String> = keys(english).into_keys().collect();
         for (tag, _, _, texts) in LANGUAGES {
@@ -278,7 +278,7 @@ mod tests {
 
     /// Every referenced message exists, and none is unused.
     #[test]
-    fn what_pages_say_is_there() {
+    fn message_keys_used_by_pages_exist() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         let (mut named, mut all) = (BTreeSet::new(), String::new());
         for folder in ["templates", "src", "src/pages", "src/view", "src/auth"] {
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn a_browser_gets_what_it_asks_for() {
+    fn locale_follows_the_browser_accept_language_header() {
         let wanted = |text: &str| {
             let mut headers = HeaderMap::new();
             headers.insert(ACCEPT_LANGUAGE, text.parse().unwrap());

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn faces_differ() {
+    fn identicons_are_deterministic_and_differ_by_account() {
         let (one, other) = (draw(&Account([1; 20])), draw(&Account([2; 20])));
         assert_ne!(one, other);
         assert_eq!(one, draw(&Account([1; 20])));

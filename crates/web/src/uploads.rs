@@ -209,7 +209,7 @@ mod tests {
     const NOW: Millis = 1_796_000_000_000;
 
     #[tokio::test]
-    async fn a_file_goes_on_where_it_was() {
+    async fn upload_resumes_at_its_offset() {
         let home = tempfile::tempdir().unwrap();
         let upload = Upload::begin(home.path(), 6, NOW).unwrap();
         assert_eq!(upload.append(0, Body::from("abc")).await.unwrap(), 3);
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_lead_nowhere_else() {
+    fn upload_ids_cannot_traverse_paths() {
         let home = tempfile::tempdir().unwrap();
         fs::write(home.path().join("secret"), "x").unwrap();
         let letters = "a".repeat(ID_CHARS);
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_alone_goes() {
+    fn abandoned_uploads_expire() {
         let home = tempfile::tempdir().unwrap();
         let year = 365 * 24 * 60 * 60 * 1000;
         let far = Millis::try_from(

@@ -88,7 +88,7 @@ fn is_closed(stream: &mut TcpStream) -> bool {
 }
 
 #[test]
-fn idle_connections_make_room() {
+fn idle_connections_are_evicted_for_new_ones() {
     let server = Server::start();
     // A mix of silent connections, partial requests and completed requests.
     let mut idle: Vec<TcpStream> = (0..MANY)
@@ -119,7 +119,7 @@ fn idle_connections_make_room() {
 }
 
 #[test]
-fn an_answer_under_way_is_not_cut() {
+fn in_flight_response_is_not_interrupted() {
     let server = Server::start();
     let mut slow = server.ask("/large");
     assert!(head(&mut slow).contains(&format!("content-length: {LARGE}")));
@@ -132,7 +132,7 @@ fn an_answer_under_way_is_not_cut() {
 }
 
 #[test]
-fn what_is_being_answered_is_waited_for() {
+fn new_connection_waits_while_all_slots_are_busy() {
     let server = Server::start();
     let mut busy: Vec<TcpStream> = (0..128).map(|_| server.ask("/large")).collect();
     for stream in &mut busy {
@@ -153,7 +153,7 @@ fn what_is_being_answered_is_waited_for() {
 }
 
 #[test]
-fn who_says_nothing_is_not_waited_for_long() {
+fn idle_and_stalled_connections_time_out() {
     let server = Server::start();
     let begin = Instant::now();
     let mut silent = server.connect();
@@ -170,7 +170,7 @@ fn who_says_nothing_is_not_waited_for_long() {
 }
 
 #[test]
-fn stopping_does_not_wait_for_the_idle() {
+fn shutdown_does_not_wait_for_idle_connections() {
     let server = Server::start();
     let silent = server.connect();
     let mut kept = server.ask("/");

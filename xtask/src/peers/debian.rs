@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_package_is_named() {
+    fn outdated_package_is_reported() {
         let installed = |name: &str, version: &str| vec![(name.to_owned(), version.to_owned())];
         assert!(too_old(&installed("nodejs", "20.1")).is_empty());
         assert_eq!(

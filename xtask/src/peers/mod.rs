@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_that_fails_is_begun_again() {
+    fn failed_install_is_retried() {
         let folder = tempfile::tempdir().unwrap();
         let fails = part(&[("pins.txt", "a==1")], |_| anyhow::bail!("no network"));
         let error = format!("{:#}", fails.install(folder.path()).unwrap_err());
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn every_pin_counts_in_the_key() {
+    fn cache_key_depends_on_every_pin() {
         let key = |pins: &[(&'static str, &str)]| part(pins, count).key();
         assert_eq!(key(&[("a", "1")]), key(&[("a", "1")]));
         assert_ne!(key(&[("a", "1")]), key(&[("a", "2")]));
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn the_pins_name_exact_versions() {
+    fn pins_specify_exact_versions() {
         let beside = beside::parts("ingest").unwrap();
         for part in parts().unwrap().into_iter().chain(beside) {
             let named = part.versions();

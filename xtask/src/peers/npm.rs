@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_lock_files_name_no_host_that_serves_them() {
+    fn lock_files_have_checksums_and_no_registry_urls() {
         for file in [FILES[1], INGEST[1], LIGHTHOUSE[1], LINTERS[1]] {
             let lock: Value = serde_json::from_slice(&fs::read(pin(file)).unwrap()).unwrap();
             let packages = lock["packages"].as_object().unwrap();
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lock_files_hold_what_is_asked_for() {
+    fn lock_files_match_declared_dependencies() {
         let read = |name: &str| -> Value {
             serde_json::from_slice(&fs::read(pin(name)).unwrap()).unwrap()
         };

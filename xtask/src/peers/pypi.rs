@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn the_tools_are_pinned_where_the_specification_pins_them() {
+    fn tool_pins_match_the_spec_reader_requirements() {
         let pinned = lines("requirements.txt");
         let api = lines("requirements-api.txt");
         for tool in TOOLS {

@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn two_that_need_each_other_are_a_cycle() {
+    fn mutual_dependency_is_a_cycle() {
         let complaints = said(&[
             ("lib.rs", "mod a; mod b;"),
             ("a.rs", "use crate::b::B; pub struct A;"),
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_way_round_by_names_passed_on_is_one_too() {
+    fn indirect_cycle_through_reexports_is_detected() {
         let complaints = said(&[
             ("lib.rs", "mod a; mod b; mod c; pub use c::C; use b::*;"),
             (
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn parents_children_and_tests_are_no_cycle() {
+    fn parent_child_and_test_imports_are_not_cycles() {
         let complaints = said(&[
             ("lib.rs", "mod a; mod b; pub struct Own; pub use a::A;"),
             (

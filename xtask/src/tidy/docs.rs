@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn tasks_that_do_not_exist_are_named() {
+    fn unknown_xtask_commands_are_reported() {
         assert!(said("run `cargo xtask test --no-peers`, then cargo xtask ci.").is_empty());
         assert_eq!(
             said("run `cargo xtask polish`"),
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn links_to_nothing_are_named() {
+    fn broken_links_are_reported() {
         let fine = "[a](00-overview.md) [b](../Cargo.toml#L1) [c](https://example.org/x) [d](#e)";
         assert!(said(fine).is_empty());
         assert_eq!(

@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn edges_against_the_direction_are_refused() {
+    fn dependencies_that_violate_layering_are_rejected() {
         for (from, to) in [
             ("ourspace-protocol", "ourspace-store"),
             ("ourspace-store", "ourspace-wallet"),
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn the_testkit_is_for_tests() {
+    fn testkit_is_allowed_only_in_test_code() {
         assert!(wrong(edge("ourspace-store", TESTKIT, false)).is_some());
         assert!(wrong(edge("ourspace", TESTKIT, false)).is_some());
         assert!(wrong(edge("ourspace-store", TESTKIT, true)).is_none());
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_crate_is_noticed() {
+    fn unknown_crate_is_reported() {
         assert!(unknown("ourspace-surprise").is_some());
         assert!(unknown("ourspace-store").is_none());
         assert!(unknown("ourspace").is_none());

@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn long_functions_are_named() {
+    fn long_functions_are_reported() {
         assert!(said(&function(60)).is_empty());
         assert_eq!(
             said(&function(61)),
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_count_and_comments_do_not() {
+    fn string_literal_lines_count_and_comments_do_not() {
         let comments = format!("fn f() {{\n{}    g();\n}}\n", "    // why\n\n".repeat(80));
         assert!(said(&comments).is_empty());
         let text = format!("fn f() {{\n    g(\"{}\");\n}}\n", "line\n".repeat(80));
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn long_files_are_named() {
+    fn long_files_are_reported() {
         assert!(said(&"// a\n".repeat(500)).is_empty());
         let complaints = said(&"// a\n".repeat(501));
         assert_eq!(complaints, ["a.rs: 501 lines, at most 500: split it"]);

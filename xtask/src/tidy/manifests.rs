@@ -89,7 +89,7 @@ tokio = { workspace = true, features = [\"net\"] }
     }
 
     #[test]
-    fn each_omission_is_named() {
+    fn each_missing_workspace_setting_is_reported() {
         for (good, bad) in [
             (
                 "[lints]\nworkspace = true",

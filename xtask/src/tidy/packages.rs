@@ -274,7 +274,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_package_in_the_wrong_room_is_named() {
+    fn dependency_in_the_wrong_crate_is_reported() {
         assert_eq!(
             not_owner("ourspace-node", "rusqlite"),
             Some("ourspace-node must not name rusqlite: ourspace-store does".to_owned())
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_reached_by_way_of_others_is_seen() {
+    fn banned_transitive_dependencies_are_detected() {
         let store = built_from("ourspace-store").unwrap();
         assert!(store.contains_key("libsqlite3-sys") && !store.contains_key("proptest"));
         assert_eq!(store["rusqlite"], "MIT");
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn licences_are_read() {
+    fn license_expressions_are_evaluated() {
         for fine in [
             "MIT",
             "MIT/Apache-2.0",

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn sockets_are_found_in_every_spelling() {
+    fn socket_use_is_detected_in_every_syntax() {
         for text in [
             "fn f() { TcpListener::bind(a); }",
             "fn f() { a.map(tokio::net::TcpStream::connect); }",
@@ -129,14 +129,14 @@ mod tests {
     }
 
     #[test]
-    fn addresses_and_sockets_that_are_handed_in_are_fine() {
+    fn address_types_and_injected_sockets_are_allowed() {
         let text = "use std::net::{IpAddr, SocketAddr}; fn f(a: std::net::Ipv4Addr) {}
             use tokio::net::TcpListener; fn serve(on: TcpListener) { on.accept(); }";
         assert!(said("crates/node/src/lib.rs", text, false).is_empty());
     }
 
     #[test]
-    fn tests_inside_a_file_may_do_anything() {
+    fn inline_tests_are_exempt() {
         let text = "#[cfg(test)] mod tests { use std::net::TcpStream; }
             #[cfg(test)] use std::net::TcpStream;
             #[test] fn f() { std::net::TcpStream::connect(a); }";
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn the_protocol_stays_inside() {
+    fn protocol_crate_may_not_use_io_clocks_or_threads() {
         for text in [
             "use std::fs;",
             "use std::{collections::BTreeMap, time::SystemTime};",

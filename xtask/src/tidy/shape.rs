@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn exceptions_need_reasons() {
+    fn lint_exceptions_require_expect_with_a_reason() {
         assert!(said("#[expect(dead_code, reason = \"r\")] fn f() {}").is_empty());
         for text in [
             "#[expect(dead_code)] fn f() {}",

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_put_off_is_found() {
+    fn deferred_work_markers_are_reported() {
         for word in PUT_OFF {
             let expected = vec![format!("a.md:2: says {word}")];
             assert_eq!(said(&format!("a\n// {word} later")), expected);
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn machines_folders_are_found() {
+    fn machine_specific_paths_are_reported() {
         for folder in FOLDERS {
             assert_eq!(said(&format!("see {folder}main")).len(), 1, "{folder}");
         }
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn corpora_are_no_writing() {
+    fn fuzz_corpora_are_exempt() {
         assert!(!is_written("fuzz/corpus/page/1"));
         assert!(is_written("fuzz/src/lib.rs"));
     }

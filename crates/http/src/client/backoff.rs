@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn failures_in_a_row_make_the_pause_longer() {
+    async fn consecutive_failures_increase_backoff() {
         let now = Instant::now();
         let mut backoff = Backoff::default();
         backoff.failed(now);
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_asks_is_left_alone_but_not_for_ever() {
+    async fn retry_after_is_honored_up_to_a_cap() {
         let now = Instant::now();
         let mut backoff = Backoff::default();
         backoff.throttled(now, Some(Duration::from_secs(90)));

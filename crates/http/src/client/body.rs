@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_trickle_is_no_stream() {
+    fn pace_enforces_minimum_rate_and_total_timeout() {
         let limits = Limits {
             slowest: 100,
             ..Limits::bytes(1 << 30)

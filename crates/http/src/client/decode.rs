@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn every_packing_is_undone_in_pieces_of_any_size() {
+    fn all_encodings_decode_with_any_chunk_size() {
         let text = text();
         let size = text.len() as u64;
         for (encoding, how) in [("gzip", "gzip"), ("deflate", "zlib"), ("deflate", "bare")] {
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bomb_is_not_unpacked_beyond_the_limit() {
+    fn decompression_stops_at_size_limit() {
         let bomb = packed("gzip", &vec![0; 64 << 20]);
         assert!(bomb.len() < 100_000);
         let mut decoder = Decoder::new("gzip", 1000).unwrap();
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn other_packings_and_rubbish_are_refused() {
+    fn unknown_encodings_and_corrupt_data_are_rejected() {
         for encoding in ["br", "zstd", "gzip, gzip", "compress"] {
             let refused = Decoder::new(encoding, 9).map(drop);
             assert_eq!(refused, Err(DecodeError::Unknown), "{encoding}");

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_are_only_believed_where_they_make_sense() {
+    fn invalid_content_ranges_are_rejected() {
         assert_eq!(range("bytes 0-9/10"), Some((0, 9, Some(10))));
         assert_eq!(range("bytes 5-9/*"), Some((5, 9, None)));
         for wrong in [
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn how_long_an_answer_holds() {
+    fn freshness_comes_from_cache_control_or_expires() {
         assert_eq!(fresh(&[("cache-control", "public, max-age=90")]), Some(90));
         assert_eq!(
             fresh(&[("cache-control", "max-age=90, no-cache")]),
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn when_to_come_back() {
+    fn retry_after_parses_seconds_and_dates() {
         let now = Timestamp::from_second(1_445_412_480).unwrap();
         let seconds = |text| retry_after(text, now).map(|wait| wait.as_secs());
         assert_eq!(seconds("120"), Some(120));
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn odd_values_are_left_out() {
+    fn oversized_and_blank_validators_are_ignored() {
         let long = "x".repeat(VALUE_BYTES + 1);
         let headers = headers(&[
             ("etag", &long),

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn only_web_servers_are_asked() {
+    fn origin_rejects_unsafe_urls_and_normalizes_hosts() {
         for text in [
             "ftp://a.example/",
             "file:///etc/passwd",
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn redirects_stay_as_safe_as_they_were() {
+    fn redirects_resolve_without_https_downgrade() {
         let to = |from: &str, to: Option<&str>| {
             redirected(&url(from), to.map(str::as_bytes)).map(String::from)
         };

@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_line_takes_what_lies_ahead_and_then_ends() {
+    async fn stream_accepts_only_later_offsets_then_closes() {
         const MIB: u64 = 1 << 20;
         let line = Line::new(MIB, cid(1));
         assert!(line.add(3 * MIB, cid(3)));

@@ -28,7 +28,7 @@ fn run(
 }
 
 #[test]
-fn the_file_comes_before_the_block_and_one_place_before_the_next() {
+fn sources_are_tried_in_order_file_before_block() {
     let mut plan = Plan::new(vec![true, false]);
     plan.want(vec![file(1)]);
     let (asked, missing) = run(&mut plan, |_, _, _| Outcome::Absent);
@@ -42,14 +42,14 @@ fn the_file_comes_before_the_block_and_one_place_before_the_next() {
 }
 
 #[test]
-fn nobody_to_ask_is_nobody_who_has_it() {
+fn blocks_are_missing_without_sources() {
     let mut plan = Plan::new(Vec::new());
     plan.want(vec![file(1), Want::block(cid(2))]);
     assert_eq!(run(&mut plan, |_, _, _| Outcome::Came).1, [cid(1), cid(2)]);
 }
 
 #[test]
-fn what_hurries_comes_first_and_once() {
+fn urgent_wants_go_first_without_duplicates() {
     let mut plan = Plan::new(vec![false]);
     plan.want((0..3).map(|n| Want::block(cid(n))).collect());
     plan.want(vec![Want::block(cid(1))]);
@@ -60,7 +60,7 @@ fn what_hurries_comes_first_and_once() {
 }
 
 #[test]
-fn places_share_the_work_and_have_a_limit() {
+fn requests_spread_across_sources_up_to_concurrency_limit() {
     let mut plan = Plan::new(vec![true, true]);
     plan.want((0..100).map(file).collect());
     let mut asked = [0, 0];
@@ -75,7 +75,7 @@ fn places_share_the_work_and_have_a_limit() {
 }
 
 #[test]
-fn a_file_in_the_middle_of_a_change_is_no_lie() {
+fn changed_file_falls_back_to_block_without_penalty() {
     let mut plan = Plan::new(vec![true]);
     plan.want(vec![file(1)]);
     let Some(Step::Ask(0, _, FetchMode::Piece)) = plan.step() else {
@@ -96,7 +96,7 @@ fn a_file_in_the_middle_of_a_change_is_no_lie() {
 }
 
 #[test]
-fn who_alters_files_is_not_asked_again() {
+fn source_serving_altered_files_is_dropped() {
     for last in [Outcome::Absent, Outcome::Wrong] {
         let mut plan = Plan::new(vec![true, true]);
         plan.want((1..40).map(file).collect());
@@ -113,7 +113,7 @@ fn who_alters_files_is_not_asked_again() {
 }
 
 #[test]
-fn verdicts_are_given_once() {
+fn altered_block_is_reported_once() {
     let mut plan = Plan::new(vec![false]);
     plan.want(vec![Want::block(cid(1)), Want::block(cid(2))]);
     while let Some(Step::Ask(..)) = plan.step() {}
@@ -127,7 +127,7 @@ fn verdicts_are_given_once() {
 }
 
 #[test]
-fn one_altered_file_keeps_no_other_away() {
+fn altered_file_does_not_block_other_files() {
     let mut plan = Plan::new(vec![true]);
     plan.want((1..6).map(file).collect());
     let (_, missing) = run(&mut plan, |_, way, wanted| match way {
@@ -139,7 +139,7 @@ fn one_altered_file_keeps_no_other_away() {
 }
 
 #[test]
-fn failures_in_a_row_retire_a_place_and_single_ones_do_not() {
+fn only_consecutive_failures_drop_a_source() {
     let mut plan = Plan::new(vec![false]);
     plan.want((0..50).map(|n| Want::block(cid(n))).collect());
     // Every fifth block always fails. It is abandoned after two attempts, but the source stays.
@@ -156,7 +156,7 @@ fn failures_in_a_row_retire_a_place_and_single_ones_do_not() {
 }
 
 #[test]
-fn who_wants_to_be_left_alone_is() {
+fn refusing_source_is_not_retried() {
     let mut plan = Plan::new(vec![false, false]);
     plan.want((0..10).map(|n| Want::block(cid(n))).collect());
     let (asked, missing) = run(&mut plan, |place, _, _| match place {
@@ -168,7 +168,7 @@ fn who_wants_to_be_left_alone_is() {
 }
 
 #[test]
-fn what_takes_long_is_asked_for_elsewhere_as_well() {
+fn slow_requests_are_hedged_to_another_source() {
     let mut plan = Plan::new(vec![false, false]);
     let wants: Vec<Want> = (0..40).map(|n| Want::block(cid(n))).collect();
     plan.want(wants);
@@ -218,7 +218,7 @@ fn what_takes_long_is_asked_for_elsewhere_as_well() {
 }
 
 #[test]
-fn who_is_alone_may_take_long() {
+fn slow_request_to_only_source_stays_pending() {
     let mut plan = Plan::new(vec![false]);
     plan.want(vec![Want::block(cid(1))]);
     assert!(matches!(plan.step(), Some(Step::Ask(0, ..))));
@@ -231,7 +231,7 @@ fn who_is_alone_may_take_long() {
 }
 
 #[test]
-fn late_lies_count() {
+fn late_altered_block_is_still_reported() {
     let mut plan = Plan::new(vec![false, false]);
     plan.want(vec![Want::block(cid(1))]);
     assert!(matches!(plan.step(), Some(Step::Ask(0, ..))));

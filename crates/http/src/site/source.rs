@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn locations_of_the_web_are_known() {
+    fn locations_parse_as_sites_or_gateways() {
         for (location, url) in [
             ("https://a.example", "https://a.example/"),
             ("https://a.example/feed", "https://a.example/feed/"),
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn files_lie_below_the_base() {
+    fn file_urls_stay_under_base_url() {
         let base = "https://a.example/my%20feed";
         let below = |path| file(base, path).unwrap();
         assert_eq!(
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn blocks_have_names() {
+    fn block_urls_match_site_and_gateway_layouts() {
         let cid = Cid::of(Codec::Raw, b"x");
         let block = |location| Source::of_location(location).unwrap().block(cid).unwrap();
         let site = block("https://a.example/f").to_string();

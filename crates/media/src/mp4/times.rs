@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn edits_end_with_the_track_and_say_what_is_late() {
+    fn edit_list_ends_with_track_and_encodes_start_delay() {
         let half = |own| own / 2;
         assert_eq!(edits(None, (0, 500), half).unwrap(), (None, 500));
         let to_the_end = table(0, &[0, 40, 0x1_0000], 1);

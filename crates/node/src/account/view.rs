@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_day_has_hours() {
+    fn time_left_is_formatted_in_days_hours_or_minutes() {
         const HOUR: Millis = 3_600_000;
         assert_eq!(left(30 * 24 * HOUR), "30 days");
         assert_eq!(left(47 * HOUR), "1 day");

@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ends_go_and_indents_stay() {
+    fn text_is_trimmed_but_keeps_indentation() {
         assert_eq!(text("\r\n \n    code\r\nx \n\n").unwrap(), "    code\nx");
         assert_eq!(text(" \n ").unwrap(), "");
         assert_eq!(text("a\u{1b}[31mb").unwrap(), "a[31mb");
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn tags_are_words_once() {
+    fn tags_are_normalized_and_deduplicated() {
         let some = ["#Rust", "rust", "two words"].map(str::to_owned);
         assert_eq!(tags(some).unwrap(), ["Rust", "two-words"]);
         assert!(tags(["##".to_owned()]).is_err());
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_word_is_later() {
+    fn new_timestamp_is_later_than_previous() {
         assert_eq!(after(5, 9), 9);
         assert_eq!(after(9, 5), 10);
         assert_eq!(after(MAX_MILLIS, 5), MAX_MILLIS);

@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tags_in_running_text() {
+    fn hashtags_are_extracted_from_prose() {
         let text = "#Rust, (#two_words) #2026 #a1-\n# Heading\n`#code` a#b [#link](https://a.b/#c) \
                     https://x.y/#frag **#bold** #ünï &#35;\n\n    #indented\n\n```\n#fence\n```\n";
         assert_eq!(tags(text), ["Rust", "two_words", "a1", "bold", "ünï"]);
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn mentions_of_addresses() {
+    fn address_mentions_are_extracted_and_validated() {
         let one = "0x52908400098527886E0F7030069857D2E4169EE7";
         let text = format!("Hello @{one}, @{one}! me@0xabc `@{}`", one.to_lowercase());
         assert_eq!(mentions(&text).unwrap(), [one.parse().unwrap()]);

@@ -197,7 +197,7 @@ mod tests {
     use super::{is_early, parse};
 
     #[test]
-    fn what_feeds_write() {
+    fn common_feed_date_formats_parse() {
         for (written, meant) in [
             ("2003-12-31T10:14:55Z", "2003-12-31T10:14:55.000Z"),
             ("2003-12-31T10:14:55.25+01:00", "2003-12-31T09:14:55.250Z"),
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_before_1970_is_known_to_be() {
+    fn dates_before_1970_are_detected() {
         for early in ["Thu, 01 Jan 1931 00:00:00 GMT", "1969-12-31T23:59:59.999Z"] {
             assert!(is_early(early) && parse(early) == Some(0), "{early}");
         }
@@ -298,7 +298,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn nothing_breaks_it(text in "\\PC{0,90}", close in "[0-9TZ:., +-]{0,40}") {
+        fn arbitrary_input_never_panics(text in "\\PC{0,90}", close in "[0-9TZ:., +-]{0,40}") {
             let _ = (parse(&text), parse(&close));
         }
     }

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn encodings() {
+    fn character_encodings_are_detected_and_decoded() {
         assert_eq!(
             decoded(b"<?xml version='1.0'?>\xc3\xa4"),
             "<?xml version='1.0'?>ä"
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn one_post_has_a_limit() {
+    fn size_limit_applies_per_post() {
         let meter = Meter::default();
         let endless = io::repeat(b'x').take(POST_BYTES + 200_000);
         let read = io::copy(&mut Decoded::new(endless, &meter).unwrap(), &mut io::sink());

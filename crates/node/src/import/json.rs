@@ -154,14 +154,14 @@ mod tests {
     }
 
     #[test]
-    fn posts_one_by_one() {
+    fn items_are_streamed_separately_from_feed_metadata() {
         let (all, head) = posts(r#"{"a":1,"items":[{"id":2},3],"b":{"c":[]},"d":"e"}"#).unwrap();
         assert_eq!(all, [serde_json::json!({"id":2}), serde_json::json!(3)]);
         assert_eq!(Value::Object(head), serde_json::json!({"a":1,"d":"e"}));
     }
 
     #[test]
-    fn faults_have_names() {
+    fn malformed_json_returns_specific_errors() {
         assert!(matches!(
             posts(r#"{"items":[{"#),
             Err(ImportError::Truncated)

@@ -265,7 +265,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn plain_stays_plain() {
+    fn markdown_syntax_in_plain_text_is_escaped() {
         for text in [
             "# not a heading",
             "1. not a list\n- nor this\n+ nor\n* this",
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_stay_links() {
+    fn urls_survive_escaping_as_links() {
         let html = note_html(&markdown("see https://a.example/b_c_d*e*?x=1&y=2 there"));
         assert!(
             html.contains("href=\"https://a.example/b_c_d*e*?x=1&amp;y=2\""),
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn words_of_html() {
+    fn text_is_extracted_from_html() {
         assert_eq!(
             words("a <b>c</b> &amp; &eacute;&#x41;&#66; 1 < 2 & 3"),
             "a c & éAB 1 < 2 & 3"
@@ -309,7 +309,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_plain_text_is_shown(text in "[ -~äß漢]{0,40}") {
+        fn arbitrary_plain_text_round_trips(text in "[ -~äß漢]{0,40}") {
             let text = text.trim();
             let meant: String = text.split_whitespace().collect();
             let shown: String = plain_text_of_html(&note_html(&markdown(text))).split_whitespace().collect();

@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_addresses_and_uris_of_one_owner_mean_the_same_everywhere() {
+    fn only_globally_unique_uris_get_unscoped_ids() {
         let account = Account([1; 20]);
         for name in [
             "https://a.example/1",
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_name_of_a_feed_counts() {
+    fn scope_name_prefers_feed_url_then_home_page_id_and_title() {
         let text = |text: &str| Some(text.to_owned());
         let mut scope = Scope {
             title: text("T"),

@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn by_content() {
+    fn format_is_detected_from_content() {
         assert_eq!(form(b"\xef\xbb\xbf \n<rss>"), Form::Xml);
         assert_eq!(form(b"\xff\xfe{\0}\0"), Form::Json);
         assert_eq!(form(b"{\"type\":\"OrderedCollection\"}"), Form::Outbox);

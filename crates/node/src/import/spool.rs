@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_goes_in_comes_out_and_nothing_is_left() {
+    fn spool_round_trips_and_leaves_no_files() {
         let folder = tempfile::tempdir().unwrap();
         let spool = Spool::new(folder.path()).unwrap();
         assert_eq!(spool.folder, folder.path());
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_is_named() {
+    fn full_disk_error_includes_path() {
         let failure = |kind| failed(io::Error::from(kind), PathBuf::from("/some/place"));
         let said = failure(io::ErrorKind::StorageFull).to_string();
         assert!(said.contains("/some/place is full"), "{said}");

@@ -43,7 +43,7 @@ mod tests {
     use super::has;
 
     #[test]
-    fn words_are_whole() {
+    fn muted_words_match_on_word_boundaries() {
         for (text, word, expected) in [
             ("No SPOILERS, please", "spoilers", true),
             ("No spoilers", "spoiler", false),

@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn where_one_says_nothing_the_next_is_asked_and_from_then_on_first() {
+    async fn stalled_source_fails_over_and_loses_priority() {
         let (one, two, nowhere) = (block(1), block(2), block(3));
         let (silent, of_silent) = session(&[], true);
         let (other, of_other) = session(&[one.clone(), two.clone()], false);
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_nobody_has_is_missing() {
+    async fn block_absent_from_all_sources_is_missing() {
         let (first, of_first) = session(&[block(1)], false);
         let (second, of_second) = session(&[], false);
         let mut chain = HedgedSession::new(vec![first, second]);

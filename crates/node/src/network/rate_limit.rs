@@ -125,13 +125,13 @@ mod tests {
     }
 
     #[test]
-    fn ordinary_posts_and_the_own_devices_are_never_held() {
+    fn ordinary_posts_and_own_devices_are_not_throttled() {
         assert_eq!(minute(&mut shares(), "busy", 5), 600);
         assert_eq!(minute(&mut shares(), "own", 100), 600);
     }
 
     #[test]
-    fn costly_news_takes_its_share_and_its_newest_record_comes_all_the_same() {
+    fn costly_announcements_are_throttled_but_newest_is_delivered() {
         let mut shares = shares();
         let applied = minute(&mut shares, "costly", 100);
         assert!((30..=43).contains(&applied), "{applied}");
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_is_set_back_holds_nothing_for_hours() {
+    fn clock_rollback_does_not_prolong_throttling() {
         let mut shares = shares();
         minute(&mut shares, "costly", 100);
         let before = NOW - 3_600_000;

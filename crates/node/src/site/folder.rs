@@ -424,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn files_come_whole_and_go_with_their_folders() {
+    fn put_replaces_files_and_remove_prunes_empty_directories() {
         let (temp, folder) = folder();
         folder.put("a/b/c.txt", b"one").unwrap();
         folder.put("a/b/c.txt", b"two").unwrap();
@@ -436,7 +436,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_leads_out() {
+    fn paths_and_symlinks_cannot_escape_root() {
         let (temp, folder) = folder();
         let outside = tempfile::tempdir().unwrap();
         std::fs::write(outside.path().join("secret"), "x").unwrap();
@@ -457,7 +457,7 @@ mod tests {
     }
 
     #[test]
-    fn pipes_are_not_waited_for() {
+    fn fifos_do_not_block_reads() {
         let (temp, folder) = folder();
         fs::mknodat(
             CWD,

@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_feed_has_one_address() {
+    fn feed_urls_are_canonicalized() {
         for text in [
             "https://Blog.Example/feed?x=1",
             " https://blog.example:443/feed?x=1#top ",
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn private_addresses_say_so() {
+    fn private_addresses_are_detected() {
         for private in [
             "http://127.0.0.1/",
             "http://[::1]:8/",
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn accounts_follow_from_addresses() {
+    fn account_is_derived_from_feed_url() {
         // Computed with Python's hashlib.
         let account = account("https://blog.example/feed");
         let hex: String = account.0.iter().map(|byte| format!("{byte:02x}")).collect();

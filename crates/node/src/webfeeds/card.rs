@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_page_says_what_it_is() {
+    fn link_preview_is_parsed_from_page_metadata() {
         let page = "<!doctype html><title>A &amp; B</title><script>'<title>no</title>'</script>\
             <meta name=description content='Of <b>letters'><meta property=\"og:title\" content=\"Better\">\
             <meta property=og:image content=../c.png><meta property=og:image content=d.png>\

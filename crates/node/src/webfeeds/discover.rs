@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn links_are_found_however_they_are_written() {
+    fn feed_links_are_found_across_markup_variants() {
         for link in [
             r#"<link rel="alternate" type="application/rss+xml" href="/feed">"#,
             r"<LINK REL=Alternate TYPE=application/rss+xml HREF=/feed>",
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn other_things_are_not_feeds() {
+    fn non_feed_links_are_ignored() {
         let feed = "<link rel=alternate type=application/rss+xml href=/feed>";
         for page in [
             "",
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn bases_count_and_crowds_are_cut() {
+    fn base_href_is_honored_and_feed_count_is_capped() {
         let page = "<base href=https://other.example/x/>\
             <link rel=alternate type=application/rss+xml href='f?a=1&amp;b=2'>";
         assert_eq!(found(page), ["https://other.example/x/f?a=1&b=2"]);

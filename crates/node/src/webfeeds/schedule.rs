@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn feeds_are_asked_as_often_as_they_wish_within_limits() {
+    fn poll_interval_follows_feed_hints_within_bounds() {
         let after = |hints: &[_]| after_answer((Account([0; 20]), 0), hints) / MINUTE;
         assert_eq!(after(&[]), 60);
         assert_eq!(after(&[None, minutes(120)]), 120);
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_make_the_pause_longer() {
+    fn failures_back_off_exponentially() {
         let after =
             |failures, options| after_failure((Account([0; 20]), 0), failures, options) / MINUTE;
         assert_eq!([1, 2, 3, 4].map(|n| after(n, None)), [15, 30, 60, 120]);
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn feeds_are_not_asked_in_step() {
+    fn poll_times_are_jittered_per_feed() {
         let at = |byte| after_answer((Account([byte; 20]), 0), &[]);
         assert!(at(0) < at(100) && at(100) < at(255));
         assert!(at(255) < 67 * MINUTE);

@@ -185,7 +185,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_signed_by_a_clock_that_was_reset() {
+    fn reset_clock_is_rejected_for_signing() {
         for reset in [0, 946_684_800_000, EARLIEST - 1] {
             let Err(Failure::Refused(error)) = plausible(reset) else {
                 panic!("{reset}");

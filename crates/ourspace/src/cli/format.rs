@@ -199,7 +199,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn terminals_obey_no_stranger() {
+    fn terminal_control_characters_are_stripped() {
         let evil = "a\u{1b}]0;title\u{7}b\u{9b}31mc\u{202e}d\r\ne\u{7f}\tf";
         assert_eq!(harmless(evil), "a]0;titleb31mcd\ne\tf");
         let long = "word ".repeat(100);

@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_description_shifts_none() {
+    fn omitted_alt_text_does_not_shift_later_values() {
         let parsed = parse(&["--media", "a", "--media", "b", "--alt", "B", "--media", "c"]);
         let some = |name: &str, alt: Option<&str>| (name.to_owned(), alt.map(str::to_owned));
         let wanted = [some("a", None), some("b", Some("B")), some("c", None)];

@@ -72,7 +72,7 @@ mod tests {
     use std::fs;
 
     #[test]
-    fn files_come_whole_or_not_at_all() {
+    fn output_files_are_written_atomically() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("a");
         check_new(&path).unwrap();
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn of_what_the_disk_refuses_nothing_stays() {
+    fn failed_write_leaves_no_temp_file() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("taken");
         fs::create_dir(&path).unwrap();

@@ -278,7 +278,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_of_all_forms() {
+    fn supported_date_formats_parse() {
         assert_eq!(date("2025-11-24T16:00:00Z"), Ok(1_764_000_000_000));
         assert_eq!(date("2025-11-24T18:00:00+02:00"), Ok(1_764_000_000_000));
         let day = date("2025-11-24").unwrap();
@@ -296,14 +296,14 @@ mod tests {
     }
 
     #[test]
-    fn a_date_before_1970_is_named_as_what_it_is() {
+    fn date_before_1970_has_specific_error() {
         for early in ["1969-12-31T23:00:00Z", "1969-05-01", "1850-01-01T10:00"] {
             assert!(date(early).unwrap_err().contains("before 1970"), "{early}");
         }
     }
 
     #[test]
-    fn pairs_and_places() {
+    fn key_value_pairs_and_indexed_alt_text_parse() {
         assert_eq!(
             pair("a = b=c"),
             Ok(Some(("a".to_owned(), "b=c".to_owned())))
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_with_and_without_units() {
+    fn sizes_parse_with_and_without_units() {
         assert_eq!(size("1500"), Ok(1500));
         assert_eq!(size("500MB"), Ok(500_000_000));
         assert_eq!(size(" 2 GiB "), Ok(2 << 30));
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn hosts_have_ports() {
+    fn host_requires_valid_port() {
         for right in [
             "192.0.2.7:6881",
             "[2001:db8::7]:1",
@@ -359,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn names_lead_somewhere() {
+    fn names_are_normalized_and_validated() {
         assert_eq!(name("Ada.Example "), Ok("ada.example".to_owned()));
         assert_eq!(name(""), Ok(String::new()));
         assert!(name("a b").is_err());

@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_below_the_mark_is_not_published() {
+    fn text_below_editor_marker_is_dropped() {
         let text = format!("# A\n<!-- mine -->\n\n{MARK}\n{HELP}\n");
         assert_eq!(above_mark(&text), "# A\n<!-- mine -->");
         assert_eq!(above_mark("all of it\n"), "all of it");
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn giant_and_binary_input_is_refused() {
+    fn oversized_and_binary_input_is_rejected() {
         let full = "x".repeat(limits::TEXT_BYTES) + "\n";
         assert_eq!(bounded(full.as_bytes(), "it").unwrap(), full);
         let endless = bounded(io::repeat(b'x'), "it").unwrap_err();

@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn the_best_addresses_come_first() {
+    fn addresses_are_ordered_by_reachability() {
         let relayed = format!("{}/p2p-circuit/p2p/{PEER}", at("11.1.0.1"));
         let listen = [
             at("127.0.0.1"),
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_s_link_leads_to_no_private_network_but_the_own_one() {
+    fn private_link_addresses_are_dialed_only_on_same_network() {
         let addresses = ["127.0.0.1", "192.168.1.7", "10.0.0.1", "11.2.0.1"].map(at);
         let link = Link::new(Account([1; 20]), addresses.iter().map(String::as_str));
         let worth = |listen: &[&str]| -> Vec<IpAddr> {

@@ -417,7 +417,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_listens_when_all_its_sockets_are_open() {
+    fn node_is_ready_once_all_listeners_are_bound() {
         let all = [
             "/ip4/127.0.0.1/udp/4011/quic-v1/p2p/a",
             "/ip4/11.0.0.1/udp/4011/quic-v1/p2p/a",

@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn what_failed_is_tried_again_by_another_later_and_later() {
+    fn failed_probe_is_retried_on_another_server_with_backoff() {
         let (mut now, mut all) = (Instant::now(), Candidates::default());
         all.seen(&address(), now);
         assert!(all.due(now).is_empty(), "nobody to ask");
@@ -381,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn what_works_is_forgotten_when_it_fails_twice_or_the_machine_moves() {
+    fn address_is_unconfirmed_after_two_failures_or_an_ip_change() {
         let (now, mut all) = (Instant::now(), Candidates::default());
         all.serves(server(1));
         all.confirmed(&address(), now);
@@ -404,7 +404,7 @@ mod tests {
     }
 
     #[test]
-    fn who_refuses_or_goes_is_no_proof() {
+    fn rejected_or_aborted_probes_are_inconclusive() {
         let (now, mut all) = (Instant::now(), Candidates::default());
         all.seen(&address(), now);
         all.serves(server(1));
@@ -429,7 +429,7 @@ mod tests {
     }
 
     #[test]
-    fn only_addresses_that_may_be_this_node_s_are_tried() {
+    fn only_plausible_own_addresses_are_probed() {
         let (now, mut all) = (Instant::now(), Candidates::default());
         let home = |number: u8| Server {
             ip: Some(IpAddr::from([192, 168, 1, number])),

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_written_is_read_and_nothing_longer() {
+    fn messages_round_trip_and_oversized_ones_are_rejected() {
         let data = |length| Envelope {
             content: Some(Content::Data(Data {
                 data: vec![7; length],

@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_block_is_expected_as_often_as_it_was_asked() {
+    fn block_is_expected_once_per_request() {
         let mut asked = SentWants::default();
         assert_eq!(asked.got(&cid(1)), None);
         asked.ask(cid(1), 7);
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_over_is_forgotten_at_last() {
+    fn closed_wants_are_eventually_evicted() {
         let mut asked = SentWants::default();
         for n in 0..MAX_CLOSED * 3 {
             asked.ask(cid(n), 1);

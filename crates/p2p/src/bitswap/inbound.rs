@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn many_messages_come_out_of_one_stream() {
+    fn one_stream_yields_multiple_messages() {
         let all: Vec<Message> = [0, 10, SMALL, 2 << 20].map(message).into();
         let bytes = all
             .iter()
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stream_that_breaks_off_or_lies_about_a_length_ends() {
+    fn truncated_message_or_invalid_length_ends_the_stream() {
         let whole = message(100).encode(Version::V1_2).concat();
         for cut in 1..whole.len() {
             let read = read(whole[..cut].to_vec(), gate(true));
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_asked_for_nothing_sends_nothing_large() {
+    fn large_unsolicited_message_is_rejected() {
         let bytes = message(2 << 20).encode(Version::V1_2).concat();
         let read = read(bytes, gate(false));
         let [Err(Broken::Message(MessageError::TooLong(_), 0))] = read[..] else {

@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn wants_come_by_priority_and_then_in_order() {
+    fn wants_are_ordered_by_priority_then_arrival() {
         let mut ledger = Ledger::default();
         let wants = [(1, 5), (2, 5), (3, 9), (4, i32::MIN)];
         let entries = wants.map(|(seed, priority)| entry(seed, Ask::Block, priority));
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_looked_at_goes_back_to_its_place() {
+    fn unprocessed_wants_are_requeued_in_their_original_position() {
         let mut ledger = Ledger::default();
         ledger.take_in(
             vec![entry(1, Ask::Block, 1), entry(2, Ask::Block, 1)],
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cancelled_while_it_is_looked_up_does_not_come_back() {
+    fn want_canceled_during_lookup_is_not_requeued() {
         let mut ledger = Ledger::default();
         let wants = (0..4).map(|n| entry(n, Ask::Block, 1));
         ledger.take_in(wants.collect(), false, 10);
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_want_is_raised_and_never_lowered() {
+    fn want_type_is_upgraded_but_never_downgraded() {
         let mut ledger = Ledger::default();
         ledger.take_in(
             vec![entry(1, Ask::Have, 1), entry(2, Ask::Block, 1)],
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn cancels_and_full_lists_take_away() {
+    fn cancels_and_full_wantlists_remove_wants() {
         let mut ledger = Ledger::default();
         ledger.take_in((0..5).map(|n| entry(n, Ask::Block, 1)).collect(), false, 10);
         ledger.take_in(
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn an_endless_list_is_cut() {
+    fn oversized_wantlist_is_truncated() {
         let mut ledger = Ledger::default();
         let entries: Vec<_> = (0..1000).map(|n| entry(n, Ask::Block, 1)).collect();
         assert_eq!(ledger.take_in(entries.clone(), false, 100), 900);

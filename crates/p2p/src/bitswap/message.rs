@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read() {
+    fn messages_round_trip() {
         let message = sample();
         let bytes = join(&message.encode(Version::V1_2));
         assert_eq!(Message::decode(bytes.clone()).unwrap(), message);
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn older_versions_leave_out_what_they_do_not_know() {
+    fn older_versions_omit_unsupported_fields() {
         let message = sample();
         let old = Message::decode(join(&message.encode(Version::V1_1))).unwrap();
         assert_eq!((old.entries.len(), old.presences.len()), (2, 0));
@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cid_of_version_0_keeps_its_spelling() {
+    fn cid_v0_keeps_its_encoding() {
         let v0 = Name::Known {
             cid: cid(9),
             v0: true,
@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn blocks_of_other_hashes_are_left_out_and_counted() {
+    fn unsupported_blocks_are_skipped_and_counted() {
         let mut wire = wire::Message::default();
         for prefix in [
             &[1, 0x55, 0x1e, 0x20][..],
@@ -415,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_beyond_the_limits_are_refused() {
+    fn messages_over_the_limits_are_rejected() {
         let long = Bytes::from(vec![0; MESSAGE_BYTES + 1]);
         assert_eq!(
             Message::decode(long),
@@ -436,7 +436,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn noise_never_panics(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
+        fn random_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
             drop(Message::decode(bytes.into()));
         }
 

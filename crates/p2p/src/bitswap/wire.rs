@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn no_message_is_no_count() {
+    fn malformed_message_has_no_part_count() {
         // An out-of-bounds length, a group, an unterminated key.
         for bytes in [&[0x0a, 5, 0][..], &[0x0b, 0x0c], &[0xff; 12], &[0x0a, 1, 9]] {
             assert_eq!(Parts::count(bytes), None, "{bytes:?}");
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_read_as_written() {
+    fn varints_round_trip() {
         for value in [0, 1, 127, 128, 300, 4 << 20, usize::MAX] {
             let mut out = Vec::new();
             put_varint(&mut out, value);

@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_is_named_once_and_its_relay_too() {
+    fn peer_id_suffix_is_stripped_but_relay_id_is_kept() {
         let (node_id, relay) = (PeerId::random(), PeerId::random());
         let direct = "/ip4/192.0.2.1/udp/4001/quic-v1";
         let relayed = format!("/ip4/192.0.2.2/tcp/4001/p2p/{relay}/p2p-circuit");

@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_block_is_looked_for_by_its_multihash() {
+    fn block_lookup_key_is_its_multihash() {
         let cid = Cid::from_digest(Codec::DagPb, [7; 32]);
         let found = key(&cid);
         let (head, digest) = found.as_ref().split_at(2);

@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn floods_take_no_more_memory_than_there_is_for_them() {
+    fn floods_stay_within_the_memory_limit() {
         let own = PeerId::random();
         let mut providers = Providers::default();
         providers.add(record(&[7; 15_000], PeerId::random(), 1), &own);
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_floods_with_keys_displaces_nobody_else() {
+    fn key_floods_do_not_evict_other_providers() {
         let own = PeerId::random();
         let mut providers = Providers::default();
         let honest: Vec<_> = (0..500_u32)
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_expired_goes_first() {
+    fn expired_records_are_evicted_first() {
         let own = PeerId::random();
         let mut providers = Providers::default();
         let mut gone = record(b"gone", peer(1), 1);

@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_of_one_peer_leaves_the_others_theirs() {
+    fn flooding_peer_does_not_consume_other_peers_budgets() {
         let mut budgets = Budgets::default();
         let (flood, honest) = (PeerId::random(), PeerId::random());
         let (mut flooded, mut worked) = (0, 0);
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn many_peers_of_one_part_of_the_network_share() {
+    fn peers_in_one_subnet_share_a_budget() {
         let mut budgets = Budgets::default();
         let many: Vec<PeerId> = (0..50).map(|_| PeerId::random()).collect();
         for (at, peer) in many.iter().enumerate() {

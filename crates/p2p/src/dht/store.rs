@@ -242,7 +242,7 @@ mod tests {
     /// Only a limited number of a flooder's entries are verified, and all other peers' entries are
     /// accepted. Checks counts rather than timing.
     #[test]
-    fn rows_of_others_are_taken_beside_a_flood() {
+    fn honest_entries_are_accepted_during_a_flood() {
         let clock: Clock = Arc::new(|| NOW);
         let mut store = RowStore::new(PeerId::random(), Room::default(), None, clock);
         let (flood, honest) = (PeerId::random(), PeerId::random());

@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn frames_come_back_and_longer_ones_are_refused() {
+    fn frames_round_trip_and_oversized_ones_are_rejected() {
         let frames = vec![
             vec![],
             vec![1; 127],

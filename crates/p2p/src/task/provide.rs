@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn the_own_root_is_said_at_once_and_again_before_it_is_forgotten() {
+    fn own_root_is_provided_promptly_and_republished_before_expiry() {
         let mut offers = Offers::new(Rng::new(1));
         offers.join(account(1), true);
         assert_eq!(offers.wake(), None);
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn new_roots_replace_old_ones_and_not_too_often() {
+    fn new_roots_replace_old_ones_at_a_limited_rate() {
         let mut offers = Offers::new(Rng::new(1));
         offers.join(account(1), true);
         let mut said = Vec::new();
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn five_hundred_that_are_followed_cost_little_and_the_own_one_waits_for_none() {
+    fn providing_500_follows_is_cheap_and_never_delays_own_root() {
         let mut offers = Offers::new(Rng::new(1));
         for number in 1..=500 {
             offers.join(account(number), false);
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_here_yet_is_not_said() {
+    fn root_is_not_provided_until_it_is_stored() {
         let mut offers = Offers::new(Rng::new(1));
         offers.join(account(1), true);
         offers.newest(account(1), root(1), START);

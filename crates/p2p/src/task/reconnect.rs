@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn tries_come_later_and_end_but_for_those_that_were_named() {
+    fn retries_back_off_and_stop_except_for_configured_peers() {
         let named: Multiaddr = format!("/ip4/192.0.2.7/tcp/4011/p2p/{}", peer(1))
             .parse()
             .unwrap();
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn not_everybody_is_remembered() {
+    fn reconnect_list_is_bounded() {
         let mut again = Reconnect::default();
         for _ in 0..2 * MAX_LOST {
             again.note(PeerId::random(), None, 0);

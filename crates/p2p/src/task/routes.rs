@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn relays_are_told_of_only_where_nothing_else_leads_there() {
+    fn relay_addresses_are_advertised_only_without_a_public_address() {
         let relayed = relayed();
         let open = addresses(&[&relayed, "/ip4/127.0.0.1/tcp/1", "/ip4/8.8.8.8/tcp/1"]);
         assert_eq!(worth_telling(&open, true), open[2..]);
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn the_dht_forgets_what_a_peer_does_not_name_any_more() {
+    fn dht_drops_addresses_a_peer_no_longer_advertises() {
         let (own, other) = (peer(), peer());
         let mut dht = kad::Behaviour::new(own, MemoryStore::new(own));
         let known = |dht: &mut kad::Behaviour<MemoryStore>| -> Vec<Multiaddr> {

@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_named_bytes_make_a_block() {
+    fn block_must_match_its_cid_and_the_size_limit() {
         let cid = Cid::of(Codec::Raw, b"abc");
         assert_eq!(Block::check(cid, b"abc".to_vec()).unwrap().bytes(), b"abc");
         let wrong = Block::check(cid, b"abd".to_vec());

@@ -277,7 +277,7 @@ mod tests {
     const EMPTY_FILE: &str = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";
 
     #[test]
-    fn names_known_blocks() {
+    fn known_blocks_have_the_expected_cids() {
         assert_eq!(Cid::of(Codec::Raw, b"").to_string(), EMPTY_FILE);
         assert_eq!(
             Cid::of(Codec::Raw, b"hello world").to_string(),
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_second_spellings() {
+    fn rejects_non_canonical_text() {
         // Two bits of the last digit are unused: "u" and "v" differ only in them.
         let twin = format!("{}v", &EMPTY_FILE[..58]);
         assert_eq!(twin.parse::<Cid>(), Err(CidError::TrailingBits));
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_other_kinds() {
+    fn rejects_unsupported_versions_codecs_and_hashes() {
         let good = Cid::of(Codec::Raw, b"x").to_bytes();
         let with = |at: usize, value: u8| {
             let mut bytes = good;
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_version_zero_names() {
+    fn parses_cid_v0() {
         // The empty directory under both versions.
         let old = Cid::parse_v0_compat("QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn").unwrap();
         assert_eq!(old, Cid::of(Codec::DagPb, &[0x0a, 2, 8, 1]));
@@ -360,14 +360,14 @@ mod tests {
         }
 
         #[test]
-        fn any_text_is_refused_or_canonical(text in "b?[a-z2-7]{56,60}|\\PC*") {
+        fn any_text_is_rejected_or_canonical(text in "b?[a-z2-7]{56,60}|\\PC*") {
             if let Ok(cid) = text.parse::<Cid>() {
                 prop_assert_eq!(cid.to_string(), text);
             }
         }
 
         #[test]
-        fn order_is_that_of_the_bytes(a: [u8; 32], b: [u8; 32], raw: bool) {
+        fn ordering_matches_byte_order(a: [u8; 32], b: [u8; 32], raw: bool) {
             let first = Cid::from_digest(if raw { Codec::Raw } else { Codec::DagPb }, a);
             let second = Cid::from_digest(Codec::DagPb, b);
             prop_assert_eq!(first.cmp(&second), first.to_bytes().cmp(&second.to_bytes()));

@@ -135,7 +135,7 @@ fn shards(blocks: &Blocks, root: Link) -> bool {
 }
 
 #[test]
-fn the_empty_tree_is_the_known_one() {
+fn empty_tree_has_the_well_known_cid() {
     let root = apply(DIRECTORY_BYTES, &mut Blocks::new(), None, &[]).unwrap();
     assert_eq!(
         root.cid.to_string(),
@@ -148,7 +148,7 @@ fn the_empty_tree_is_the_known_one() {
 /// files of one byte, names from a ChaCha20 stream; 262,144 bytes stay one block, one
 /// byte more is sharded.
 #[test]
-fn the_threshold_is_that_of_kubo() {
+fn sharding_threshold_matches_kubo() {
     let names = |last: usize| -> Files {
         let mut stream = ChaCha::new(b"hamt-unixfs-v1-2025");
         let alphabet = b"abcdefghijklmnopqrstuvwxyz01234567890-_";
@@ -187,7 +187,7 @@ fn the_threshold_is_that_of_kubo() {
 }
 
 #[test]
-fn a_directory_changes_form_and_back() {
+fn directory_is_sharded_and_unsharded_as_its_size_changes() {
     let mut blocks = Blocks::new();
     let files: Files = (0..3600u64)
         .map(|at| (format!("posts/some-longer-name-of-a-post-{at}"), file(at)))
@@ -243,7 +243,7 @@ fn only_touched_blocks_are_read_and_written() {
 }
 
 #[test]
-fn changes_that_cannot_be_are_refused() {
+fn invalid_changes_are_rejected() {
     let mut blocks = Blocks::new();
     let root = apply(
         9000,
@@ -302,7 +302,7 @@ fn changes_that_cannot_be_are_refused() {
 }
 
 #[test]
-fn a_file_and_a_directory_take_each_others_place() {
+fn files_and_directories_can_replace_each_other() {
     let (one, two) = (Some(file(1)), Some(file(2)));
     let mut blocks = Blocks::new();
     let start = apply(9000, &mut blocks, None, &[("a", one), ("a-b", one)]).unwrap();
@@ -387,7 +387,7 @@ fn a_path() -> impl Strategy<Value = String> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
     #[test]
-    fn every_way_to_the_same_files_ends_at_the_same_root(
+    fn root_is_independent_of_change_history(
         most in 150usize..1500,
         batches in prop::collection::vec(
             prop::collection::btree_map(a_path(), prop::option::weighted(0.6, any::<u16>()), 0..60),
@@ -439,7 +439,7 @@ proptest! {
     }
 
     #[test]
-    fn large_batches_take_the_same_way(
+    fn large_batches_match_the_reference_tree(
         (before, gone, most) in (1500usize..2500, 1030usize..2500, 20_000usize..200_000),
     ) {
         let mut blocks = Blocks::new();

@@ -61,7 +61,7 @@ fn slot_of(name: &str) -> u8 {
 }
 
 #[test]
-fn a_shard_is_read_as_it_must_be() {
+fn valid_shard_supports_listing_and_lookup() {
     let mut blocks = Blocks::new();
     let slot = slot_of("hello");
     assert_eq!(slot, 0xcb);
@@ -73,7 +73,7 @@ fn a_shard_is_read_as_it_must_be() {
 }
 
 #[test]
-fn shards_that_lie_are_refused() {
+fn malformed_shards_are_rejected() {
     let mut blocks = Blocks::new();
     let bad: &[(&[&str], &[u8])] = &[
         (&["cbhello"], &[0xcb]),
@@ -100,7 +100,7 @@ fn shards_that_lie_are_refused() {
 }
 
 #[test]
-fn shards_below_shards_are_held_to_their_place() {
+fn nested_shards_must_match_their_hash_prefix() {
     let mut blocks = Blocks::new();
     let hash = murmur64(b"hello").to_be_bytes();
     // The last level can only hold entries; build upward from there.
@@ -128,7 +128,7 @@ fn shards_below_shards_are_held_to_their_place() {
 }
 
 #[test]
-fn a_bomb_of_shards_ends_at_once() {
+fn shard_bomb_is_rejected_early() {
     struct Counted(Blocks, std::cell::Cell<usize>);
     impl BlockSource for Counted {
         fn get(&self, cid: &Cid) -> Result<Option<Vec<u8>>, super::super::SourceError> {
@@ -159,7 +159,7 @@ fn a_bomb_of_shards_ends_at_once() {
 }
 
 #[test]
-fn directories_that_lie_are_refused() {
+fn malformed_directories_are_rejected() {
     let mut blocks = Blocks::new();
     let bad: &[&[&str]] = &[&["a", "a"], &["b", "a"], &[""], &[".."], &["a/b"], &["a\0"]];
     for names in bad {
@@ -177,7 +177,7 @@ fn directories_that_lie_are_refused() {
 }
 
 #[test]
-fn a_bomb_of_directories_is_stopped() {
+fn directory_bomb_hits_the_walk_limit() {
     let mut blocks = Blocks::new();
     let names: Vec<String> = (0..100).map(|at| format!("{at:02}")).collect();
     let mut root = raw(1);
@@ -212,7 +212,7 @@ const TWINS: [&str; 2] = [
 ];
 
 #[test]
-fn names_that_collide_are_refused_only_in_shards() {
+fn name_hash_collisions_are_rejected_only_in_shards() {
     assert_eq!(murmur64(TWINS[0].as_bytes()), murmur64(TWINS[1].as_bytes()));
     let mut blocks = Blocks::new();
     let mut keep = |block: Block| drop(blocks.insert(block.cid(), block.into_bytes()));

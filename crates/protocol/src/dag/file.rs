@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn small_files_are_their_raw_block() {
+    fn small_file_is_a_single_raw_block() {
         for len in [0, 1, CHUNK_BYTES - 1, CHUNK_BYTES] {
             let bytes = vec![7; len];
             let (dag, sink) = build(Layout::default(), &bytes, len);
@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn two_pieces_make_a_node() {
+    fn two_chunks_produce_a_dag_pb_node() {
         let (dag, sink) = build(Layout::default(), &vec![0; CHUNK_BYTES + 1], 1000);
         assert_eq!(dag.cid.codec(), Codec::DagPb);
         assert_eq!(sink.leaves, 2);
@@ -405,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_of_files_that_no_test_can_hold() {
+    fn tsize_is_correct_for_huge_files() {
         // 1 TiB: 2^20 chunks, 1,024 nodes, one root. A full lower node has 1,024 links of 46 bytes
         // and a message of 2 + 6 + 1,024 x 4 bytes.
         let lower = 1024 * 46 + data_size(2 + 6 + 1024 * 4) as u64;
@@ -417,7 +417,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(64))]
         #[test]
-        fn cutting_does_not_depend_on_pushes(
+        fn chunking_is_independent_of_write_sizes(
             len in 0usize..3000, step in 1usize..500, chunk in 1usize..40, links in 2usize..6,
         ) {
             let layout = Layout::other(chunk, links);

@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_are_those_of_the_encoding() {
+    fn computed_sizes_match_the_encoding() {
         for (name, tsize) in [
             ("", 0),
             ("x", 127),
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn every_truncation_is_refused() {
+    fn every_truncation_is_rejected() {
         let good = sample();
         assert!(PbNode::decode(&good).is_ok());
         for len in 0..good.len() {
@@ -237,7 +237,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_decodes_encodes_to_the_same(at in 0usize..200, flip: u8, insert: bool) {
+        fn decoded_input_reencodes_identically(at in 0usize..200, flip: u8, insert: bool) {
             let mut bytes = sample();
             let at = at % bytes.len();
             if insert { bytes.insert(at, flip) } else { bytes[at] ^= flip }
@@ -247,7 +247,7 @@ mod tests {
         }
 
         #[test]
-        fn noise_never_panics(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
+        fn random_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
             if let Ok(node) = PbNode::decode(&bytes) {
                 prop_assert_eq!(node.encode(), bytes);
             }

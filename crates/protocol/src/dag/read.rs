@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_byte_is_found() {
+    fn corrupt_block_is_detected() {
         let bytes = sample(100);
         let (dag, good) = build(Layout::other(10, 4), &bytes);
         for cid in good.keys() {
@@ -376,7 +376,7 @@ mod tests {
     }
 
     #[test]
-    fn contradictions_are_found() {
+    fn inconsistent_file_nodes_are_rejected() {
         let mut blocks = HashMap::new();
         let leaf = put(&mut blocks, Codec::Raw, vec![1, 2, 3]);
         let lie = node(&mut blocks, &[(leaf, 2)]);
@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn old_leaves_are_read() {
+    fn legacy_dag_pb_leaves_are_read() {
         let mut blocks = HashMap::new();
         let mut bytes = Vec::new();
         put_data(&mut bytes, &[8, 2, 0x12, 2, b'h', b'i', 0x18, 2]);
@@ -424,7 +424,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(64))]
         #[test]
-        fn what_was_built_is_read(len in 0usize..2000, chunk in 1usize..40, links in 2usize..6,
+        fn any_range_of_a_built_file_reads_back(len in 0usize..2000, chunk in 1usize..40, links in 2usize..6,
                                   from in 0u64..2100, count in 0u64..2100) {
             let bytes = sample(len);
             let (dag, blocks) = build(Layout::other(chunk, links), &bytes);

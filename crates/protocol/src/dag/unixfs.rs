@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_the_profile_has_not() {
+    fn rejects_messages_outside_the_supported_profile() {
         let bad: &[&[u8]] = &[
             &[],
             &[8],
@@ -294,7 +294,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_decodes_encodes_to_the_same(
+        fn decoded_input_reencodes_identically(
             kind in prop::sample::select(vec![0u8, 1, 2, 5]),
             rest in prop::collection::vec(any::<u8>(), 0..40),
         ) {

@@ -139,7 +139,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn refuses_long_forms() {
+    fn rejects_overlong_varints() {
         let read = |bytes: &[u8]| Reader::new(bytes).varint();
         assert_eq!(read(&[0]), Ok(0));
         assert_eq!(read(&[0x80, 1]), Ok(128));

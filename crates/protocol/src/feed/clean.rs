@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn examples() {
+    fn text_lines_tags_and_urls_are_sanitized() {
         assert_eq!(text("a\r\nb\rc\0d\u{85}"), "a\nb\nc\u{64}");
         assert_eq!(line(" a\n\tb  c ", 100).as_deref(), Some("a b c"));
         assert_eq!(line("äöü", 3).as_deref(), Some("ä"));
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes() {
+    fn byte_sizes_are_formatted() {
         for (bytes, shown) in [
             (999, "999 bytes"),
             (1_000, "1 kB"),
@@ -173,7 +173,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_mended_passes(value in any::<String>()) {
+        fn sanitized_values_pass_validation(value in any::<String>()) {
             prop_assert!(forms::text("text", &text(&value), usize::MAX).is_ok());
             if let Some(line) = line(&value, 64) {
                 prop_assert!(forms::line("line", &line, 64).is_ok());

@@ -232,7 +232,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn page_names_come_back() {
+    fn page_names_round_trip() {
         let key = ItemKey {
             date: 1_763_953_594_007,
             id: ItemId([0; 10]),
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_have_one_spelling() {
+    fn non_canonical_ids_are_rejected() {
         assert!("ABCDEFGH23456722".parse::<ItemId>().is_err());
         assert!("abcdefgh2345672".parse::<ItemId>().is_err());
         assert!("abcdefgh2345678!".parse::<ItemId>().is_err());

@@ -381,7 +381,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_item_is_small_and_comes_back() {
+    fn item_json_is_compact_and_round_trips() {
         let id: ItemId = "abcdefgh23456722".parse().unwrap();
         let item = Item::new(id, 1_764_000_000_000, "Hello \"world\"\n");
         let text = canonical(&item);

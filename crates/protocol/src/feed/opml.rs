@@ -49,7 +49,7 @@ mod tests {
     use crate::feed::model::{Follow, Stamped};
 
     #[test]
-    fn only_who_is_followed_now() {
+    fn only_current_follows_are_listed() {
         let row = |following, title: Option<&str>| Stamped {
             value: Follow {
                 following,

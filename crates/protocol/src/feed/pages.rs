@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn cuts_are_local() {
+    fn removing_an_item_keeps_later_page_boundaries() {
         let run: Vec<Item> = (0..5000).map(|n| item(n, 10)).collect();
         let starts = cut(&run);
         assert!(
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn every_text_has_its_weight() {
+    fn item_weight_counts_every_text_field() {
         let file = File {
             path: String::new(),
             size: 1,
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn heavy_and_long_runs_are_cut() {
+    fn pages_are_split_at_weight_and_count_limits() {
         let heavy: Vec<Item> = (0..20).map(|n| item(n, limits::TEXT_BYTES)).collect();
         assert_eq!(cut(&heavy).len(), 20);
         let calm: Vec<Item> = (0..200_000)

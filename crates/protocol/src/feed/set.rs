@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_older_than_eight_versions_adds_nothing() {
+    fn versions_older_than_the_newest_eight_add_nothing() {
         let all: Vec<Item> = (2..12).map(|at| version(Kind::Post, at)).collect();
         let known = merge_versions(all.clone());
         assert!(adds_nothing(&known, &all));
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn named_texts_are_merged_one_by_one() {
+    fn extension_fields_are_merged_per_key() {
         let profile = |texts: &[(&str, &str, Millis)]| Profile {
             more: texts
                 .iter()
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn the_follows_written_last_are_kept() {
+    fn merge_keeps_the_newest_follows_at_the_limit() {
         let row = |written, following| Stamped {
             value: Follow {
                 following,

@@ -245,7 +245,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn dates_are_those_of_the_calendar(at in 0..=MAX_MILLIS) {
+        fn date_formatting_matches_the_time_module(at in 0..=MAX_MILLIS) {
             let mut out = String::new();
             push_rfc3339(&mut out, at);
             prop_assert_eq!(&out, &rfc3339(at));
@@ -255,7 +255,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_escaped_is_legal(text in any::<String>()) {
+        fn escaped_text_is_valid_xml(text in any::<String>()) {
             let out = escaped(&text);
             prop_assert!(out.chars().all(is_xml_char));
             prop_assert!(!out.contains(['<', '>', '"']));

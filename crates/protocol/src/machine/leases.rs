@@ -65,7 +65,7 @@ mod tests {
     use super::{Claim::*, *};
 
     #[test]
-    fn newcomers_who_follow_everybody_displace_nobody() {
+    fn new_peers_claiming_every_topic_do_not_displace_leases() {
         let with_liars =
             |old: [(Claim, char); 2]| [[(Since(8), 'x'), (Since(9), 'y')], old].concat();
         let members = [
@@ -77,13 +77,13 @@ mod tests {
     }
 
     #[test]
-    fn who_brings_news_comes_before_who_has_only_waited() {
+    fn forwarding_peer_outranks_older_idle_peers() {
         let members = vec![(Since(0), 'a'), (Since(1), 'b'), (Source, 'c')];
         assert_eq!(choose([members], 150), ['a', 'c'].into());
     }
 
     #[test]
-    fn one_rare_account_is_worth_more_than_ten_that_everybody_follows() {
+    fn one_rare_account_outweighs_ten_popular_ones() {
         let mut members = vec![(0..100).map(|peer| (Since(1), peer)).collect(); 10];
         members.push(vec![(Since(1), 100), (Since(1), 101), (Since(1), 102)]);
         let worth = worth(&members);
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn every_account_has_one_before_any_has_two() {
+    fn every_account_gets_one_lease_before_any_gets_two() {
         let members = (0..3).map(|n| vec![(Since(n), (n, 0)), (Since(n), (n, 1))]);
         assert_eq!(choose(members, 1), [(0, 0), (1, 0), (2, 0)].into());
     }

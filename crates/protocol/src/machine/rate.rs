@@ -81,7 +81,7 @@ mod tests {
     };
 
     #[test]
-    fn a_flood_gets_the_burst_and_the_rate_however_long_the_pause_was() {
+    fn flood_is_limited_to_burst_plus_rate_after_any_idle_time() {
         let mut bucket = Bucket::new(RATE);
         assert!(!bucket.take(11, 0) && !bucket.take(u64::MAX, 0));
         for begin in [0, 1_000_000] {
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_debt_is_paid_off_also_where_the_clock_is_set_back() {
+    fn overdraft_is_repaid_even_if_the_clock_goes_backward() {
         let mut bucket = Bucket::new(RATE);
         bucket.charge(14, 3_600_000);
         assert_eq!(bucket.overdrawn(0), Some(1_000));

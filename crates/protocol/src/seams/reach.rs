@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rest_is() {
+    fn globally_routable_addresses_are_public() {
         for address in [
             "1.1.1.1",
             "100.63.255.255",

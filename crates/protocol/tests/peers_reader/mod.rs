@@ -83,7 +83,7 @@ fn ask(inputs: &[Input]) -> Vec<Json> {
 }
 
 #[test]
-fn same_verdict_on_every_vector() {
+fn reference_reader_agrees_on_every_vector() {
     let folder = spec().join("vectors");
     let output = reader(&["vectors", folder.to_str().unwrap()])
         .output()
@@ -103,7 +103,7 @@ fn same_verdict_on_every_vector() {
 }
 
 #[test]
-fn the_reader_notices_a_wrong_vector() {
+fn reference_reader_detects_a_wrong_vector() {
     let folder = tempfile::tempdir().unwrap();
     let files = [
         "records",
@@ -150,7 +150,7 @@ fn the_reader_notices_a_wrong_vector() {
 }
 
 #[test]
-fn same_verdict_on_mutations() {
+fn reference_reader_agrees_on_mutated_input() {
     let mut random = Random::new(2025);
     let vectors = vectors();
     let inputs: Vec<Input> = (0..MUTATIONS)

@@ -248,7 +248,7 @@ fn merges() {
 }
 
 #[test]
-fn cuts() {
+fn page_boundaries() {
     let items = serde_json::from_slice(&fs::read(path("items.json")).unwrap()).unwrap();
     compare("pages.json", &pages::file(&items));
 }
@@ -300,7 +300,7 @@ fn refusals() -> Vec<&'static str> {
 }
 
 #[test]
-fn every_refusal_has_vectors() {
+fn every_rejection_reason_has_vectors() {
     let cases = [record_cases(), alone::grants(), alone::successions()];
     let found: BTreeSet<_> = cases.iter().flatten().map(|case| case.verdict).collect();
     for name in refusals() {

@@ -357,7 +357,7 @@ fn with_domain(record: &Record, name: &str, version: &str) -> [u8; 32] {
 }
 
 #[test]
-fn a_hash_by_hand_is_ours() {
+fn manually_computed_hash_matches_the_record_digest() {
     let record = by_wallet(|_| ()).record;
     assert_eq!(with_domain(&record, "OurSpace", "1"), record.digest());
 }

@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_lie_where_the_disk_can_take_them() {
+    fn chunk_buffers_are_aligned_for_direct_io() {
         let full = piece(&vec![7; CHUNK_BYTES + 5]);
         assert!(full.is_full());
         assert_eq!(full.bytes().len(), CHUNK_BYTES);
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_there_whichever_way_it_went() {
+    fn direct_and_buffered_writes_produce_the_same_file() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("file");
         for direct in [true, false] {
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn where_the_cache_cannot_be_passed_it_is_used() {
+    fn failed_direct_write_falls_back_to_buffered_io() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("file");
         let file = File::create(&path).unwrap();

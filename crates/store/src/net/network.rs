@@ -282,7 +282,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_met_and_kept_is_there_after_a_restart() {
+    fn network_state_persists_across_restarts() {
         let home = tempfile::tempdir().unwrap();
         {
             let store = NetworkStore::open(home.path()).unwrap();

@@ -125,7 +125,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn entries_come_back(
+        fn entries_round_trip(
             bits in 0u32..20,
             bucket in any::<u32>(),
             some in proptest::collection::vec((any::<u32>(), any::<i64>()), 0..40),
@@ -144,13 +144,13 @@ mod tests {
         }
 
         #[test]
-        fn damage_is_no_panic(bits in 0u32..20, bytes in proptest::collection::vec(any::<u8>(), 0..99)) {
+        fn corrupt_input_never_panics(bits in 0u32..20, bytes in proptest::collection::vec(any::<u8>(), 0..99)) {
             drop(decode(Bits::new(bits), 3, &bytes));
         }
     }
 
     #[test]
-    fn a_post_takes_few_bytes() {
+    fn index_entries_are_encoded_compactly() {
         // A million posts over three years, each with two digests.
         let bits = Bits::new(14);
         let mut bytes = 0;

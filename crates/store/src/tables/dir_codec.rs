@@ -173,7 +173,7 @@ mod tests {
     use std::collections::HashMap;
 
     #[test]
-    fn a_feed_of_posts_is_packed_well() {
+    fn posts_directory_compresses_well() {
         let mut blocks = HashMap::new();
         let names: Vec<String> = (0u64..6000)
             .map(|n| {
@@ -208,14 +208,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn anything_comes_back(bytes in proptest::collection::vec(any::<u8>(), 0..99)) {
+        fn arbitrary_bytes_round_trip(bytes in proptest::collection::vec(any::<u8>(), 0..99)) {
             prop_assert_eq!(unpack(&pack(&bytes)), Some(bytes.clone()));
             // Corrupt input must not cause a panic or unbounded allocation.
             drop(unpack(&[&[PACKED], &bytes[..]].concat()));
         }
 
         #[test]
-        fn nodes_come_back(
+        fn nodes_round_trip(
             mut names in proptest::collection::vec("[0-9A-F]{2}|[a-z2-7]{16}|[0-9A-F]{2}[a-z2-7]{16}|[A-Za-z0-9é]{0,20}", 0..9),
             codec in 0usize..3, tsize in 0u64..1 << 53, data in proptest::collection::vec(any::<u8>(), 0..9),
         ) {

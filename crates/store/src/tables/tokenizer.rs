@@ -306,7 +306,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn phrases_are_found_as_sqlite_finds_them() {
+    fn phrase_matching_agrees_with_sqlite() {
         let words = Words::new().unwrap();
         let texts = [
             "the quick brown fox",

@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn packets_say_where_they_go() {
+    fn destination_is_parsed_from_ipv4_packets() {
         let mut packet = vec![0x45; 20];
         packet[16..].copy_from_slice(&[11, 1, 0, 1]);
         assert_eq!(destination(&packet), Some(Ipv4Addr::new(11, 1, 0, 1)));

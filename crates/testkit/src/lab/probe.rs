@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_ping_says_is_read() {
+    fn ping_output_is_parsed() {
         let said = "--- 11.2.0.1 ping statistics ---\n20 packets transmitted, 19 received, \
                     5% packet loss, time 400ms\nrtt min/avg/max/mdev = 100.2/101.5/110.0/2.1 ms\n";
         let pinged = pinged(said).unwrap();

@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_gone_processes_left_is_swept() {
+    fn only_namespaces_of_dead_processes_are_abandoned() {
         let own = std::process::id();
         let began = began(own).unwrap();
         assert!(!is_abandoned(&format!("{PREFIX}-{own}-{began}-x")));

@@ -68,7 +68,7 @@ fn open_value(value: &Value) -> Result<SecretKey, KeystoreError> {
 }
 
 #[test]
-fn vectors_of_the_definition() {
+fn decrypts_web3_secret_storage_vectors() {
     for vector in [PBKDF2, SCRYPT] {
         let key = decrypt(vector.as_bytes(), "testpassword").unwrap();
         assert_eq!(secret_of(&key), SECRET);
@@ -79,7 +79,7 @@ fn vectors_of_the_definition() {
 }
 
 #[test]
-fn a_new_file_opens_again_and_only_with_its_password() {
+fn new_keystore_decrypts_only_with_its_password() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("account.json");
     let key = SecretKey::generate().unwrap();
@@ -116,7 +116,7 @@ fn a_new_file_opens_again_and_only_with_its_password() {
 }
 
 #[test]
-fn spellings_of_other_programs_are_read() {
+fn format_variants_of_other_wallets_are_accepted() {
     let mut value = quick("secret words");
     let crypto = value.as_object_mut().unwrap().remove("crypto").unwrap();
     value["Crypto"] = crypto;
@@ -138,7 +138,7 @@ fn spellings_of_other_programs_are_read() {
 }
 
 #[test]
-fn a_change_of_any_digit_is_noticed() {
+fn any_modified_digit_is_detected() {
     let paths = [
         "/crypto/ciphertext",
         "/crypto/mac",
@@ -177,7 +177,7 @@ fn a_change_of_any_digit_is_noticed() {
 }
 
 #[test]
-fn hostile_parameters_are_refused_at_once() {
+fn hostile_kdf_parameters_are_rejected_immediately() {
     let started = std::time::Instant::now();
     let scrypt = |n: u64, r: u64, p: u64| {
         let mut value = quick("secret words");
@@ -209,7 +209,7 @@ fn hostile_parameters_are_refused_at_once() {
 }
 
 #[test]
-fn damaged_files_are_refused_with_a_word_about_where() {
+fn corrupt_files_are_rejected_with_specific_errors() {
     let whole = quick("secret words").to_string();
     for end in 0..whole.len() {
         let error = decrypt(&whole.as_bytes()[..end], "secret words").unwrap_err();
@@ -268,7 +268,7 @@ fn damaged_files_are_refused_with_a_word_about_where() {
 }
 
 #[test]
-fn a_sealed_text_that_is_no_key_is_refused() {
+fn out_of_range_decrypted_key_is_rejected() {
     let kdf = Kdf::pbkdf2(2).unwrap();
     let derived = kdf.derive("secret words", &[]).unwrap();
     let mut ciphertext = [0xff; 32];
@@ -310,7 +310,7 @@ fn errors_do_not_quote_the_file() {
 }
 
 #[test]
-fn no_bytes_are_too_strange() {
+fn mutated_keystores_never_panic() {
     proptest::proptest!(|(cuts in proptest::collection::vec((0_usize..700, 0_u8..), 1..8))| {
         let mut json = quick("secret words").to_string().into_bytes();
         for (at, byte) in cuts {

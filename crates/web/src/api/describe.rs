@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_that_is_named_is_described() {
+    fn every_referenced_schema_and_route_is_documented() {
         let document = document();
         let text = document.to_string();
         let named = text.split("#/components/schemas/").skip(1);

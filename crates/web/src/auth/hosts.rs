@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn the_port_of_http_need_not_be_said() {
+    fn default_http_port_may_be_omitted() {
         for host in ["127.0.0.1", "localhost", "LOCALHOST:80", "[::1]"] {
             assert!(allowed(80, host), "{host}");
         }

@@ -230,7 +230,7 @@ mod tests {
     const HOST: (&str, &str) = ("host", "127.0.0.1:7878");
 
     #[test]
-    fn only_own_pages_change_anything() {
+    fn writes_require_a_same_origin_request() {
         let refused = Err(Refusal::Foreign);
         let own = ("sec-fetch-site", "same-origin");
         for (headers, expected) in [
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn the_key_opens_and_nothing_else_does() {
+    fn only_the_correct_key_authenticates() {
         let cookie = auth().enter(&Key::new([7; 32]).code()).unwrap();
         let pair = cookie.split(';').next().unwrap();
         let among = format!("other=1; {pair}");

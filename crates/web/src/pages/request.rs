@@ -407,7 +407,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_is_sent_elsewhere() {
+    fn redirects_stay_on_the_same_origin() {
         let app = |path| go(path).headers()[LOCATION].to_str().unwrap().to_owned();
         assert_eq!(app("/at/0x1?tab=media"), "/at/0x1?tab=media");
         for path in [

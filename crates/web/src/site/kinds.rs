@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_known_media_are_shown() {
+    fn only_known_media_types_are_served_inline() {
         for path in [
             "media/2026/11/x.svg",
             "media/2026/11/x.html",

@@ -276,7 +276,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ranges_are_read_as_the_rfc_says() {
+    fn range_headers_are_parsed_per_the_rfc() {
         let part = |range| Some(Wanted::Part(range));
         for (text, wanted) in [
             ("bytes=0-0", part(0..1)),

@@ -107,7 +107,7 @@ mod tests {
     const ADA: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
 
     #[test]
-    fn tags_and_people_become_links() {
+    fn tags_and_mentions_become_links() {
         let show = |html: &str| linked(html, false, |_| "Ada <b>".to_owned());
         let rain = "<a href=\"/search?q=%23rain\">#rain</a>";
         for (html, expected) in [

@@ -43,7 +43,7 @@ fn unpacked(bytes: &[u8]) -> (tempfile::TempDir, Result<Manifest, BackupError>) 
 }
 
 #[test]
-fn only_the_names_of_a_home_are_written() {
+fn unexpected_archive_entries_are_rejected() {
     let long = [7; 70_000];
     let strange: [(&str, &[u8]); 7] = [
         ("../evil", b"1"),
@@ -70,7 +70,7 @@ fn only_the_names_of_a_home_are_written() {
 }
 
 #[test]
-fn an_archive_that_is_not_as_its_manifest_says_is_refused() {
+fn archive_not_matching_manifest_is_rejected() {
     let one = || manifest(&[("store.db", 1)]);
     let cases: [(Value, Vec<Raw<'_>>); 6] = [
         (manifest(&[]), vec![]),
@@ -108,7 +108,7 @@ fn an_archive_that_is_not_as_its_manifest_says_is_refused() {
 }
 
 #[test]
-fn cut_off_archives_are_noticed_wherever_it_is() {
+fn truncation_is_detected_at_any_offset() {
     let entries = [
         ("store.db", &[7; 700][..], Regular),
         ("files/1.pack", &[8; 600], Regular),

@@ -10,7 +10,7 @@ fn markdown(html: &str) -> String {
 }
 
 #[test]
-fn what_blogs_write() {
+fn common_blog_html_converts_to_markdown() {
     for (html, expected) in [
         (
             "<p>One<br>two<br/><br/>three</p><p>four</p>",
@@ -68,7 +68,7 @@ fn what_blogs_write() {
 }
 
 #[test]
-fn tables() {
+fn html_tables_convert_to_markdown() {
     let text = markdown(
         "<table><tr><th>a</th><th>b</th></tr><tr><td>1<br>2</td><td>3|4</td></tr></table>",
     );
@@ -153,7 +153,7 @@ fn addresses_and_table_cells_are_kept() {
 }
 
 #[test]
-fn hostile() {
+fn pathological_html_converts_in_bounded_time() {
     let deep = format!("{}x", "<div>".repeat(200_000));
     assert_eq!(markdown(&deep), "x");
     let deep: String = (0..200_000).map(|n| format!("<b{n}>")).collect();
@@ -183,7 +183,7 @@ fn hostile() {
 
 proptest! {
     #[test]
-    fn nothing_raw_comes_out(html in "(</?(p|a|b|ul|li|table|td|tr|pre|code|br|blockquote|h1|script|img|span)( (href|src|alt|class)=\"[^\"]{0,9}\")?>|[a-z&;<>!*_`#~|\\[\\]()\\\\ \n-]{0,4}){0,40}") {
+    fn output_never_contains_scripts(html in "(</?(p|a|b|ul|li|table|td|tr|pre|code|br|blockquote|h1|script|img|span)( (href|src|alt|class)=\"[^\"]{0,9}\")?>|[a-z&;<>!*_`#~|\\[\\]()\\\\ \n-]{0,4}){0,40}") {
         let shown = note_html(&markdown(&html));
         prop_assert!(!shown.contains("<script") && !shown.contains("javascript:"));
     }

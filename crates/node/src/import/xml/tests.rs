@@ -19,7 +19,7 @@ fn one(text: &str) -> Draft {
 }
 
 #[test]
-fn rss() {
+fn rss_item_fields_are_parsed() {
     let draft = one(
         r#"<?xml version="1.0"?><rss version="2.0" xmlns:content="http://purl.org/rss/1.0/modules/content/" xmlns:itunes="http://www.itunes.com/dtds/podcast-1.0.dtd" xmlns:media="http://search.yahoo.com/mrss/">
 <channel><title>Feed</title><link>https://blog.example/</link><language>de</language>
@@ -44,7 +44,7 @@ fn rss() {
 }
 
 #[test]
-fn atom_with_xhtml_and_a_thread() {
+fn atom_xhtml_content_and_threading_are_parsed() {
     let draft = one(
         r#"<feed xmlns="http://www.w3.org/2005/Atom" xmlns:t="http://purl.org/syndication/thread/1.0" xml:base="https://b.example/x/" xml:lang="fr">
 <id>f</id><link href="https://b.example/"/><entry><id>tag:b,1</id><title>1 &lt; 2</title><link rel="self" href="no"/><link href="y"/>
@@ -71,7 +71,7 @@ fn atom_with_xhtml_and_a_thread() {
 }
 
 #[test]
-fn not_quite_xml() {
+fn malformed_xml_is_parsed_leniently() {
     let draft = one(
         "<rss><channel><item><TITLE>a & b &nbsp;c &copy; &#65;</TITLE><description>x<br>y<p>z</description><dc:date>2003</dc:date></item></channel></rss>",
     );
@@ -87,7 +87,7 @@ fn not_quite_xml() {
 }
 
 #[test]
-fn encodings() {
+fn declared_encodings_are_decoded() {
     let latin = b"<?xml version='1.0' encoding='windows-1252'?><rss><channel><item><title>\xe4\x80</title></item></channel></rss>";
     assert_eq!(
         drafts(latin).unwrap()[0].title,
@@ -102,7 +102,7 @@ fn encodings() {
 }
 
 #[test]
-fn hostile() {
+fn malicious_xml_is_handled_safely() {
     let deep = format!("<rss>{}", "<a>".repeat(200_000));
     assert!(matches!(
         drafts(deep.as_bytes()),
@@ -144,7 +144,7 @@ fn hostile() {
 
 proptest::proptest! {
     #[test]
-    fn nothing_breaks_it(
+    fn arbitrary_input_never_panics(
         bytes in "(<(/?(rss|channel|item|entry|feed|title|link|a:b|content)( [a-z:]{1,8}=\"[^\"]{0,5}\")?/?>)|[a-z&;<>!\\[\\]?\"' ]{0,3}){0,60}"
     ) {
         drop(drafts(bytes.as_bytes()));

@@ -364,7 +364,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn options_of_run_stand_before_or_after_it_and_before_no_other_command() {
+    fn run_options_are_accepted_only_with_run_command() {
         let chosen = |words: &str| {
             let words = words.split(' ');
             chosen(Arguments::try_parse_from(words).unwrap())

@@ -105,7 +105,7 @@ impl Swarm {
 }
 
 #[tokio::test]
-async fn a_peer_is_answered_where_it_speaks_and_asked_again_what_was_lost() {
+async fn responses_use_the_request_connection_and_lost_wants_are_resent() {
     let here = Block::new(Codec::Raw, b"here".to_vec());
     let there = Cid::of(Codec::Raw, b"there");
     let mut swarm = Swarm::serving(&here);
@@ -130,7 +130,7 @@ async fn a_peer_is_answered_where_it_speaks_and_asked_again_what_was_lost() {
 }
 
 #[tokio::test]
-async fn who_asks_for_all_again_and_again_on_two_connections_fills_no_memory() {
+async fn repeated_full_wantlists_on_two_connections_use_bounded_memory() {
     let block = Block::new(Codec::Raw, vec![7; 1 << 20]);
     let mut swarm = Swarm::serving(&block);
     swarm.connected(1);

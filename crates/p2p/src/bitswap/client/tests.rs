@@ -33,7 +33,7 @@ fn blocks(list: &[u8]) -> Received {
 }
 
 #[test]
-fn blocks_go_to_all_who_want_them() {
+fn blocks_are_delivered_to_every_requesting_session() {
     let mut client = client();
     give(&mut client, Input::Open(8));
     give(&mut client, Input::Providers(8, vec![1]));
@@ -52,7 +52,7 @@ fn blocks_go_to_all_who_want_them() {
 }
 
 #[test]
-fn a_want_that_another_session_has_is_not_taken_back() {
+fn want_shared_with_another_session_is_not_canceled() {
     let mut client = client();
     give(&mut client, Input::Open(8));
     give(&mut client, Input::Providers(8, vec![1]));
@@ -69,7 +69,7 @@ fn a_want_that_another_session_has_is_not_taken_back() {
 }
 
 #[test]
-fn what_nobody_asked_for_is_told_and_its_sender_left() {
+fn unsolicited_block_is_reported_and_its_sender_dropped() {
     let mut client = client();
     let effects = give(&mut client, Input::Received(1, blocks(&[99])));
     assert!(
@@ -82,7 +82,7 @@ fn what_nobody_asked_for_is_told_and_its_sender_left() {
 }
 
 #[test]
-fn late_and_double_blocks_are_duplicates_and_no_lies() {
+fn late_blocks_count_as_duplicates_not_as_unsolicited() {
     let mut client = client();
     give(&mut client, Input::Cancel(7, vec![block(0).cid()]));
     let effects = give(&mut client, Input::Received(1, blocks(&[0])));
@@ -98,7 +98,7 @@ fn late_and_double_blocks_are_duplicates_and_no_lies() {
 }
 
 #[test]
-fn what_the_only_provider_has_lost_is_sent_to_it_again() {
+fn unanswered_wants_are_resent_to_the_only_provider() {
     let mut client = client();
     let ticks = (1..8).flat_map(|second| client.handle(Input::Tick, Time::from_secs(second)));
     let sent: Vec<Entry> = ticks
@@ -113,7 +113,7 @@ fn what_the_only_provider_has_lost_is_sent_to_it_again() {
 }
 
 #[test]
-fn a_lost_connection_is_made_again_and_what_was_asked_is_asked_again() {
+fn lost_connection_is_redialed_and_wants_are_resent() {
     let mut client = client();
     let effects = give(&mut client, Input::Down(1));
     assert!(matches!(effects[..], [Effect::Dial(1)]), "{effects:?}");
@@ -126,7 +126,7 @@ fn a_lost_connection_is_made_again_and_what_was_asked_is_asked_again() {
 }
 
 #[test]
-fn what_was_under_way_on_one_of_two_connections_is_asked_again_and_may_come_twice() {
+fn connection_failover_resends_wants_and_tolerates_duplicates() {
     let mut client = client();
     let effects = give(&mut client, Input::Moved(1));
     let [Effect::Send(1, entries, true)] = &effects[..] else {

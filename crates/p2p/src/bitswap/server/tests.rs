@@ -83,7 +83,7 @@ impl World {
 }
 
 #[test]
-fn each_want_gets_its_answer() {
+fn each_want_gets_the_matching_response() {
     let (mut held, cids) = blocks(2, 5000);
     let tiny = Cid::of(Codec::DagPb, b"tiny");
     held.insert(tiny, b"tiny".to_vec());
@@ -121,7 +121,7 @@ fn each_want_gets_its_answer() {
 }
 
 #[test]
-fn the_spelling_of_the_asker_is_kept() {
+fn response_uses_the_requested_cid_version() {
     let bytes = b"node".to_vec();
     let cid = Cid::of(Codec::DagPb, &bytes);
     let mut world = World::new(Limits::default(), Blocks::from([(cid, bytes)]));
@@ -135,7 +135,7 @@ fn the_spelling_of_the_asker_is_kept() {
 }
 
 #[test]
-fn small_blocks_travel_together() {
+fn small_blocks_are_batched() {
     let (held, cids) = blocks(1000, 4096);
     let mut world = World::new(Limits::default(), held);
     world.give(Input::Wants(1, want(&cids), false));
@@ -148,7 +148,7 @@ fn small_blocks_travel_together() {
 }
 
 #[test]
-fn who_does_not_read_gets_a_bounded_amount() {
+fn bytes_in_flight_to_a_stalled_reader_are_bounded() {
     let (held, cids) = blocks(200, 256 * 1024);
     let mut world = World::new(Limits::default(), held);
     world.give(Input::Wants(1, want(&cids), false));
@@ -160,7 +160,7 @@ fn who_does_not_read_gets_a_bounded_amount() {
 }
 
 #[test]
-fn those_beside_a_flood_are_served_in_turn() {
+fn peers_are_served_fairly_during_a_flood() {
     let (held, cids) = blocks(400, 256 * 1024);
     let limits = Limits {
         reads: 1,
@@ -182,7 +182,7 @@ fn those_beside_a_flood_are_served_in_turn() {
 }
 
 #[test]
-fn many_slow_readers_leave_room_for_an_honest_one() {
+fn slow_readers_do_not_starve_an_honest_peer() {
     let (held, cids) = blocks(64, 1 << 20);
     let limits = Limits {
         bytes_to_all: 16 << 20,
@@ -204,7 +204,7 @@ fn many_slow_readers_leave_room_for_an_honest_one() {
 }
 
 #[test]
-fn an_endless_list_is_cut_and_counted() {
+fn oversized_wantlist_is_truncated_and_counted() {
     let cids: Vec<Cid> = (0..50_000usize)
         .map(|n| Cid::of(Codec::Raw, &n.to_le_bytes()))
         .collect();
@@ -216,7 +216,7 @@ fn an_endless_list_is_cut_and_counted() {
 }
 
 #[test]
-fn a_read_that_ends_after_its_peer_is_dropped() {
+fn read_finishing_after_peer_disconnect_is_discarded() {
     let (held, cids) = blocks(1, 10);
     let mut server = Server::<u8>::new(Limits::default());
     let mut effects = server.handle(Input::Wants(1, want(&cids), false));

@@ -14,7 +14,7 @@ fn after(session: &mut Session<u8>, input: Input<u8>) -> Vec<Effect<u8>> {
 }
 
 #[test]
-fn a_keeper_that_cannot_be_reached_is_dialled_once() {
+fn unreachable_provider_is_dialed_once() {
     let mut session = Session::new(Limits::default());
     assert_eq!(
         after(&mut session, Input::Want(vec![cid()])),
@@ -33,7 +33,7 @@ fn a_keeper_that_cannot_be_reached_is_dialled_once() {
 }
 
 #[test]
-fn who_says_yes_and_no_by_turns_is_believed_once() {
+fn peer_alternating_have_and_dont_have_is_trusted_once() {
     let mut session = Session::new(Limits::default());
     after(&mut session, Input::Providers(vec![(1, true)]));
     after(&mut session, Input::Want(vec![cid()]));

@@ -232,7 +232,7 @@ impl World {
 const MIB: usize = 1 << 20;
 
 #[test]
-fn one_provider_is_kept_busy_and_order_is_kept() {
+fn single_provider_is_saturated_and_order_is_preserved() {
     let mut world = World::new([(1, Like::default())], MIB);
     world.fetch(200);
     // 200 MiB at 10 MB/s takes 21 s; anything more is idle time.
@@ -243,7 +243,7 @@ fn one_provider_is_kept_busy_and_order_is_kept() {
 }
 
 #[test]
-fn far_away_small_blocks_come_by_the_hundred() {
+fn small_blocks_are_pipelined_on_high_latency_links() {
     let far = Like {
         delay: 100,
         ..Like::default()
@@ -255,7 +255,7 @@ fn far_away_small_blocks_come_by_the_hundred() {
 }
 
 #[test]
-fn fast_providers_give_more() {
+fn faster_providers_serve_more_blocks() {
     let slow = Like {
         bytes_per_ms: 500,
         ..Like::default()
@@ -295,7 +295,7 @@ fn a_very_slow_provider_does_not_hold_up_the_first_block() {
 }
 
 #[test]
-fn a_silent_provider_costs_seconds_and_is_left() {
+fn unresponsive_provider_delays_a_fetch_by_only_seconds() {
     let silent = Like {
         silent_from: 0,
         ..Like::default()
@@ -308,7 +308,7 @@ fn a_silent_provider_costs_seconds_and_is_left() {
 }
 
 #[test]
-fn one_that_falls_silent_or_dies_is_replaced() {
+fn stalled_or_disconnected_provider_is_replaced() {
     for like in [
         Like {
             silent_from: 3_000,
@@ -328,7 +328,7 @@ fn one_that_falls_silent_or_dies_is_replaced() {
 }
 
 #[test]
-fn providers_with_a_part_each_make_the_whole() {
+fn fetch_completes_from_providers_with_partial_copies() {
     let even = Like {
         holds: |cid| cid.digest()[0].is_multiple_of(2),
         ..Like::default()
@@ -344,7 +344,7 @@ fn providers_with_a_part_each_make_the_whole() {
 }
 
 #[test]
-fn what_nobody_has_is_searched_and_then_missing() {
+fn unavailable_blocks_are_reported_missing_after_a_search() {
     let none = Like {
         holds: |_| false,
         ..Like::default()
@@ -358,7 +358,7 @@ fn what_nobody_has_is_searched_and_then_missing() {
 }
 
 #[test]
-fn a_search_that_finds_somebody_goes_on() {
+fn fetch_continues_only_if_the_search_finds_a_provider() {
     let mut world = World::new([], MIB);
     world.give(Input::Want(cids(3)));
     assert_eq!(world.searches, [0]);
@@ -374,7 +374,7 @@ fn a_search_that_finds_somebody_goes_on() {
 }
 
 #[test]
-fn the_only_provider_is_asked_again_and_then_given_up() {
+fn sole_unresponsive_provider_is_retried_then_dropped() {
     let silent = Like {
         silent_from: 0,
         ..Like::default()
@@ -386,7 +386,7 @@ fn the_only_provider_is_asked_again_and_then_given_up() {
 }
 
 #[test]
-fn what_is_hurried_comes_first() {
+fn prioritized_blocks_arrive_first() {
     let mut world = World::new([(1, Like::default())], MIB);
     world.give(Input::Want(cids(100)));
     world.run(2_000);
@@ -407,7 +407,7 @@ fn what_is_hurried_comes_first() {
 }
 
 #[test]
-fn cancelled_wants_are_taken_back() {
+fn cancellations_are_sent_to_the_provider() {
     let mut world = World::new([(1, Like::default())], MIB);
     world.give(Input::Want(cids(50)));
     world.run(1_000);
@@ -421,7 +421,7 @@ fn cancelled_wants_are_taken_back() {
 }
 
 #[test]
-fn a_liar_is_out_and_its_wants_go_elsewhere() {
+fn dishonest_provider_is_banned_and_its_wants_reassigned() {
     let mut world = World::new([(1, Like::default()), (2, Like::default())], MIB);
     world.give(Input::Want(cids(20)));
     assert!(world.session.uses(&1));
@@ -438,7 +438,7 @@ fn a_liar_is_out_and_its_wants_go_elsewhere() {
 }
 
 #[test]
-fn a_want_is_asked_of_one_at_a_time() {
+fn each_want_goes_to_one_provider_at_a_time() {
     let mut world = World::new((1..9).map(|name| (name, Like::default())), MIB);
     world.fetch(800);
     let given: u64 = world.peers.values().map(|peer| peer.given).sum();
@@ -447,7 +447,7 @@ fn a_want_is_asked_of_one_at_a_time() {
 }
 
 #[test]
-fn a_want_that_the_only_provider_loses_is_asked_again() {
+fn want_dropped_by_the_only_provider_is_resent() {
     let forgetful = Like {
         loses: 40,
         ..Like::default()
@@ -459,7 +459,7 @@ fn a_want_that_the_only_provider_loses_is_asked_again() {
 }
 
 #[test]
-fn who_gives_something_between_two_cuts_is_dialled_after_each() {
+fn provider_is_redialed_if_it_served_blocks_since_reconnecting() {
     let mut session = Session::new(Limits::default());
     let mut give = |input: Input<u8>| session.handle(input, Time::ZERO);
     give(Input::Providers(vec![(1, true)]));

@@ -63,7 +63,7 @@ fn name(change: impl FnOnce(&mut Item)) -> &'static str {
 
 proptest! {
     #[test]
-    fn what_tests_make_is_allowed(
+    fn generated_samples_pass_validation(
         item_ in samples::item(), profile_ in samples::profile(), follows_ in samples::follows()
     ) {
         prop_assert_eq!(item(&item_), Ok(()));
@@ -73,7 +73,7 @@ proptest! {
 }
 
 #[test]
-fn strings_of_an_item() {
+fn item_strings_are_validated() {
     let long = |n: usize| "x".repeat(n);
     assert_eq!(name(|_| ()), "ok");
     assert_eq!(name(|i| i.text = long(limits::TEXT_BYTES)), "ok");
@@ -120,7 +120,7 @@ fn strings_of_an_item() {
 }
 
 #[test]
-fn numbers_of_an_item() {
+fn item_numbers_are_validated() {
     assert_eq!(name(|i| i.date = MAX_MILLIS), "ok");
     assert_eq!(name(|i| i.date = MAX_MILLIS + 1), "date");
     assert_eq!(name(|i| i.written = Some(MAX_MILLIS + 1)), "date");
@@ -167,7 +167,7 @@ fn numbers_of_an_item() {
 }
 
 #[test]
-fn labels_of_an_item() {
+fn item_labels_are_validated() {
     for (language, expected) in [
         ("en", "ok"),
         ("zh-Hant-TW", "ok"),
@@ -226,7 +226,7 @@ fn verdict(item: &Item) -> &'static str {
 }
 
 #[test]
-fn what_an_item_is_about() {
+fn about_field_must_match_the_item_kind() {
     for kind in [Kind::Reply, Kind::Repost, Kind::Quote, Kind::Like] {
         assert_eq!(verdict(&about_kind(kind)), "ok", "{kind:?}");
         assert_eq!(
@@ -278,7 +278,7 @@ fn what_an_item_is_about() {
 }
 
 #[test]
-fn reposts_and_reactions_are_without_words() {
+fn reposts_and_reactions_cannot_have_content() {
     for kind in [Kind::Repost, Kind::Like] {
         assert_eq!(
             verdict(&Item {
@@ -316,7 +316,7 @@ fn reposts_and_reactions_are_without_words() {
 }
 
 #[test]
-fn files_of_an_item() {
+fn item_file_paths_are_validated() {
     let cid = samples::CID;
     for (path, right) in [
         (format!("media/2026/11/{cid}.webp"), true),
@@ -354,7 +354,7 @@ fn files_of_an_item() {
 }
 
 #[test]
-fn types_and_thumbhashes() {
+fn mime_types_and_thumbhashes_are_validated() {
     for (mime, expected) in [
         ("image/svg+xml", "ending"),
         ("application/vnd.oasis.opendocument.text", "ending"),
@@ -391,7 +391,7 @@ fn types_and_thumbhashes() {
 }
 
 #[test]
-fn attachments_of_an_item() {
+fn item_attachments_are_validated() {
     assert_eq!(
         name(|i| i.attachments = vec![Attachment::new(webp(), ""); 32]),
         "ok"
@@ -430,7 +430,7 @@ fn attachments_of_an_item() {
 }
 
 #[test]
-fn urls() {
+fn urls_are_validated() {
     let long = format!("https://a/{}", "x".repeat(limits::URL_BYTES));
     for (url, expected) in [
         ("https://a.example/x?y=z#w", "ok"),

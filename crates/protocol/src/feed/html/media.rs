@@ -214,7 +214,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn colours_of_thumbhashes() {
+    fn average_color_is_decoded_from_a_thumbhash() {
         // The thumbhash reference formula gives (85, 81, 87).
         let average = average_colour("1QcSHQRnh493V4dIh4eXh1h4kJUI");
         assert_eq!(average.as_deref(), Some("#555157"));
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn lengths() {
+    fn durations_are_formatted() {
         for (ms, shown) in [(1, "0:01"), (187_000, "3:07"), (3_729_400, "1:02:09")] {
             let mut out = String::new();
             push_duration(&mut out, ms);

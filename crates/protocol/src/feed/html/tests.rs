@@ -81,7 +81,7 @@ fn key() -> ItemKey {
 
 proptest! {
     #[test]
-    fn pages_are_documents(
+    fn pages_are_well_formed_html_documents(
         items in vec(samples::item(), 0..6),
         profile in samples::profile(),
         account in samples::account(),
@@ -106,7 +106,7 @@ proptest! {
 
 /// Simulates a bug that passes unvalidated values to the renderer.
 #[test]
-fn unchecked_values_do_no_harm() {
+fn unvalidated_values_cannot_inject_html() {
     let evil = "\"><script>alert(1)</script>";
     let mut profile = Profile::default();
     let link = |url: &str| super::super::model::Link {
@@ -161,7 +161,7 @@ fn item_page(change: impl FnOnce(&mut Item)) -> String {
 }
 
 #[test]
-fn previews_of_a_shared_link() {
+fn item_page_has_link_preview_metadata() {
     let page = item_page(|_| ());
     assert!(page.contains("<title>Some words. And more.</title>"));
     assert!(page.contains("<meta property=\"og:type\" content=\"article\">"));
@@ -191,7 +191,7 @@ fn previews_of_a_shared_link() {
 }
 
 #[test]
-fn a_warning_covers_preview_and_page() {
+fn content_warning_hides_text_in_preview_and_page() {
     let page = item_page(|item| item.labels.warning = Some("Spiders".into()));
     let (head, body) = page.split_once("<body>").unwrap();
     assert!(!head.contains("Some words"));
@@ -201,7 +201,7 @@ fn a_warning_covers_preview_and_page() {
 }
 
 #[test]
-fn closed_pages_do_not_know_the_profile() {
+fn item_pages_do_not_depend_on_the_profile() {
     let page = item_page(|_| ());
     assert!(page.contains("0x0101…0101"));
     assert!(!page.contains("profile.json"));

@@ -42,7 +42,7 @@ fn key() -> ItemKey {
 
 proptest! {
     #[test]
-    fn a_feed_gives_back_its_items(
+    fn feed_items_round_trip(
         items in vec(samples::item(), 0..8),
         profile in samples::profile(),
         account in samples::account(),
@@ -62,7 +62,7 @@ proptest! {
     }
 
     #[test]
-    fn the_other_files_come_back(
+    fn auxiliary_files_round_trip(
         account in samples::account(),
         items in vec(samples::item(), 0..8),
         profile_ in samples::profile(),
@@ -93,7 +93,7 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_refused_or_read(bytes in vec(any::<u8>(), 0..64)) {
+    fn random_bytes_are_rejected(bytes in vec(any::<u8>(), 0..64)) {
         prop_assert!(parse_page(&bytes).is_err());
         prop_assert!(read_page(&bytes).is_err());
         prop_assert!(parse_profile(&bytes).is_err());
@@ -128,7 +128,7 @@ fn refusal(change: impl FnOnce(&mut Value)) -> JsonError {
 }
 
 #[test]
-fn every_fault_has_its_name() {
+fn unknown_fields_are_named_in_the_error() {
     assert!(parse_page(example().to_string().as_bytes()).is_ok());
     for (path, field) in [
         ("", "new"),
@@ -148,7 +148,7 @@ fn every_fault_has_its_name() {
 }
 
 #[test]
-fn what_contradicts_the_source_is_refused() {
+fn inconsistent_derived_fields_are_rejected() {
     let derived =
         |path: &str, value: &str| refusal(|v| *v.pointer_mut(path).unwrap() = value.into());
     assert_eq!(
@@ -208,7 +208,7 @@ fn what_contradicts_the_source_is_refused() {
 }
 
 #[test]
-fn a_newer_renderer_is_shown_as_far_as_it_is_understood() {
+fn page_from_a_newer_renderer_is_read_leniently() {
     let mut value = example();
     value["_ourspace"]["renderer"] = 2.into();
     value["_ourspace"]["mood"] = "good".into();
@@ -233,7 +233,7 @@ fn a_newer_renderer_is_shown_as_far_as_it_is_understood() {
 }
 
 #[test]
-fn one_content_has_one_spelling() {
+fn non_canonical_json_is_rejected() {
     let account = Account([7; 20]);
     let tombstone = Tombstone {
         date: 1,

@@ -80,7 +80,7 @@ mod tests {
     use crate::feed::markdown::note_html;
 
     #[test]
-    fn words_only() {
+    fn plain_text_strips_markup() {
         let html =
             note_html("# A *b*\n\nc & `<d>`\ne\n\n- f\n- g\n\n| h | i |\n|-|-|\n| j | k |\n");
         assert_eq!(

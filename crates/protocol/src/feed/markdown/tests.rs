@@ -167,7 +167,7 @@ const TYPED: [(&str, &str); 19] = [
 ];
 
 #[test]
-fn what_people_type() {
+fn typical_input_renders_as_expected() {
     for (text, expected) in TYPED {
         assert_eq!(html(text), expected, "{text:?}");
         assert_harmless(&html(text), text);
@@ -175,7 +175,7 @@ fn what_people_type() {
 }
 
 #[test]
-fn pictures_are_the_item_s_own_or_links() {
+fn only_attached_images_are_embedded_and_others_become_links() {
     let path = samples::path(1, "webp");
     let mut post = item(&format!("![]({path}) ![*a* \"b\"]({path} \"t\")"));
     let file = |mime: &str| File {
@@ -210,7 +210,7 @@ fn pictures_are_the_item_s_own_or_links() {
 }
 
 #[test]
-fn attacks_come_out_as_words() {
+fn injection_attacks_render_as_inert_text() {
     let corpus = include_str!("tests/attacks.txt");
     let attacks: Vec<&str> = corpus.split("\n%\n").collect();
     assert!(attacks.len() > 60, "the corpus is cut short");
@@ -227,7 +227,7 @@ fn attacks_come_out_as_words() {
 }
 
 #[test]
-fn links_lead_only_where_they_may() {
+fn only_allowed_url_schemes_are_linked() {
     for url in [
         "https://a",
         "HTTP://a",
@@ -271,7 +271,7 @@ fn links_lead_only_where_they_may() {
 }
 
 #[test]
-fn too_much_is_shown_as_typed() {
+fn overly_complex_markup_falls_back_to_plain_text() {
     let deep = ">".repeat(100);
     assert_eq!(
         html(&deep),
@@ -298,7 +298,7 @@ fn too_much_is_shown_as_typed() {
 }
 
 #[test]
-fn dense_text_of_people_is_marked_up() {
+fn dense_legitimate_markup_is_rendered() {
     let table = format!("|1|2|3|4|\n|-|-|-|-|\n{}", "|5|6|7|8|\n".repeat(2_000));
     let addresses = "ada@example.org bo@example.org ".repeat(800);
     let links = "https://a.io/b ".repeat(2_000);
@@ -315,7 +315,7 @@ fn dense_text_of_people_is_marked_up() {
 
 /// Pathological inputs for parsers. Each must finish quickly; the output does not matter.
 #[test]
-fn hard_text_ends() {
+fn pathological_input_terminates() {
     let full = crate::limits::TEXT_BYTES;
     for piece in [
         "[",

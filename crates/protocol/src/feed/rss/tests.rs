@@ -71,7 +71,7 @@ fn key() -> ItemKey {
 
 proptest! {
     #[test]
-    fn a_feed_says_what_its_items_say(
+    fn feed_content_matches_its_items(
         items in vec(samples::item(), 0..6),
         profile in samples::profile(),
         account in samples::account(),
@@ -120,7 +120,7 @@ fn feed(change: impl FnOnce(&mut Item), base: &str) -> Vec<(String, String)> {
 }
 
 #[test]
-fn texts_are_escaped_for_what_they_are() {
+fn text_is_escaped_per_element_type() {
     let all = feed(|_| (), "");
     assert_eq!(
         texts(&all, "content:encoded"),
@@ -134,7 +134,7 @@ fn texts_are_escaped_for_what_they_are() {
 }
 
 #[test]
-fn a_warning_is_all_that_a_synopsis_says() {
+fn description_shows_only_the_content_warning() {
     let all = feed(
         |item| {
             item.labels.warning = Some("Spiders".into());
@@ -158,7 +158,7 @@ fn a_warning_is_all_that_a_synopsis_says() {
 }
 
 #[test]
-fn a_copy_for_podcast_apps_has_absolute_addresses() {
+fn podcast_feed_has_absolute_urls() {
     let all = feed(|_| (), "https://ada.example/feed/");
     assert_eq!(
         texts(&all, "link")[1],

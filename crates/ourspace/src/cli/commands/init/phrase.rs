@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn places_are_in_order_and_vary() {
+    fn quiz_positions_are_sorted_distinct_and_random() {
         let mut seen = std::collections::HashSet::new();
         for _ in 0..200 {
             let places = places(12).unwrap();
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_says_which_word_but_not_what_it_may_be() {
+    fn invalid_word_error_reveals_only_its_position() {
         let text = "legal winner thank year wave sausagee worth useful legal winner thank yellow";
         let Err(Failure::Refused(error)) = key_of(text, "the list") else {
             panic!("it is a list");

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn endings_belong_to_types() {
+fn file_extension_must_match_the_mime_type() {
     for (mime, ending, expected) in [
         ("image/jpeg", "jpg", "ok"),
         ("image/jpeg", "jpeg", "ending"),
@@ -43,7 +43,7 @@ fn endings_belong_to_types() {
 }
 
 #[test]
-fn lines_that_deceive() {
+fn invisible_lines_and_bidi_overrides_are_rejected() {
     for (line, expected) in [
         ("a\u{202e}b", "character"),
         ("a\u{202a}", "character"),

@@ -8,7 +8,7 @@ fn profile_name(change: impl FnOnce(&mut Profile)) -> &'static str {
 }
 
 #[test]
-fn a_profile() {
+fn profile_fields_are_validated() {
     assert_eq!(profile_name(|_| ()), "ok");
     assert_eq!(
         profile_name(|p| p.display_name.value = "a\nb".into()),
@@ -43,7 +43,7 @@ fn a_profile() {
 }
 
 #[test]
-fn named_texts() {
+fn extension_fields_are_validated() {
     let one = |name: &str, value: &str, written| {
         let value = Stamped {
             value: value.to_owned(),
@@ -68,7 +68,7 @@ fn named_texts() {
 }
 
 #[test]
-fn avatar_and_banner_are_described_each_by_itself() {
+fn avatar_and_banner_are_validated_independently() {
     let picture = |size| Some(Attachment::new(File { size, ..webp() }, ""));
     let both = |p: &mut Profile| {
         p.avatar.value = picture(1);
@@ -85,7 +85,7 @@ fn avatar_and_banner_are_described_each_by_itself() {
 }
 
 #[test]
-fn lists_of_a_profile() {
+fn profile_lists_are_validated() {
     let link = |label: &str, url: &str| {
         vec![Link {
             label: label.into(),
@@ -135,7 +135,7 @@ fn lists_of_a_profile() {
 }
 
 #[test]
-fn names_of_a_profile() {
+fn profile_names_are_validated() {
     for (claimed, expected) in [
         ("ada.eth", "ok"),
         ("ada.example.org", "ok"),
@@ -165,7 +165,7 @@ fn names_of_a_profile() {
 }
 
 #[test]
-fn tox_and_email_of_a_profile() {
+fn profile_tox_id_and_email_are_validated() {
     let tox = "56A1ADE4B65B86BCD51CC73E2CD4E542179F47959FE3E0E21B4B0ACDADE51855D34D34D37CB5";
     for (tox, expected) in [
         (tox.to_owned(), "ok"),
@@ -206,7 +206,7 @@ fn tox_and_email_of_a_profile() {
 }
 
 #[test]
-fn public_follows() {
+fn public_follows_are_validated() {
     let row = |title: Option<&str>| Stamped {
         value: Follow {
             following: true,
@@ -253,7 +253,7 @@ fn public_follows() {
 }
 
 #[test]
-fn nothing_is_ahead_of_its_record() {
+fn changes_cannot_postdate_their_record() {
     let at = 1_000;
     let id = ItemId([0; 10]);
     let item = |date, written| Changes {
@@ -305,7 +305,7 @@ fn nothing_is_ahead_of_its_record() {
 }
 
 #[test]
-fn tombstones() {
+fn tombstone_date_is_validated() {
     let id = ItemId([0; 10]);
     assert_eq!(
         tombstone(&Tombstone {
