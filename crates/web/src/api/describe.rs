@@ -196,7 +196,11 @@ fn events() -> Value {
             changes. With access to messages, `messages` when a conversation, a contact or presence changes.",
         "responses": { "200": {
             "description": "Server-sent events.",
-            "content": { "text/event-stream": { "schema": { "type": "string" } } },
+            // OpenAPI 3.1 tools apply this either to the whole body or to each parsed event.
+            "content": { "text/event-stream": { "schema": {
+                "type": ["string", "object"],
+                "properties": { "event": { "enum": ["feed", "alerts", "messages"] }, "data": { "type": "string" } },
+            } } },
         }, "4XX": problem(), "5XX": problem() },
     } })
 }
