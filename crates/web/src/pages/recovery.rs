@@ -87,6 +87,7 @@ struct Page {
     friends: Vec<Person>,
     /// The data directory.
     folder: PathBuf,
+    tor_only: bool,
     outcome: Option<Outcome>,
 }
 
@@ -114,6 +115,7 @@ impl Page {
             guardians: snapshot.guardians()?,
             friends: view.people(friends.map(|one| one.account))?,
             folder: std::path::absolute(request.home().path())?,
+            tor_only: snapshot.is_tor_only()?,
             outcome: None,
         })
     }
