@@ -384,6 +384,17 @@ fn nobody_removed_reads_anything_newer_and_nothing_is_lost() {
     run(2..3);
 }
 
+/// The seed of the default run does not post from a backup that predates a removal.
+#[test]
+fn a_friend_removed_after_the_backup_reads_nothing_after_the_restore() {
+    let mut world = World::new(0);
+    world.back_up();
+    world.toggle_friend();
+    world.restore(true);
+    assert_eq!(world.secrets.len(), 1);
+    world.check();
+}
+
 #[test]
 fn more_histories_first() {
     run(0..2);
