@@ -3,13 +3,16 @@
 //! Negotiation is lazy: the protocol ID and the first message are sent together. The sender of a
 //! one-way message (a provider record, an address) then drops the stream. Over QUIC that stops the
 //! remote from writing, so it would fail to confirm the protocol and discard the message.
+//!
+//! Kubo does not wait like that, and sends every Bitswap response this way. So on inbound streams, a
+//! confirmation that the remote refuses is discarded, and the message is still read.
 
 use std::{
     collections::VecDeque,
     io,
     pin::Pin,
     sync::{Arc, Mutex, PoisonError},
-    task::{Context, Poll, Waker},
+    task::{Context, Poll, Waker, ready},
 };
 
 use futures::{AsyncRead, AsyncWrite};
@@ -17,7 +20,7 @@ use libp2p::core::muxing::{StreamMuxer, StreamMuxerEvent};
 
 /// Maximum lingering streams per connection; the oldest are dropped first.
 const MAX_STREAMS: usize = 128;
-/// Maximum bytes read from a lingering stream, which should carry only protocol IDs.
+/// Maximum bytes of protocol negotiation that are read or discarded.
 const MAX_DRAIN_BYTES: usize = 512;
 
 /// A muxer whose streams linger after drop.
@@ -93,9 +96,10 @@ where
         self.waiting.drain(..surplus);
     }
 
-    fn keep(&self, stream: M::Substream) -> Stream<M::Substream> {
+    fn keep(&self, stream: M::Substream, discardable: usize) -> Stream<M::Substream> {
         Stream {
             stream: Some(stream),
+            discardable,
             closed: false,
             ended: false,
             dropped: self.dropped.clone(),
@@ -131,7 +135,7 @@ where
     ) -> Poll<Result<Self::Substream, Self::Error>> {
         let this = self.get_mut();
         let stream = Pin::new(&mut this.muxer).poll_inbound(cx);
-        stream.map_ok(|stream| this.keep(stream))
+        stream.map_ok(|stream| this.keep(stream, MAX_DRAIN_BYTES))
     }
 
     fn poll_outbound(
@@ -140,7 +144,7 @@ where
     ) -> Poll<Result<Self::Substream, Self::Error>> {
         let this = self.get_mut();
         let stream = Pin::new(&mut this.muxer).poll_outbound(cx);
-        stream.map_ok(|stream| this.keep(stream))
+        stream.map_ok(|stream| this.keep(stream, 0))
     }
 
     fn poll_close(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
@@ -161,6 +165,8 @@ where
 pub(crate) struct Stream<S> {
     /// `Some` until dropped.
     stream: Option<S>,
+    /// How many of the next bytes may belong to the confirmation of an inbound stream.
+    discardable: usize,
     /// Whether the write side is closed.
     closed: bool,
     /// Whether the read side reached EOF.
@@ -205,7 +211,19 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Stream<S> {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(self.get_mut().inner()?).poll_write(cx, bytes)
+        let this = self.get_mut();
+        let written = match ready!(Pin::new(this.inner()?).poll_write(cx, bytes)) {
+            // QUIC's STOP_SENDING.
+            Err(error)
+                if error.kind() == io::ErrorKind::ConnectionReset
+                    && bytes.len() <= this.discardable =>
+            {
+                bytes.len()
+            }
+            result => result?,
+        };
+        this.discardable = this.discardable.saturating_sub(written);
+        Poll::Ready(Ok(written))
     }
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -226,10 +244,11 @@ mod tests {
 
     use futures::StreamExt as _;
     use libp2p::{
-        Swarm,
-        core::upgrade::Version,
+        Swarm, Transport as _,
+        core::{muxing::StreamMuxerBox, upgrade::Version},
         identity::Keypair,
         kad::{self, InboundRequest, RecordKey, store::MemoryStore},
+        quic,
         swarm::{Config, SwarmEvent},
     };
 
@@ -238,7 +257,7 @@ mod tests {
     type Node = Swarm<kad::Behaviour<MemoryStore>>;
 
     /// A DHT node with lazy protocol negotiation.
-    async fn node(listen: &str) -> (Node, libp2p::Multiaddr) {
+    async fn node(listen: &str, lingers: bool) -> (Node, libp2p::Multiaddr) {
         let key = Keypair::generate_ed25519();
         let own = key.public().to_peer_id();
         let listen: libp2p::Multiaddr = listen.parse().unwrap();
@@ -252,7 +271,14 @@ mod tests {
         let settings = Config::with_tokio_executor()
             .with_idle_connection_timeout(Duration::from_secs(60))
             .with_substream_upgrade_protocol_override(Version::V1Lazy);
-        let mut swarm = Swarm::new(built.transport, dht, own, settings);
+        let plain = quic::tokio::Transport::new(quic::Config::new(&key));
+        let plain = plain.map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
+        let transport = if lingers {
+            built.transport
+        } else {
+            plain.boxed()
+        };
+        let mut swarm = Swarm::new(transport, dht, own, settings);
         swarm.listen_on(listen).unwrap();
         loop {
             if let SwarmEvent::NewListenAddr { address, .. } = swarm.select_next_some().await {
@@ -262,9 +288,9 @@ mod tests {
     }
 
     /// A provider notifies the closest peers without waiting for a response.
-    async fn what_is_only_told_arrives(listen: &str) {
-        let (mut one, _) = node(listen).await;
-        let (mut other, address) = node(listen).await;
+    async fn one_way_messages_arrive(listen: &str, lingers: [bool; 2]) {
+        let (mut one, _) = node(listen, lingers[0]).await;
+        let (mut other, address) = node(listen, lingers[1]).await;
         let to = *other.local_peer_id();
         one.behaviour_mut().add_address(&to, address);
         const KEYS: u8 = 40;
@@ -294,11 +320,16 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn one_way_messages_arrive_over_tcp() {
-        what_is_only_told_arrives("/ip4/127.0.0.1/tcp/0").await;
+        one_way_messages_arrive("/ip4/127.0.0.1/tcp/0", [true, true]).await;
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn one_way_messages_arrive_over_quic() {
-        what_is_only_told_arrives("/ip4/127.0.0.1/udp/0/quic-v1").await;
+        one_way_messages_arrive("/ip4/127.0.0.1/udp/0/quic-v1", [true, false]).await;
+    }
+
+    #[tokio::test]
+    async fn one_way_messages_arrive_from_a_sender_that_stops_reading() {
+        one_way_messages_arrive("/ip4/127.0.0.1/udp/0/quic-v1", [false, true]).await;
     }
 }
