@@ -33,13 +33,16 @@ impl AnnouncementError {
     }
 
     /// Whether the sender is at fault. A future timestamp or a superseded epoch may be just clock
-    /// skew or propagation delay.
+    /// skew or propagation delay, and an unknown version or scope a newer release.
     #[must_use]
     pub fn is_fault(&self) -> bool {
         !matches!(
             self,
             Self::Record(
-                Refusal::FromTheFuture | Refusal::EpochSuperseded | Refusal::UnknownVersion(_)
+                Refusal::FromTheFuture
+                    | Refusal::EpochSuperseded
+                    | Refusal::UnknownVersion(_)
+                    | Refusal::UnknownScope
             )
         )
     }

@@ -85,7 +85,10 @@ impl RowRefusal {
             Self::Malformed(_) | Self::Size | Self::AnotherAccount => true,
             Self::Record(refusal) => !matches!(
                 refusal,
-                Refusal::FromTheFuture | Refusal::EpochSuperseded | Refusal::UnknownVersion(_)
+                Refusal::FromTheFuture
+                    | Refusal::EpochSuperseded
+                    | Refusal::UnknownVersion(_)
+                    | Refusal::UnknownScope
             ),
             Self::Older | Self::Far | Self::Full => false,
         }
