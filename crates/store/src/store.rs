@@ -5,7 +5,7 @@ use std::{
     fs,
     os::unix::fs::DirBuilderExt,
     path::Path,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, PoisonError, TryLockError},
     time::{Duration, Instant},
 };
 
@@ -48,6 +48,15 @@ pub struct Store {
     shared: Shared,
     /// `None` when the store was opened for reading only.
     writing: Option<Writing>,
+    on_change: ChangeHook,
+}
+
+struct ChangeHook(Box<dyn Fn() + Send + Sync>);
+
+impl std::fmt::Debug for ChangeHook {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("ChangeHook")
+    }
 }
 
 /// State of the single writer.
@@ -216,7 +225,27 @@ impl Store {
         Ok(Self {
             shared: Shared::new(home)?,
             writing,
+            on_change: ChangeHook(Box::new(|| {})),
         })
+    }
+
+    /// Calls `hook` after each transaction that changes a row, and when another process's commit is
+    /// detected. The hook must not block or use the store.
+    pub fn on_change(&mut self, hook: impl Fn() + Send + Sync + 'static) {
+        self.on_change = ChangeHook(Box::new(hook));
+    }
+
+    /// Calls the [hook](Self::on_change) if another process has committed. It reads one counter
+    /// and never waits: a transaction in progress makes the same check.
+    ///
+    /// # Errors
+    /// [`StoreError::ReadersOnly`], or a database error.
+    pub fn detect_changes(&self) -> Result<(), StoreError> {
+        match self.writing()?.side.try_lock() {
+            Ok(mut side) => side.refresh(&self.on_change),
+            Err(TryLockError::Poisoned(side)) => side.into_inner().refresh(&self.on_change),
+            Err(TryLockError::WouldBlock) => Ok(()),
+        }
     }
 
     /// Opens the store read-only. Works alongside a writer and in a read-only data directory.
@@ -270,13 +299,21 @@ impl Store {
             volumes,
             turns,
         } = self.writing()?;
-        let mut side = side.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut side = side.lock().unwrap_or_else(|poisoned| {
+            // A panic has rolled its transaction back.
+            side.clear_poison();
+            let mut side = poisoned.into_inner();
+            side.clear_caches();
+            side
+        });
         let _turn = turns.next()?;
-        side.look_again()?;
+        side.refresh(&self.on_change)?;
+        let rows = side.conn.total_changes();
         let result = self.change(&mut side, volumes, change);
         if result.is_err() {
-            side.codec = Codec::default();
-            side.encoder = None;
+            side.clear_caches();
+        } else if side.conn.total_changes() != rows {
+            self.on_change.0();
         }
         result
     }
@@ -378,14 +415,19 @@ impl Store {
 
 impl WriteSide {
     /// Clears the caches if another process has written.
-    fn look_again(&mut self) -> Result<(), StoreError> {
+    fn refresh(&mut self, on_change: &ChangeHook) -> Result<(), StoreError> {
         let version = data_version(&self.conn)?;
         if version != self.version {
             self.version = version;
-            self.codec = Codec::default();
-            self.encoder = None;
+            self.clear_caches();
+            on_change.0();
         }
         Ok(())
+    }
+
+    fn clear_caches(&mut self) {
+        self.codec = Codec::default();
+        self.encoder = None;
     }
 }
 

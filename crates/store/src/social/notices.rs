@@ -257,6 +257,18 @@ impl Reader<'_> {
         owed(self.conn()?, rest, &[&instant(now)?, &most(limit)])
     }
 
+    /// When the next outgoing notice is due.
+    ///
+    /// # Errors
+    /// [`StoreError`] on a database error.
+    pub fn next_notice_delivery(&self) -> Result<Option<Millis>, StoreError> {
+        let mut find = self
+            .conn()?
+            .prepare_cached("SELECT min(next) FROM notice WHERE owed > 0")?;
+        let next: Option<i64> = find.query_row([], |row| row.get(0))?;
+        Ok(next.map(i64::unsigned_abs))
+    }
+
     /// Whether an outgoing notice newer than `since` still needs at least `mirrors` deliveries.
     ///
     /// # Errors
