@@ -112,7 +112,7 @@ impl Behaviour {
         sockets: Sockets,
     ) -> Result<Self, NodeError> {
         let own = key.public().to_peer_id();
-        let Switches { mdns, upnp, .. } = config.switches;
+        let Switches { mdns, .. } = config.switches;
         let (real, tor_only) = (sockets == Sockets::Own, sockets == Sockets::TorOnly);
         let mdns = (mdns && real)
             .then(|| mdns::tokio::Behaviour::new(mdns::Config::default(), own))
@@ -134,7 +134,8 @@ impl Behaviour {
                 onion_only: tor_only,
             },
             mdns: mdns.into(),
-            upnp: (upnp && real).then(upnp::tokio::Behaviour::default).into(),
+            // `task::upnp` sets it for each search.
+            upnp: None.into(),
             reach: Reach::new(own, relay_client, config, tor_only),
             rows: rows(own, config, tor_only),
             ipfs: dht::ipfs::join(own, config.switches.ipfs).into(),

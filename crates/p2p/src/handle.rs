@@ -23,7 +23,7 @@ use tokio::{
     runtime::Handle,
     sync::{
         mpsc::{self, error::TrySendError},
-        oneshot,
+        oneshot, watch,
     },
 };
 
@@ -72,6 +72,7 @@ pub(crate) enum Command {
     Meet(String),
     Dial(String, oneshot::Sender<Result<(), NodeError>>),
     HangUp(String),
+    Resume,
     Status(oneshot::Sender<Status>),
     Connectivity(oneshot::Sender<Connectivity>),
     Presence(oneshot::Sender<Presence>),
@@ -164,6 +165,7 @@ pub enum Event {
 pub struct Node {
     commands: mpsc::Sender<Command>,
     bitswap: bitswap::Handle,
+    changes: watch::Receiver<()>,
     own: Arc<str>,
 }
 
@@ -171,13 +173,28 @@ impl Node {
     pub(crate) fn new(
         commands: mpsc::Sender<Command>,
         bitswap: bitswap::Handle,
+        changes: watch::Receiver<()>,
         own: &PeerId,
     ) -> Self {
         Self {
             commands,
             bitswap,
+            changes,
             own: own.to_string().into(),
         }
+    }
+
+    /// Signals that the peers, their subscriptions or the node's addresses may have changed.
+    #[must_use]
+    pub fn changes(&self) -> watch::Receiver<()> {
+        self.changes.clone()
+    }
+
+    /// Reports that the computer has slept for longer than connections survive. The node redials its
+    /// peers and searches for a UPnP gateway.
+    pub async fn resume(&self) {
+        // A stopped node has no connections.
+        drop(self.ask(Command::Resume).await);
     }
 
     pub(crate) async fn ask(&self, command: Command) -> Result<(), NodeError> {

@@ -56,7 +56,7 @@ impl Leases {
 impl Task {
     /// Time of the next pruning, if it cannot wait for the maintenance tick.
     pub(super) fn crowded(&self) -> Option<Millis> {
-        (self.beyond_crowd() > 0).then_some(self.desk.leases.chosen + PRUNE_INTERVAL)
+        (self.beyond_crowd() > 0).then_some(self.leases.chosen + PRUNE_INTERVAL)
     }
 
     /// The excess over `crowd`. Counts connections rather than peers, as the limits do.
@@ -66,25 +66,24 @@ impl Task {
             .network_info()
             .connection_counters()
             .num_established();
-        all.saturating_sub(self.desk.leases.crowd)
+        all.saturating_sub(self.leases.crowd)
     }
 
     /// Reselects the leases, adjusts the limit to fit them, and prunes excess connections.
     pub(super) fn keep_connections(&mut self, now: Millis) {
         let followed = &self.gossip.heads;
-        self.desk
-            .leases
+        self.leases
             .sources
             .retain(|account, _| followed.contains_key(account));
         let members: Vec<_> = followed.keys().map(|one| self.claims(*one)).collect();
         let worth = leases::worth(&members);
-        self.desk.leases.peers = leases::choose(members, self.desk.leases.budget);
-        let spared = &self.desk.leases.peers | &self.in_use(&worth, now);
-        let room = self.desk.leases.budget + spared.len();
+        self.leases.peers = leases::choose(members, self.leases.budget);
+        let spared = &self.leases.peers | &self.in_use(&worth, now);
+        let room = self.leases.budget + spared.len();
         let kept = u32::try_from(room).unwrap_or(u32::MAX);
         self.swarm.behaviour_mut().set_limit(kept);
-        self.desk.leases.crowd = kept.saturating_add(spare(kept) / 2);
-        self.desk.leases.chosen = now;
+        self.leases.crowd = kept.saturating_add(spare(kept) / 2);
+        self.leases.chosen = now;
         let surplus = self.peers.len().saturating_sub(room);
         let surplus = surplus.max(self.beyond_crowd().div_ceil(MAX_PER_PEER) as usize);
         for peer in self.dispensable(&spared, &worth, now).take(surplus) {
@@ -96,7 +95,7 @@ impl Task {
     /// Peers with work in progress. Any peer can cause that, so each kind is capped at a third of
     /// the limit, preferring the highest-ranked and then the oldest.
     fn in_use(&self, worth: &BTreeMap<PeerId, u64>, now: Millis) -> BTreeSet<PeerId> {
-        let (bitswap, leases) = (&self.swarm.behaviour().bitswap, &self.desk.leases);
+        let (bitswap, leases) = (&self.swarm.behaviour().bitswap, &self.leases);
         let kinds: [Kind<'_>; 5] = [
             &|id, _| bitswap.needs(id),
             &|id, _| bitswap.serves(id),
@@ -120,7 +119,7 @@ impl Task {
     }
 
     fn claims(&self, account: Account) -> Vec<(Claim, PeerId)> {
-        let source = self.desk.leases.sources.get(&account);
+        let source = self.leases.sources.get(&account);
         let claim = |peer| match source == Some(&peer) {
             true => Some((Claim::Source, peer)),
             false => Some((Claim::Since(self.peers.get(&peer)?.since), peer)),
@@ -158,7 +157,7 @@ impl Task {
         // peers in their grace period would partition the swarm. On a tie, evict the newest that is
         // in no broadcast tree, to keep the trees stable.
         friends.sort_unstable();
-        let too_many = friends.len().saturating_sub(self.desk.leases.budget);
+        let too_many = friends.len().saturating_sub(self.leases.budget);
         friends.truncate(too_many);
         all.sort_unstable();
         let friends = friends.into_iter().map(|(.., peer)| peer);

@@ -76,7 +76,7 @@ impl Task {
             progress: (0, 0),
             changed: self.now(),
         };
-        self.desk.requests.contacts.open.insert(id, query);
+        self.contacts.open.insert(id, query);
     }
 
     pub(super) fn contact_event(&mut self, event: kad::Event) {
@@ -89,7 +89,7 @@ impl Task {
         else {
             return;
         };
-        let open = &mut self.desk.requests.contacts.open;
+        let open = &mut self.contacts.open;
         if let QueryResult::GetRecord(Ok(GetRecordOk::FoundRecord(found))) = &result
             && let Some(Reply::Get(entries, _)) = open.get_mut(&id).map(|query| &mut query.reply)
         {
@@ -120,11 +120,11 @@ impl Task {
 
     /// Ends the queries that only wait for unresponsive nodes.
     pub(super) fn end_stalled_contact_queries(&mut self, now: Millis) {
-        let timeout = match self.desk.reach.onions.transport.only {
+        let timeout = match self.reach.onions.transport.only {
             true => TOR_STALL_TIMEOUT,
             false => STALL_TIMEOUT,
         };
-        let queries = &mut self.desk.requests.contacts;
+        let queries = &mut self.contacts;
         queries.next_check = now + STALL_CHECK_INTERVAL;
         for (id, query) in &mut queries.open {
             let Some(mut running) = self.swarm.behaviour_mut().reach.contacts.query_mut(id) else {

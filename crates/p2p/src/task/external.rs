@@ -53,7 +53,7 @@ impl External {
 impl Task {
     /// Advertises the configured addresses, and has them probed.
     pub(super) fn add_configured_addresses(&mut self) {
-        for address in self.desk.reach.external.configured() {
+        for address in self.reach.external.configured() {
             self.add_probed(&address);
         }
     }
@@ -65,7 +65,7 @@ impl Task {
 
     /// Starts a lookup of the configured names, if one is due.
     pub(super) fn resolve_configured_names(&mut self, now: Millis) {
-        let reach = &mut self.desk.reach;
+        let reach = &mut self.reach;
         let mut names = reach.external.given.clone();
         names.retain(|address| host_name(address).is_some());
         if names.is_empty() || now < reach.external.lookup_at || reach.neighbours.is_local() {
@@ -82,7 +82,7 @@ impl Task {
     /// A lookup has ended. After a failure the earlier addresses stay.
     pub(super) fn names_resolved(&mut self, new: &[Multiaddr]) {
         let now = self.now();
-        let external = &mut self.desk.reach.external;
+        let external = &mut self.reach.external;
         let resolved = external.resolved.get_or_insert_default();
         if new.is_empty() {
             return;
@@ -90,7 +90,7 @@ impl Task {
         let old = std::mem::replace(resolved, new.to_vec());
         external.lookup_at = now + REFRESH;
         for address in old.iter().filter(|address| !new.contains(address)) {
-            self.desk.reach.external.verified.remove(address);
+            self.reach.external.verified.remove(address);
             self.swarm.remove_external_address(address);
         }
         for address in new.iter().filter(|address| !old.contains(address)) {
@@ -101,7 +101,7 @@ impl Task {
     /// When probes fail at a configured address, the untested transports of that IP address are
     /// withdrawn too: servers may refuse to test them.
     pub(super) fn configured_address_tried(&mut self, tried: &ProbeResult) {
-        let external = &mut self.desk.reach.external;
+        let external = &mut self.reach.external;
         let configured = external.configured();
         if !configured.contains(&tried.address) {
             return;
@@ -124,7 +124,7 @@ impl Task {
     pub(super) fn failed_configured_addresses(&self) -> Vec<String> {
         let External {
             given, resolved, ..
-        } = &self.desk.reach.external;
+        } = &self.reach.external;
         let works = |address: &Multiaddr| self.confirmed().any(|known| known == address);
         let failed = |address: &&Multiaddr| match (host_name(address), resolved) {
             (None, _) => !works(address),

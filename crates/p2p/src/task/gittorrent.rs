@@ -24,7 +24,7 @@ pub(super) struct Ports {
 impl Task {
     pub(super) fn gittorrent_command(&mut self, command: GitTorrentCommand) {
         let (account, found) = match command {
-            GitTorrentCommand::SetPort(port) => return self.desk.requests.gittorrent.own = port,
+            GitTorrentCommand::SetPort(port) => return self.gittorrent.own = port,
             GitTorrentCommand::Find(account, found) => (account, found),
         };
         let mirrors = self.gossip.members(account).into_iter();
@@ -35,16 +35,12 @@ impl Task {
         for (peer, ip) in direct.take(MAX_MIRRORS) {
             let protocol = &mut self.swarm.behaviour_mut().reach.gittorrent;
             let id = protocol.send_request(&peer, ());
-            self.desk
-                .requests
-                .gittorrent
-                .sent
-                .insert(id, (ip, found.clone()));
+            self.gittorrent.sent.insert(id, (ip, found.clone()));
         }
     }
 
     pub(super) fn gittorrent_event(&mut self, event: Event<(), u16>) {
-        let ports = &mut self.desk.requests.gittorrent;
+        let ports = &mut self.gittorrent;
         match event {
             Event::Message { message, .. } => match message {
                 Message::Request { channel, .. } => {

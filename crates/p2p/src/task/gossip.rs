@@ -39,7 +39,7 @@ const WATCHED: usize = 16 * 1024;
 
 /// Actions for the event loop.
 #[derive(Debug)]
-pub(super) enum Do {
+pub(super) enum Action {
     /// Send a frame.
     Send(PeerId, Arc<[u8]>),
     /// Emit an event.
@@ -126,7 +126,7 @@ impl Gossip {
         self.push.branches()
     }
 
-    pub(super) fn join(&mut self, account: Account, heads: Heads, now: Millis) -> Vec<Do> {
+    pub(super) fn join(&mut self, account: Account, heads: Heads, now: Millis) -> Vec<Action> {
         let known = heads.iter().map(|head| Known {
             signer: head.signer(),
             order: head.order(),
@@ -144,12 +144,12 @@ impl Gossip {
         }
         for member in self.members(account) {
             let (peer, accounts) = (member.to_string(), vec![account]);
-            out.push(Do::Tell(Event::Met { peer, accounts }));
+            out.push(Action::Tell(Event::Met { peer, accounts }));
         }
         out
     }
 
-    pub(super) fn leave(&mut self, account: Account, now: Millis) -> Vec<Do> {
+    pub(super) fn leave(&mut self, account: Account, now: Millis) -> Vec<Action> {
         self.heads.remove(&account);
         self.older.remove(&account);
         self.unlisted.remove(&account);
@@ -172,30 +172,30 @@ impl Gossip {
         self.watched.insert(Topic::of(account), account);
     }
 
-    fn met(&self, peer: PeerId, topics: &[Topic]) -> Option<Do> {
+    fn met(&self, peer: PeerId, topics: &[Topic]) -> Option<Action> {
         let accounts = topics.iter().filter_map(|topic| self.watched.get(topic));
         let accounts: BTreeSet<Account> = accounts.copied().collect();
         let accounts: Vec<Account> = accounts.into_iter().collect();
         let peer = peer.to_string();
-        (!accounts.is_empty()).then_some(Do::Tell(Event::Met { peer, accounts }))
+        (!accounts.is_empty()).then_some(Action::Tell(Event::Met { peer, accounts }))
     }
 
-    fn tell_all(&self, message: &Message) -> Vec<Do> {
+    fn tell_all(&self, message: &Message) -> Vec<Action> {
         let frame: Arc<[u8]> = message.to_bytes().into();
         let peers = self.push.peers().into_iter();
-        let send = |peer| Do::Send(peer, Arc::clone(&frame));
+        let send = |peer| Action::Send(peer, Arc::clone(&frame));
         peers.map(send).collect()
     }
 
     /// Handles a peer opening the protocol.
-    pub(super) fn opened(&mut self, peer: PeerId, now: Millis) -> Vec<Do> {
+    pub(super) fn opened(&mut self, peer: PeerId, now: Millis) -> Vec<Action> {
         let mut out = self.input(Input::Connected(peer), now);
         out.extend(self.introduce(peer, now));
         out
     }
 
     /// Sends the greeting and this node's topic subscriptions.
-    pub(super) fn introduce(&self, peer: PeerId, now: Millis) -> Vec<Do> {
+    pub(super) fn introduce(&self, peer: PeerId, now: Millis) -> Vec<Action> {
         let mut out = vec![self.greet(peer, now)];
         let interests = self.push.interests();
         let parts = interests.chunks(limits::TOPICS_AT_ONCE);
@@ -207,18 +207,18 @@ impl Gossip {
     }
 
     /// The first message on each connection.
-    fn greet(&self, peer: PeerId, now: Millis) -> Do {
+    fn greet(&self, peer: PeerId, now: Millis) -> Action {
         let (clock, agent, run) = (now, AGENT.to_owned(), self.run);
         send(peer, &Message::Hello { clock, agent, run })
     }
 
     /// Handles a greeting. A changed run ID means that the peer restarted, so it has lost its state
     /// and its older connections are dead.
-    fn hello(&mut self, peer: PeerId, (clock, run): (Millis, u64), now: Millis) -> Vec<Do> {
-        let mut out = vec![Do::Clock(peer, clock)];
+    fn hello(&mut self, peer: PeerId, (clock, run): (Millis, u64), now: Millis) -> Vec<Action> {
+        let mut out = vec![Action::Clock(peer, clock)];
         let before = self.runs.insert(peer, run);
         if before.is_some_and(|before| before != run) {
-            out.push(Do::EndOlder(peer));
+            out.push(Action::EndOlder(peer));
             out.extend(self.forget(peer, now));
             self.runs.insert(peer, run);
             out.extend(self.opened(peer, now));
@@ -226,17 +226,17 @@ impl Gossip {
         out
     }
 
-    pub(super) fn closed(&mut self, peer: PeerId, now: Millis) -> Vec<Do> {
+    pub(super) fn closed(&mut self, peer: PeerId, now: Millis) -> Vec<Action> {
         self.runs.remove(&peer);
         self.forget(peer, now)
     }
 
-    fn forget(&mut self, peer: PeerId, now: Millis) -> Vec<Do> {
+    fn forget(&mut self, peer: PeerId, now: Millis) -> Vec<Action> {
         self.questions.retain(|_, question| question.peer != peer);
         self.input(Input::Gone(peer), now)
     }
 
-    pub(super) fn publish(&mut self, news: Arc<Announcement>, now: Millis) -> Vec<Do> {
+    pub(super) fn publish(&mut self, news: Arc<Announcement>, now: Millis) -> Vec<Action> {
         let record = news.record();
         if let Some(heads) = self.heads.get_mut(&record.record().account) {
             heads.insert(record.clone());
@@ -244,7 +244,7 @@ impl Gossip {
         self.input(Input::Publish(news), now)
     }
 
-    pub(super) fn awake(&mut self, now: Millis) -> Vec<Do> {
+    pub(super) fn awake(&mut self, now: Millis) -> Vec<Action> {
         self.input(Input::Wake, now)
     }
 
@@ -254,7 +254,7 @@ impl Gossip {
         record: &Verified<SignedRecord>,
         from: PeerId,
         now: Millis,
-    ) -> Vec<Do> {
+    ) -> Vec<Action> {
         let account = record.record().account;
         let Some(heads) = self.heads.get_mut(&account) else {
             return Vec::new();
@@ -266,7 +266,7 @@ impl Gossip {
             return Vec::new();
         };
         let news = Arc::new(news);
-        let mut out = vec![Do::Tell(Event::News {
+        let mut out = vec![Action::Tell(Event::News {
             news: Arc::clone(&news),
             from: from.to_string(),
         })];
@@ -275,7 +275,7 @@ impl Gossip {
     }
 
     /// Ingests an announcement that the application obtained elsewhere.
-    pub(super) fn take_in(&mut self, news: Arc<Announcement>, now: Millis) -> Vec<Do> {
+    pub(super) fn take_in(&mut self, news: Arc<Announcement>, now: Millis) -> Vec<Action> {
         let account = news.record().record().account;
         let heads = self.heads.get_mut(&account);
         let new = heads.map(|heads| heads.insert(news.record().clone()));
@@ -291,7 +291,7 @@ impl Gossip {
         peers: &[PeerId],
         account: Account,
         found: &mpsc::Sender<Candidate>,
-    ) -> Vec<Do> {
+    ) -> Vec<Action> {
         let asks = peers.iter();
         asks.map(|peer| self.send_request(*peer, &[account], Some(found.clone())))
             .collect()
@@ -302,7 +302,7 @@ impl Gossip {
         peer: PeerId,
         accounts: &[Account],
         found: Option<mpsc::Sender<Candidate>>,
-    ) -> Do {
+    ) -> Action {
         let id = self.next;
         self.next = self.next.wrapping_add(1);
         // A waiting caller needs all records, including known ones.
@@ -334,12 +334,12 @@ impl Gossip {
         frame: &[u8],
         rows: &RowStore,
         now: Millis,
-    ) -> Vec<Do> {
+    ) -> Vec<Action> {
         use ourspace_protocol::message::MessageError;
         let message = match Message::from_bytes(frame) {
             Ok(message) => message,
-            Err(MessageError::Unknown(_)) => return vec![Do::Count("messages_unknown")],
-            Err(_) => return vec![Do::Fault(peer, "messages_malformed")],
+            Err(MessageError::Unknown(_)) => return vec![Action::Count("messages_unknown")],
+            Err(_) => return vec![Action::Fault(peer, "messages_malformed")],
         };
         match message {
             Message::Hello { clock, run, .. } => self.hello(peer, (clock, run), now),
@@ -360,7 +360,7 @@ impl Gossip {
             Message::Told { id, records, last } => {
                 self.on_response((peer, id), &records, last, now)
             }
-            Message::Mail(mail) => vec![Do::Mail(peer, mail)],
+            Message::Mail(mail) => vec![Action::Mail(peer, mail)],
         }
     }
 
@@ -370,17 +370,17 @@ impl Gossip {
         record: &[u8],
         delta: Option<&[u8]>,
         now: Millis,
-    ) -> Vec<Do> {
+    ) -> Vec<Action> {
         let context = Context {
             now,
             highest_epoch: 0,
         };
         let news = match Announcement::check(record, delta, context, &mut self.known) {
             Ok(news) => Arc::new(news),
-            Err(error) if error.is_fault() => return vec![Do::Fault(peer, error.name())],
-            Err(error) => return vec![Do::Count(error.name())],
+            Err(error) if error.is_fault() => return vec![Action::Fault(peer, error.name())],
+            Err(error) => return vec![Action::Count(error.name())],
         };
-        let mut out = vec![Do::Count("news_received")];
+        let mut out = vec![Action::Count("news_received")];
         out.extend(self.input(Input::News { peer, news }, now));
         out
     }
@@ -391,10 +391,10 @@ impl Gossip {
         records: &[Vec<u8>],
         last: bool,
         now: Millis,
-    ) -> Vec<Do> {
+    ) -> Vec<Action> {
         let asked = self.questions.get(&id).filter(|asked| asked.peer == peer);
         let Some(asked) = asked else {
-            return vec![Do::Count("answers_unasked")];
+            return vec![Action::Count("answers_unasked")];
         };
         let (accounts, found) = (asked.accounts.clone(), asked.found.clone());
         if last {
@@ -411,14 +411,14 @@ impl Gossip {
                 Err(refusal) => {
                     let why = rows::RowRefusal::Record(refusal);
                     out.push(match why.is_fault() {
-                        true => Do::Fault(peer, refusal.name()),
-                        false => Do::Count(refusal.name()),
+                        true => Action::Fault(peer, refusal.name()),
+                        false => Action::Count(refusal.name()),
                     });
                     continue;
                 }
             };
             if !accounts.contains(&record.record().account) {
-                out.push(Do::Fault(peer, "answers_of_another_account"));
+                out.push(Action::Fault(peer, "answers_of_another_account"));
                 continue;
             }
             if let Some(found) = &found {
@@ -434,14 +434,14 @@ impl Gossip {
     }
 
     /// Sends a head that a peer requested by hash. Its delta is no longer available.
-    fn recall(&self, peer: PeerId, account: Account, short: Short) -> Option<Do> {
+    fn recall(&self, peer: PeerId, account: Account, short: Short) -> Option<Action> {
         let mut heads = self.heads.get(&account)?.iter();
         let head = heads.find(|head| Short::of(&head.digest()) == short)?;
         let (record, delta) = (head.get().to_bytes(), None);
         Some(send(peer, &Message::News { record, delta }))
     }
 
-    fn input(&mut self, input: Input<PeerId>, now: Millis) -> Vec<Do> {
+    fn input(&mut self, input: Input<PeerId>, now: Millis) -> Vec<Action> {
         let effects = self.push.handle(input, now);
         let mut frames: BTreeMap<[u8; 32], Arc<[u8]>> = BTreeMap::new();
         let mut out = Vec::new();
@@ -453,8 +453,8 @@ impl Gossip {
                         let delta = news.delta().map(<[u8]>::to_vec);
                         Message::News { record, delta }.to_bytes().into()
                     });
-                    out.push(Do::Send(peer, Arc::clone(frame)));
-                    out.push(Do::Count("news_sent"));
+                    out.push(Action::Send(peer, Arc::clone(frame)));
+                    out.push(Action::Count("news_sent"));
                 }
                 Effect::Send(peer, message) => out.push(send(peer, &message)),
                 Effect::Deliver(peer, news) => {
@@ -462,7 +462,7 @@ impl Gossip {
                         heads.insert(news.record().clone());
                     }
                     let from = peer.to_string();
-                    out.push(Do::Tell(Event::News { news, from }));
+                    out.push(Action::Tell(Event::News { news, from }));
                 }
                 Effect::Recall(peer, account, short) => {
                     out.extend(self.recall(peer, account, short));
@@ -478,6 +478,6 @@ impl Gossip {
     }
 }
 
-fn send(peer: PeerId, message: &Message) -> Do {
-    Do::Send(peer, message.to_bytes().into())
+fn send(peer: PeerId, message: &Message) -> Action {
+    Action::Send(peer, message.to_bytes().into())
 }

@@ -30,7 +30,7 @@ pub(super) use self::{
 use super::{
     Task,
     provide::Offers,
-    queries::{For, Heard},
+    queries::{ProviderPurpose, QueryEvent},
     routes::route,
 };
 use crate::{
@@ -42,8 +42,6 @@ use crate::{
     internet::{IpfsState, IpfsStatus},
 };
 
-/// While nothing can be announced, that is checked again after this.
-const RECHECK: Millis = 500;
 /// An unused connection to a DHT server is closed after this; during a query, after the second.
 /// Kubo would keep it open and broadcast its wants on it.
 const IDLE: Millis = 20_000;
@@ -54,8 +52,8 @@ const ADDRESSES: usize = 4;
 /// A root, and whether it is stored locally.
 type Checked = ((Account, Cid), bool);
 
-/// The state of it.
-pub(super) struct Side {
+/// The node's state in the IPFS DHT.
+pub(super) struct IpfsDht {
     which: Ipfs,
     blocks: Blocks,
     pub(super) offers: Offers,
@@ -66,12 +64,10 @@ pub(super) struct Side {
     open: BTreeMap<u64, u32>,
     pub(super) bootstrap: Bootstrap,
     announcements: Announcements,
-    /// No announcement is started before this.
-    announce_at: Millis,
     pub(super) searches: Searches,
 }
 
-impl Side {
+impl IpfsDht {
     pub(super) fn new(config: &Config, bootstrap: Bootstrap, rng: Rng) -> Self {
         Self {
             which: config.switches.ipfs,
@@ -82,21 +78,8 @@ impl Side {
             open: BTreeMap::new(),
             bootstrap,
             announcements: Announcements::default(),
-            announce_at: 0,
             searches: Searches::default(),
         }
-    }
-
-    /// The next timer deadline.
-    pub(super) fn wake(&self) -> Option<Millis> {
-        let wakes = [
-            self.offers.wake(),
-            self.bootstrap.wake(),
-            self.announcements.wake().map(|at| at.max(self.announce_at)),
-            self.searches.wake(),
-        ];
-        let next = wakes.into_iter().flatten().min();
-        next.filter(|_| self.which != Ipfs::Off)
     }
 
     /// Whether accounts are announced and searched for. Among nodes on one machine that would only
@@ -196,16 +179,32 @@ impl Task {
         }
     }
 
+    /// The next timer deadline. Announcements have none while they cannot be made.
+    pub(super) fn ipfs_deadline(&self) -> Option<Millis> {
+        let ipfs = &self.ipfs;
+        let announce = [ipfs.offers.wake(), ipfs.announcements.wake()]
+            .into_iter()
+            .flatten()
+            .min();
+        let all = [
+            announce.filter(|_| self.can_announce()),
+            ipfs.bootstrap.wake(),
+            ipfs.searches.wake(),
+        ];
+        all.into_iter()
+            .flatten()
+            .min()
+            .filter(|_| ipfs.which != Ipfs::Off)
+    }
+
     /// Does what is due.
     pub(super) fn tick_ipfs(&mut self, now: Millis) {
-        if self.ipfs.wake().is_none_or(|at| at > now) {
+        if self.ipfs_deadline().is_none_or(|at| at > now) {
             return;
         }
         self.bootstrap_ipfs(now);
         self.advance_searches(now);
         if !self.can_announce() {
-            self.ipfs.offers.wait(now + RECHECK);
-            self.ipfs.announce_at = now + RECHECK;
             return;
         }
         if let Some((account, root)) = self.ipfs.offers.due(now) {
@@ -358,10 +357,13 @@ impl Task {
             return;
         };
         self.count("ipfs_found", peers.len() as u64);
-        let mut heard = vec![Heard::Providers(peers, For::Session(session))];
+        let mut heard = vec![QueryEvent::Providers(
+            peers,
+            ProviderPurpose::Session(session),
+        )];
         if last {
             self.ipfs.lookups.remove(&query);
-            heard.push(Heard::SearchOver(session));
+            heard.push(QueryEvent::SearchOver(session));
         }
         self.hear(heard);
     }
@@ -414,7 +416,7 @@ impl Task {
             Some(_) => IDLE_IN_QUERY,
             None => IDLE,
         };
-        let (relays, again) = (self.relays_in_use(), &self.desk.reach.again);
+        let (relays, again) = (self.relays_in_use(), &self.reconnect);
         let unused = self.peers.iter().filter(|(id, peer)| {
             let fetching = behaviour.bitswap.needs(id) || behaviour.bitswap.serves(id);
             let needed = peer.speaks || fetching || peer.way.carried > 0 || relays.contains(id);

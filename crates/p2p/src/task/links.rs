@@ -87,7 +87,7 @@ impl Task {
             (true, false) => Quality::Relayed,
             (true, true) => Quality::Limited,
         };
-        let (remote, reach) = (endpoint.get_remote_address(), &mut self.desk.reach);
+        let (remote, reach) = (endpoint.get_remote_address(), &mut self.reach);
         let ip = dial_filter::ip(remote).filter(|_| quality == Quality::Direct);
         if ip.is_some() {
             reach.neighbours.connected(peer, remote);
@@ -116,7 +116,7 @@ impl Task {
     /// A relayed peer has listed its addresses. Dials its public ones, as a gateway has them, and
     /// in place of a limited circuit its other relays.
     pub(super) fn upgrade_link(&mut self, id: ConnectionId, listed: &[Multiaddr]) {
-        let links = &mut self.desk.reach.links.all;
+        let links = &mut self.reach.links.all;
         let Some(link) = links.get_mut(&id).filter(|link| !link.upgraded) else {
             return;
         };
@@ -152,7 +152,7 @@ impl Task {
     /// Reconnects to peers that are reached only through relays. Hole punching is tried once per
     /// circuit, with the addresses that were known when it opened.
     pub(super) fn reopen_circuits(&mut self, now: Millis) {
-        let links = self.desk.reach.links.all.values();
+        let links = self.reach.links.all.values();
         let (direct, relayed): (Vec<&Link>, Vec<&Link>) =
             links.partition(|link| link.quality <= Quality::Onion);
         let peers = relayed.iter().map(|link| link.peer);
@@ -161,13 +161,13 @@ impl Task {
             .collect();
         for peer in peers {
             self.swarm.behaviour_mut().peer_protocol.hang_up(peer);
-            self.desk.reach.again.note(peer, None, now);
+            self.reconnect.note(peer, None, now);
         }
     }
 
     /// Closes connections to peers that there is a better one to.
     pub(super) fn close_replaced_links(&mut self, now: Millis) {
-        let links = &self.desk.reach.links.all;
+        let links = &self.reach.links.all;
         let mut best: BTreeMap<PeerId, Quality> = BTreeMap::new();
         for link in links.values().filter(|link| link.since + GRACE <= now) {
             let best = best.entry(link.peer).or_insert(link.quality);

@@ -8,15 +8,15 @@ use ourspace_protocol::{
 };
 use tokio::sync::oneshot;
 
-use super::{Task, queries::For, swarm::row_key};
+use super::{Task, queries::ProviderPurpose, swarm::row_key};
 use crate::handle::{Event, Stored};
 
 /// Interval between maintenance ticks.
 const TICK_INTERVAL: Millis = 10_000;
 /// Lifetime of a DHT entry that is not republished.
 const ENTRY_TTL: Millis = 7 * 24 * 60 * 60 * 1000;
-/// Polling interval while the routing table is empty.
-const BOOTSTRAP_POLL: Millis = 500;
+/// How long DHT maintenance waits for the first peer in the routing table to connect.
+const BOOTSTRAP_DELAY: Millis = 250;
 /// Maximum sessions tracked.
 const SESSIONS: usize = 1_024;
 
@@ -25,13 +25,15 @@ impl Task {
         let now = self.now();
         if self.gossip.wake().is_some_and(|at| at <= now) {
             let out = self.gossip.awake(now);
-            self.carry_out(out);
+            self.execute(out);
         }
         let rows = &mut self.swarm.behaviour_mut().rows;
         let heard = self.queries.settle(rows, now);
         self.hear(heard);
-        if self.rows().kbuckets().all(|bucket| bucket.is_empty()) {
-            self.upkeep.wait(now + BOOTSTRAP_POLL);
+        let is_alone = self.rows().kbuckets().all(|bucket| bucket.is_empty());
+        self.upkeep_paused = is_alone;
+        if is_alone {
+            self.upkeep.wait(now + BOOTSTRAP_DELAY);
         }
         let gossip = &self.gossip;
         let tasks = self
@@ -41,16 +43,23 @@ impl Task {
             self.upkeep_task(task);
         }
         self.tick_ipfs(now);
+        self.tick_upnp(now);
         self.end_stalled_contact_queries(now);
-        if self.desk.reach.again.wake().is_some_and(|at| at <= now) {
-            self.dial_again(now);
+        if self.reconnect.wake().is_some_and(|at| at <= now) {
+            self.redial_due(now);
         }
-        if self.desk.house_at <= now {
-            self.desk.house_at = now + TICK_INTERVAL;
+        if self.next_maintenance <= now {
+            self.next_maintenance = now + TICK_INTERVAL;
             self.run_maintenance(now);
         }
         if self.crowded().is_some_and(|at| at <= now) {
             self.keep_connections(now);
+        }
+    }
+
+    pub(super) fn resume_upkeep(&mut self) {
+        if std::mem::take(&mut self.upkeep_paused) {
+            self.upkeep.wait(self.now() + BOOTSTRAP_DELAY);
         }
     }
 
@@ -78,7 +87,7 @@ impl Task {
                 self.queries.look_after(rows, account, heads);
             }
             upkeep::Task::Search(account) => {
-                let why = For::Upkeep(account);
+                let why = ProviderPurpose::Upkeep(account);
                 self.queries.find_providers(rows, row_key(account), why);
             }
             upkeep::Task::Provide(account) if self.gossip.unlisted.contains(&account) => {}
@@ -116,11 +125,11 @@ impl Task {
             .mind(now, |account| gossip.members(account).len());
         self.catch_up();
         // Bound the tracked sessions by evicting the oldest.
-        while self.desk.sessions.len() > SESSIONS {
-            self.desk.sessions.pop_first();
+        while self.sessions.len() > SESSIONS {
+            self.sessions.pop_first();
         }
-        while self.desk.early.len() > SESSIONS {
-            self.desk.early.pop_first();
+        while self.early_sessions.len() > SESSIONS {
+            self.early_sessions.pop_first();
         }
         self.tidy_ipfs(now);
         self.keep_connections(now);
@@ -128,7 +137,7 @@ impl Task {
 
     /// Emits announcements that were deferred because the event channel was full.
     fn catch_up(&mut self) {
-        for account in std::mem::take(&mut self.desk.behind) {
+        for account in std::mem::take(&mut self.deferred) {
             let newest = self
                 .gossip
                 .heads(account)

@@ -29,6 +29,7 @@ mod setup;
 mod subscriptions;
 mod successions;
 mod swarm;
+mod upnp;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -44,11 +45,11 @@ use ourspace_protocol::{
     seams::{Candidate, DhtStore},
     time::{MAX_MILLIS, Millis},
 };
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
 use self::{
-    gossip::{Do, Gossip},
+    gossip::{Action, Gossip},
     ipfs::Waiter,
     peers::Peers,
     queries::Queries,
@@ -81,31 +82,26 @@ pub struct Task {
     queries: Queries,
     peers: Peers,
     upkeep: Upkeep,
-    desk: LoopState,
-    ipfs: ipfs::Side,
-}
-
-/// The state of the request-response protocols.
-struct Requests {
+    /// Whether `upkeep` waits for the first peer in the routing table.
+    upkeep_paused: bool,
+    changes: watch::Sender<()>,
+    ipfs: ipfs::IpfsDht,
+    reconnect: reconnect::Reconnect,
+    upnp: upnp::Upnp,
     ranges: Ranges,
     gittorrent: gittorrent::Ports,
     contacts: contacts::Queries,
     successions: successions::Claims,
-}
-
-/// Miscellaneous event loop state.
-struct LoopState {
     counts: BTreeMap<&'static str, u64>,
     /// Accounts whose announcements did not fit in the event channel.
-    behind: Vec<Account>,
+    deferred: Vec<Account>,
     reach: Reach,
     /// Time of the next maintenance tick.
-    house_at: Millis,
+    next_maintenance: Millis,
     /// The account that each session is fetching.
     sessions: BTreeMap<u64, Option<Account>>,
     /// Sessions that requested providers before their account was known.
-    early: BTreeSet<u64>,
-    requests: Requests,
+    early_sessions: BTreeSet<u64>,
     /// Region search peers to query once they open the peer protocol.
     unasked: Vec<Unasked>,
     leases: conn_limit::Leases,
@@ -152,8 +148,8 @@ impl Task {
                 },
                 event = self.swarm.select_next_some() => self.swarm_event(event),
                 Some(checked) = self.ipfs.checks.join_next() => self.checked(checked),
-                Some(Ok(read)) = self.desk.requests.ranges.reads.join_next() => self.send_range(read),
-                Some(Ok(found)) = self.desk.reach.external.lookups.join_next() => {
+                Some(Ok(read)) = self.ranges.reads.join_next() => self.send_range(read),
+                Some(Ok(found)) = self.reach.external.lookups.join_next() => {
                     self.names_resolved(&found);
                 }
                 () = tokio::time::sleep(wait) => self.awake(),
@@ -169,12 +165,13 @@ impl Task {
         let wakes = [
             self.gossip.wake(),
             self.queries.wake(),
-            self.upkeep.wake(),
-            self.ipfs.wake(),
-            self.desk.requests.contacts.wake(),
-            Some(self.desk.house_at),
+            self.upkeep.wake().filter(|_| !self.upkeep_paused),
+            self.ipfs_deadline(),
+            self.upnp.deadline,
+            self.contacts.wake(),
+            Some(self.next_maintenance),
             self.crowded(),
-            self.desk.reach.again.wake(),
+            self.reconnect.wake(),
         ];
         let next = wakes.into_iter().flatten().min().unwrap_or(0);
         Duration::from_millis(next.saturating_sub(self.now())).max(MIN_SLEEP)
@@ -190,28 +187,37 @@ impl Task {
         }
     }
 
+    fn leave(&mut self, account: Account, now: Millis) {
+        let key = rows::key_of(account);
+        self.rows().store_mut().set_followed(key, false);
+        self.rows().stop_providing(&swarm::row_key(account));
+        self.upkeep.leave(account);
+        self.offer_no_more(account);
+        let out = self.gossip.leave(account, now);
+        self.execute(out);
+    }
+
     fn command(&mut self, command: Command) {
         let now = self.now();
+        if matches!(
+            command,
+            Command::Join(..) | Command::Leave(_) | Command::Learnt(_)
+        ) {
+            self.changes.send_replace(());
+        }
         match command {
+            Command::Resume => self.resume(now),
             Command::Join(account, join) => self.join(account, join, now),
-            Command::Leave(account) => {
-                let key = rows::key_of(account);
-                self.rows().store_mut().set_followed(key, false);
-                self.rows().stop_providing(&swarm::row_key(account));
-                self.upkeep.leave(account);
-                self.offer_no_more(account);
-                let out = self.gossip.leave(account, now);
-                self.carry_out(out);
-            }
+            Command::Leave(account) => self.leave(account, now),
             Command::Publish(news) => {
                 self.put_soon(&news, now);
                 let out = self.gossip.publish(news, now);
-                self.carry_out(out);
+                self.execute(out);
                 self.note_newest(now);
             }
             Command::Learnt(news) => {
                 let out = self.gossip.take_in(news, now);
-                self.carry_out(out);
+                self.execute(out);
             }
             Command::Older(account, record) => self.gossip.offer_older(account, *record),
             Command::Count(what) => self.count(what, 1),
@@ -260,7 +266,7 @@ impl Task {
             return self.search_ipfs(Some(account), Waiter::Records(found));
         }
         let out = self.gossip.ask(&members, account, &found);
-        self.carry_out(out);
+        self.execute(out);
     }
 
     fn rows(&mut self) -> &mut crate::dht::Guarded {
@@ -270,8 +276,8 @@ impl Task {
     /// Supplies a session with the feed's providers.
     fn provide_for(&mut self, session: u64, account: Option<Account>) {
         let given = account.is_some_and(|account| self.give_members(session, account));
-        self.desk.sessions.insert(session, account);
-        if self.desk.early.remove(&session) && !given {
+        self.sessions.insert(session, account);
+        if self.early_sessions.remove(&session) && !given {
             self.providers_wanted(session);
         }
     }
@@ -287,7 +293,7 @@ impl Task {
     /// Adds user-specified non-OurSpace peers to a session, since stock IPFS nodes do not report
     /// which accounts' feeds they have.
     pub(super) fn give_named(&self, session: u64) {
-        let again = &self.desk.reach.again;
+        let again = &self.reconnect;
         let named = self.peers.iter();
         let named = named.filter(|(id, peer)| !peer.speaks && again.is_named(id));
         let named: Vec<String> = named
@@ -298,19 +304,19 @@ impl Task {
         bitswap.add_providers(session, &named);
     }
 
-    fn carry_out(&mut self, all: Vec<Do>) {
+    fn execute(&mut self, all: Vec<Action>) {
         for one in all {
             match one {
-                Do::Send(peer, frame) => {
+                Action::Send(peer, frame) => {
                     self.count("bytes_talked", frame.len() as u64);
                     self.swarm.behaviour_mut().peer_protocol.send(peer, frame);
                 }
-                Do::Tell(event) => self.tell(event),
-                Do::Mail(peer, mail) => self.mail(peer, mail),
-                Do::Fault(peer, what) => self.fault(peer, what),
-                Do::Count(what) => self.count(what, 1),
-                Do::EndOlder(peer) => self.swarm.behaviour_mut().peer_protocol.end_older(peer),
-                Do::Clock(peer, clock) => {
+                Action::Tell(event) => self.tell(event),
+                Action::Mail(peer, mail) => self.mail(peer, mail),
+                Action::Fault(peer, what) => self.fault(peer, what),
+                Action::Count(what) => self.count(what, 1),
+                Action::EndOlder(peer) => self.swarm.behaviour_mut().peer_protocol.end_older(peer),
+                Action::Clock(peer, clock) => {
                     if let Some(peer) = self.peers.get_mut(&peer) {
                         peer.clock = Some((clock.min(MAX_MILLIS), Instant::now()));
                     }
@@ -325,7 +331,7 @@ impl Task {
             && let Ok(peer) = from.parse()
         {
             let account = news.record().record().account;
-            self.desk.leases.sources.insert(account, peer);
+            self.leases.sources.insert(account, peer);
         }
         let Err(error) = self.events.try_send(event) else {
             return;
@@ -336,9 +342,9 @@ impl Task {
             return;
         };
         let account = news.record().record().account;
-        if !self.desk.behind.contains(&account) {
+        if !self.deferred.contains(&account) {
             self.count("events_put_off", 1);
-            self.desk.behind.push(account);
+            self.deferred.push(account);
         }
     }
 
@@ -353,12 +359,12 @@ impl Task {
     }
 
     fn count(&mut self, what: &'static str, by: u64) {
-        *self.desk.counts.entry(what).or_default() += by;
+        *self.counts.entry(what).or_default() += by;
     }
 
     fn dial(&mut self, address: &str) -> Result<(), NodeError> {
-        let address = self.desk.reach.onions.dialable(parse(address)?);
-        self.desk.reach.again.dialled(&address);
+        let address = self.reach.onions.dialable(parse(address)?);
+        self.reconnect.dialled(&address);
         self.begin_with(address);
         Ok(())
     }
@@ -380,7 +386,7 @@ impl Task {
 
     /// Dials and trusts a user-specified address.
     fn begin_with(&mut self, address: Multiaddr) {
-        self.desk.reach.neighbours.trust(&address);
+        self.reach.neighbours.trust(&address);
         if let Some(Protocol::P2p(peer)) = address.iter().last() {
             self.rows().add_address(&peer, address.clone());
         }

@@ -8,7 +8,7 @@ use ourspace_protocol::{
     seams::Member,
 };
 
-use super::{Task, ipfs::Waiter, queries::For, swarm::row_key};
+use super::{Task, ipfs::Waiter, queries::ProviderPurpose, swarm::row_key};
 use crate::handle::{Event, Post};
 
 impl Task {
@@ -27,7 +27,7 @@ impl Task {
                 self.gossip.watch(account);
                 let rows = &mut self.swarm.behaviour_mut().rows;
                 self.queries
-                    .find_providers(rows, row_key(account), For::Mail);
+                    .find_providers(rows, row_key(account), ProviderPurpose::Mail);
                 if self.gossip.members(account).is_empty() {
                     self.search_ipfs(Some(account), Waiter::Mail);
                 }
@@ -35,7 +35,7 @@ impl Task {
             Post::SeekSenders(account) => {
                 let rows = &mut self.swarm.behaviour_mut().rows;
                 self.queries
-                    .find_providers(rows, inbox_key(account), For::Mail);
+                    .find_providers(rows, inbox_key(account), ProviderPurpose::Mail);
             }
             Post::Word(account, true) => {
                 if let Err(error) = self.rows().start_providing(inbox_key(account)) {

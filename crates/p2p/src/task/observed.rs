@@ -45,14 +45,14 @@ pub(super) struct Observed {
 impl Task {
     /// A peer says where it sees this node.
     pub(super) fn observed_at(&mut self, peer: PeerId, link: ConnectionId, address: &Multiaddr) {
-        if self.desk.reach.links.is_unsolicited(link) {
+        if self.reach.links.is_unsolicited(link) {
             self.confirm_observed(address);
         }
         if !is_outside(address) || !is_quic(address) || is_relayed(address) {
             return;
         }
         let now = self.now();
-        let observed = &mut self.desk.reach.links.observed;
+        let observed = &mut self.reach.links.observed;
         let known = observed.addresses.iter().find(|(one, _)| one == address);
         if let Some((_, first)) = known {
             // libp2p's identify replaces the port with the listen port, which defeats hole punching
@@ -98,7 +98,7 @@ impl Task {
 
     /// Opens new connections to IPFS DHT servers, if that is due.
     pub(super) fn check_public_address(&mut self, now: Millis, suspected: bool) {
-        let observed = &mut self.desk.reach.links.observed;
+        let observed = &mut self.reach.links.observed;
         let pause = if suspected { MIN_INTERVAL } else { INTERVAL };
         let ipfs = self.swarm.behaviour_mut().ipfs.as_mut();
         let Some(ipfs) = ipfs.filter(|_| observed.checked_at + pause <= now) else {

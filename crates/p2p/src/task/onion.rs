@@ -70,7 +70,7 @@ impl Task {
             TorCommand::SetOnion(onion) => self.set_onion(onion),
             TorCommand::Connect(onion, tell) => self.connect_onion(onion, tell),
             TorCommand::Accept(stream) => {
-                if !self.desk.reach.onions.transport.accept(stream) {
+                if !self.reach.onions.transport.accept(stream) {
                     self.count("connections_denied", 1);
                 }
             }
@@ -78,16 +78,16 @@ impl Task {
     }
 
     fn set_onion(&mut self, new: Option<Onion>) {
-        if let Some((old, listener)) = self.desk.reach.onions.own.take() {
+        if let Some((old, listener)) = self.reach.onions.own.take() {
             self.swarm.remove_listener(listener);
             self.swarm.remove_external_address(&of_onion(old));
             self.moved();
         }
-        self.desk.reach.onions.transport.switch(new.is_some());
+        self.reach.onions.transport.switch(new.is_some());
         let Some(onion) = new else { return };
         match self.swarm.listen_on(of_onion(onion)) {
             Ok(listener) => {
-                self.desk.reach.onions.own = Some((onion, listener));
+                self.reach.onions.own = Some((onion, listener));
                 self.add_external(&of_onion(onion));
             }
             Err(error) => tracing::warn!(%error, "could not listen on the onion address"),
@@ -95,7 +95,7 @@ impl Task {
     }
 
     fn connect_onion(&mut self, onion: Onion, tell: Option<oneshot::Sender<bool>>) {
-        let onions = &mut self.desk.reach.onions;
+        let onions = &mut self.reach.onions;
         let known = onions.known.get(&onion);
         if known.is_some_and(|peer| self.swarm.is_connected(peer)) {
             return answer(tell, true);
@@ -112,7 +112,7 @@ impl Task {
         let id = dial.connection_id();
         onions.dials.insert(id, (onion, Vec::from_iter(tell)));
         if self.swarm.dial(dial).is_err() {
-            self.desk.reach.onions.dial_ended(id, false);
+            self.reach.onions.dial_ended(id, false);
         }
     }
 
@@ -121,7 +121,7 @@ impl Task {
         let Some(onion) = onion(to.get_remote_address()) else {
             return;
         };
-        let (onions, swarm) = (&mut self.desk.reach.onions, &self.swarm);
+        let (onions, swarm) = (&mut self.reach.onions, &self.swarm);
         if onions.known.len() >= KNOWN {
             onions.known.retain(|_, peer| swarm.is_connected(peer));
         }
@@ -137,7 +137,7 @@ impl Task {
         listed: &[Multiaddr],
     ) -> Vec<Multiaddr> {
         let mut usable = listed.to_vec();
-        if !self.desk.reach.onions.transport.is_on() {
+        if !self.reach.onions.transport.is_on() {
             usable.retain(|address| onion(address).is_none());
         }
         let known = self.peers.get_mut(&peer);

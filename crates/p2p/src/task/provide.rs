@@ -126,11 +126,6 @@ impl Offers {
         all.map(at).min().map(|at| at.max(self.pause))
     }
 
-    /// Pauses until `until`, for when there are no peers to provide to.
-    pub(super) fn wait(&mut self, until: Millis) {
-        self.pause = self.pause.max(until);
-    }
-
     /// A root to provide now, if it is stored locally.
     pub(super) fn due(&mut self, now: Millis) -> Option<(Account, Cid)> {
         if now < self.pause {
@@ -295,11 +290,5 @@ mod tests {
         assert_eq!(offers.leave(account(1)), None);
         // Nothing is provided for an unfollowed account.
         assert_eq!(offers.held((account(1), root(1)), true, START), None);
-        // Nothing is provided while there are no peers.
-        offers.join(account(2), true);
-        offers.newest(account(2), root(1), START);
-        offers.wait(START + 2 * HOUR);
-        assert_eq!(offers.due(START + HOUR), None);
-        assert_eq!(offers.wake(), Some(START + 2 * HOUR));
     }
 }

@@ -26,7 +26,7 @@ use crate::dht::Guarded;
 
 /// The purpose of a provider lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum For {
+pub(super) enum ProviderPurpose {
     /// To count an account's mirrors and connect to them.
     Upkeep(Account),
     /// For a session that fetches blocks.
@@ -46,7 +46,7 @@ struct PendingLookup {
 
 /// Query results for the event loop to act on.
 #[derive(Debug)]
-pub(super) enum Heard {
+pub(super) enum QueryEvent {
     /// A record that is new to the lookup, and its sender.
     Record(Box<Verified<SignedRecord>>, PeerId),
     /// A peer returned an invalid entry for the account.
@@ -57,7 +57,7 @@ pub(super) enum Heard {
     /// channel.
     Region(Account, Vec<PeerId>, Option<mpsc::Sender<Candidate>>),
     /// Providers found, and the lookup's purpose.
-    Providers(Vec<PeerId>, For),
+    Providers(Vec<PeerId>, ProviderPurpose),
     /// Providers of an account's feed, and the channel for their records.
     AccountProviders(Vec<PeerId>, Account, mpsc::Sender<Candidate>),
     /// A session's provider lookup finished.
@@ -91,7 +91,7 @@ pub(super) struct Queries {
     finding: HashMap<QueryId, Finding>,
     putting: HashMap<QueryId, PendingPut>,
     /// Each provider lookup's purpose, and whether it has found any.
-    providers: HashMap<QueryId, (For, bool)>,
+    providers: HashMap<QueryId, (ProviderPurpose, bool)>,
     /// Provider lookups that resolve an account, with their result channels.
     seeking: HashMap<QueryId, (Account, mpsc::Sender<Candidate>)>,
     known: KnownGrants,
@@ -166,7 +166,12 @@ impl Queries {
     }
 
     /// Looks up providers of an account's feed (by its entry key) or notices (by its inbox key).
-    pub(super) fn find_providers(&mut self, rows: &mut Guarded, key: RecordKey, why: For) {
+    pub(super) fn find_providers(
+        &mut self,
+        rows: &mut Guarded,
+        key: RecordKey,
+        why: ProviderPurpose,
+    ) {
         let query = rows.get_providers(key);
         self.providers.insert(query, (why, false));
     }
@@ -178,7 +183,7 @@ impl Queries {
     }
 
     /// Finishes lookups that have enough responses. Their results arrive with their final event.
-    pub(super) fn settle(&mut self, rows: &mut Guarded, now: Millis) -> Vec<Heard> {
+    pub(super) fn settle(&mut self, rows: &mut Guarded, now: Millis) -> Vec<QueryEvent> {
         let settled: Vec<QueryId> = self
             .looking
             .iter()
@@ -192,7 +197,7 @@ impl Queries {
         heard
     }
 
-    fn finish(&mut self, rows: &mut Guarded, query: QueryId) -> Vec<Heard> {
+    fn finish(&mut self, rows: &mut Guarded, query: QueryId) -> Vec<QueryEvent> {
         match (rows.query_mut(&query), self.looking.get_mut(&query)) {
             (Some(mut running), Some(looking)) => {
                 running.finish();
@@ -210,7 +215,7 @@ impl Queries {
         (query, last): (QueryId, bool),
         result: kad::QueryResult,
         now: Millis,
-    ) -> Vec<Heard> {
+    ) -> Vec<QueryEvent> {
         match result {
             kad::QueryResult::GetRecord(result) => self.looked(rows, (query, last), result, now),
             kad::QueryResult::GetClosestPeers(result) => {
@@ -239,7 +244,7 @@ impl Queries {
         (query, last): (QueryId, bool),
         result: kad::GetRecordResult,
         now: Millis,
-    ) -> Vec<Heard> {
+    ) -> Vec<QueryEvent> {
         let Some(looking) = self.looking.get_mut(&query) else {
             return Vec::new();
         };
@@ -254,7 +259,7 @@ impl Queries {
                 match (new, found.peer) {
                     (Ok(new), peer) => looking.pass_on(new, peer, &mut heard),
                     (Err(why), Some(peer)) if why.is_fault() => {
-                        heard.push(Heard::Fault(peer, "rows_refused"));
+                        heard.push(QueryEvent::Fault(peer, "rows_refused"));
                     }
                     (Err(_), _) => {}
                 }
@@ -276,7 +281,12 @@ impl Queries {
 
     /// Ends a lookup and sends the newest entry to peers with a stale one. If the responders form a
     /// Sybil cluster, also searches the surrounding region.
-    fn end_lookup(&mut self, rows: &mut Guarded, query: QueryId, empty: Vec<PeerId>) -> Vec<Heard> {
+    fn end_lookup(
+        &mut self,
+        rows: &mut Guarded,
+        query: QueryId,
+        empty: Vec<PeerId>,
+    ) -> Vec<QueryEvent> {
         let Some(looking) = self.looking.remove(&query) else {
             return Vec::new();
         };
@@ -285,7 +295,7 @@ impl Queries {
         let mut heard = Vec::new();
         // Skip the put if there is no record, or the first record would be delayed ten minutes.
         if looking.found.is_none() && !looking.machine.heads().is_empty() {
-            heard.push(Heard::Looked(account, holders));
+            heard.push(QueryEvent::Looked(account, holders));
         }
         let answered: Vec<PeerId> = looking.machine.answered().chain(empty.clone()).collect();
         if let Some(crowd) = self.crowded(&key, &answered) {
@@ -304,12 +314,12 @@ impl Queries {
         query: QueryId,
         last: bool,
         result: kad::GetProvidersResult,
-    ) -> Vec<Heard> {
+    ) -> Vec<QueryEvent> {
         if let Some((account, found)) = self.seeking.get(&query) {
             let mut heard = Vec::new();
             if let Ok(kad::GetProvidersOk::FoundProviders { providers, .. }) = result {
                 let peers = providers.into_iter().collect();
-                heard.push(Heard::AccountProviders(peers, *account, found.clone()));
+                heard.push(QueryEvent::AccountProviders(peers, *account, found.clone()));
             }
             if last {
                 self.seeking.remove(&query);
@@ -324,13 +334,15 @@ impl Queries {
         if let Ok(kad::GetProvidersOk::FoundProviders { providers, .. }) = result {
             *named |= !providers.is_empty();
             let peers = providers.into_iter().collect();
-            heard.push(Heard::Providers(peers, why));
+            heard.push(QueryEvent::Providers(peers, why));
         }
         if last {
             match why {
-                For::Session(session) => heard.push(Heard::SearchOver(session)),
-                For::Upkeep(_) if !*named => heard.push(Heard::Providers(Vec::new(), why)),
-                For::Upkeep(_) | For::Mail => {}
+                ProviderPurpose::Session(session) => heard.push(QueryEvent::SearchOver(session)),
+                ProviderPurpose::Upkeep(_) if !*named => {
+                    heard.push(QueryEvent::Providers(Vec::new(), why))
+                }
+                ProviderPurpose::Upkeep(_) | ProviderPurpose::Mail => {}
             }
             self.providers.remove(&query);
         }
@@ -360,7 +372,7 @@ impl PendingLookup {
         &self,
         new: Vec<Verified<SignedRecord>>,
         peer: Option<PeerId>,
-        heard: &mut Vec<Heard>,
+        heard: &mut Vec<QueryEvent>,
     ) {
         for record in new {
             if let Some(found) = &self.found {
@@ -371,7 +383,7 @@ impl PendingLookup {
                 }));
             }
             if let Some(peer) = peer {
-                heard.push(Heard::Record(Box::new(record), peer));
+                heard.push(QueryEvent::Record(Box::new(record), peer));
             }
         }
     }

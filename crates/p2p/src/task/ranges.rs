@@ -67,7 +67,7 @@ impl Task {
     ) {
         let ranges = &mut self.swarm.behaviour_mut().reach.ranges;
         let id = ranges.send_request(&peer, request);
-        self.desk.requests.ranges.sent.insert(id, caller);
+        self.ranges.sent.insert(id, caller);
     }
 
     pub(super) fn range_event(&mut self, event: Event<Request, Response>) {
@@ -88,13 +88,13 @@ impl Task {
                     },
                 ..
             } => {
-                if let Some(caller) = self.desk.requests.ranges.sent.remove(&request_id) {
+                if let Some(caller) = self.ranges.sent.remove(&request_id) {
                     // The caller may have gone.
                     drop(caller.send(response));
                 }
             }
             Event::OutboundFailure { request_id, .. } => {
-                self.desk.requests.ranges.sent.remove(&request_id);
+                self.ranges.sent.remove(&request_id);
             }
             Event::InboundFailure { .. } | Event::ResponseSent { .. } => {}
         }
@@ -106,7 +106,7 @@ impl Task {
         // After a hole punch the peer finishes the block that it has begun.
         let relayed = self.peers.get(&peer);
         let relayed = relayed.is_some_and(|peer| peer.way.relayed || peer.way.punched);
-        let ranges = &mut self.desk.requests.ranges;
+        let ranges = &mut self.ranges;
         if !relayed || ranges.reads.len() >= READS || !ranges.allowed.take(peer, now) {
             return;
         }

@@ -17,7 +17,6 @@ use super::{
     external::External,
     links::Links,
     onion::Onions,
-    reconnect::Reconnect,
     relays::{Relays, Wanted},
 };
 use crate::{
@@ -46,8 +45,6 @@ pub(super) struct Reach {
     pub(super) external: External,
     /// Provider keys still to republish with the current addresses.
     untold: Vec<RecordKey>,
-    /// Peers to reconnect to.
-    pub(super) again: Reconnect,
     /// Traffic on this node's relayed connections.
     pub(super) relayed: Meter,
     /// Peers on the same private networks.
@@ -88,7 +85,7 @@ impl Task {
     /// Handles an AutoNAT probe result.
     pub(super) fn tried(&mut self, tried: &ProbeResult) {
         if self.is_wide(&tried.address) && !is_ipv6(&tried.address) {
-            let failed = &mut self.desk.reach.probes_failed;
+            let failed = &mut self.reach.probes_failed;
             *failed = !tried.works && (*failed || tried.failed > 1);
         }
         self.configured_address_tried(tried);
@@ -137,7 +134,7 @@ impl Task {
         if self.swarm.behaviour_mut().reach.probe(&address) {
             return;
         }
-        let observed = &mut self.desk.reach.external.observed;
+        let observed = &mut self.reach.external.observed;
         for old in observed.extract_if(.., |old| is_same_kind(old, &address)) {
             self.swarm.remove_external_address(&old);
         }
@@ -149,7 +146,7 @@ impl Task {
     /// Handles a change of external addresses.
     pub(super) fn moved(&mut self) {
         let provided = self.rows().store_mut().provided();
-        self.desk.reach.untold = provided.map(|record| record.key.clone()).collect();
+        self.reach.untold = provided.map(|record| record.key.clone()).collect();
         let now = self.now();
         self.keep_reach(now);
     }
@@ -158,8 +155,8 @@ impl Task {
     pub(super) fn keep_reach(&mut self, now: Millis) {
         // Many people have no IPv6, so that alone does not count.
         let direct = self.confirmed().any(|address| !is_ipv6(address));
-        let dht_client = !direct && self.desk.reach.probes_failed;
-        if std::mem::replace(&mut self.desk.reach.roles.dht_client, dht_client) != dht_client {
+        let dht_client = !direct && self.reach.probes_failed;
+        if std::mem::replace(&mut self.reach.roles.dht_client, dht_client) != dht_client {
             let mode = match dht_client {
                 true => kad::Mode::Client,
                 false => kad::Mode::Server,
@@ -168,7 +165,7 @@ impl Task {
             self.contact_dht().set_mode(Some(mode));
             tracing::info!(reachable = !dht_client, "reachability changed");
         }
-        if std::mem::replace(&mut self.desk.reach.roles.relay, direct) != direct
+        if std::mem::replace(&mut self.reach.roles.relay, direct) != direct
             && let Some(relay) = self.swarm.behaviour_mut().reach.relay.as_mut()
         {
             relay.switch(direct);
@@ -213,13 +210,13 @@ impl Task {
 
     /// Publishes provider records again, so that they carry the current addresses.
     fn tell_addresses(&mut self) {
-        if self.desk.reach.untold.is_empty() {
+        if self.reach.untold.is_empty() {
             return;
         }
         // Skip keys that are no longer provided.
         let provided = self.rows().store_mut().provided();
         let provided: HashSet<RecordKey> = provided.map(|record| record.key.clone()).collect();
-        let untold = &mut self.desk.reach.untold;
+        let untold = &mut self.reach.untold;
         untold.retain(|key| provided.contains(key));
         let turn = untold.split_off(untold.len().saturating_sub(REPROVIDE_BATCH));
         for key in turn {

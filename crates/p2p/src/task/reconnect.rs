@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use libp2p::{
     Multiaddr, PeerId,
-    core::ConnectedPoint,
+    core::{ConnectedPoint, transport::ListenerId},
     multiaddr::Protocol,
     swarm::{
         ConnectionError,
@@ -24,6 +24,8 @@ use crate::{address::is_ipv6, dial_filter};
 
 /// Initial backoff, doubled after each attempt.
 const MIN_BACKOFF: Millis = 2_000;
+/// The delay of the first dial on a new network, whose routes follow its address.
+const NEW_NETWORK_DELAY: Millis = 250;
 /// Maximum backoff.
 const MAX_BACKOFF: Millis = 5 * 60 * 1000;
 /// Attempts before giving up. Peers specified by the user or known from the last run are then
@@ -49,6 +51,8 @@ pub(super) struct Reconnect {
     named: BTreeMap<PeerId, Multiaddr>,
     /// Peers that the user dialled later; that alone does not trigger a reconnect.
     dialled: BTreeSet<PeerId>,
+    /// Peers to redial as soon as their dead connections are closed.
+    closing: BTreeSet<PeerId>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -114,6 +118,14 @@ impl Reconnect {
         }
     }
 
+    /// Restarts the backoff of every lost peer, because earlier failures say nothing about a new
+    /// network.
+    fn reset_backoff(&mut self, now: Millis) {
+        for lost in self.lost.values_mut() {
+            (lost.tries, lost.at) = (0, lost.at.min(now + NEW_NETWORK_DELAY));
+        }
+    }
+
     /// Time of the next dial.
     pub(super) fn wake(&self) -> Option<Millis> {
         self.lost.values().map(|lost| lost.at).min()
@@ -151,12 +163,13 @@ impl Task {
         cause: Option<&ConnectionError>,
     ) {
         let now = self.now();
-        let named = self.desk.reach.again.named.contains_key(&peer);
+        let named = self.reconnect.named.contains_key(&peer);
         let known = self.peers.get(&peer);
         let spoke = known.is_some_and(|known| known.speaks);
         // No cause means a local close, and a keep-alive timeout means an idle connection.
         let lost = matches!(cause, Some(ConnectionError::IO(_)));
-        if self.peers.is_silenced(&peer, now) || !(named || spoke && lost) {
+        let was_dead = self.reconnect.closing.remove(&peer);
+        if self.peers.is_silenced(&peer, now) || !(named || was_dead || spoke && lost) {
             return;
         }
         let address = match endpoint {
@@ -164,13 +177,17 @@ impl Task {
             ConnectedPoint::Listener { .. } => self.home_of(peer),
         };
         let lasted = known.is_some_and(|known| known.since + STABLE_AFTER <= now);
-        let leased = self.desk.leases.peers.contains(&peer);
-        let few = self.peers.speaking() <= LOW_PEERS.max(self.desk.leases.budget / 2);
-        if few || leased && lasted {
-            self.desk.reach.again.note(peer, address, now);
+        let leased = self.leases.peers.contains(&peer);
+        let few = self.peers.speaking() <= LOW_PEERS.max(self.leases.budget / 2);
+        if was_dead {
+            self.reconnect.lost.remove(&peer);
+            self.reconnect
+                .note(peer, address, now.saturating_sub(MIN_BACKOFF));
+        } else if few || leased && lasted {
+            self.reconnect.note(peer, address, now);
         } else if leased || named {
             // The peer is at its limit. Each reconnect still syncs all follows in common.
-            self.desk.reach.again.note(peer, address, now + MAX_BACKOFF);
+            self.reconnect.note(peer, address, now + MAX_BACKOFF);
         }
         self.check_public_address(now, true);
     }
@@ -181,6 +198,29 @@ impl Task {
         Some(known.address.clone())
     }
 
+    /// Replaces all connections after the computer has slept. The other sides have dropped them, but
+    /// this node's timers stood still and would take another 30 seconds to notice.
+    pub(super) fn resume(&mut self, now: Millis) {
+        self.reconnect.reset_backoff(now);
+        self.ipfs.bootstrap.network_changed();
+        self.upnp.search_soon(now);
+        for (peer, known) in self.peers.iter() {
+            self.reconnect.closing.extend(known.speaks.then_some(*peer));
+            self.swarm.behaviour_mut().peer_protocol.hang_up(*peer);
+        }
+    }
+
+    /// Handles a new local address, through which lost peers may be reachable.
+    pub(super) fn address_added(&mut self, listener: ListenerId, address: &Multiaddr) {
+        if !dial_filter::is_relayed(address)
+            && dial_filter::ip(address).is_some_and(|ip| !ip.is_loopback())
+        {
+            let now = self.now();
+            self.reconnect.reset_backoff(now);
+            self.upnp.address_added(listener, address, now);
+        }
+    }
+
     /// Handles the loss of a local address after a network change. Its connections are dead, but
     /// that takes a minute or more to detect, so OurSpace peers are redialed right away.
     pub(super) fn address_gone(&mut self, address: &Multiaddr) {
@@ -188,6 +228,7 @@ impl Task {
             return;
         }
         let now = self.now();
+        self.upnp.address_removed(address, now);
         // Temporary IPv6 addresses expire every day, which IPv4 connections survive.
         let away = |known: &Peer| {
             let remote = dial_filter::ip(&known.address).is_some_and(|ip| !ip.is_loopback());
@@ -198,21 +239,19 @@ impl Task {
         for (peer, speaks) in all {
             if speaks {
                 let address = self.home_of(peer);
-                self.desk.reach.again.note(peer, address, now);
+                self.reconnect.note(peer, address, now);
             }
             self.swarm.behaviour_mut().peer_protocol.hang_up(peer);
         }
     }
 
     /// Redials lost peers that are due.
-    pub(super) fn dial_again(&mut self, now: Millis) {
+    pub(super) fn redial_due(&mut self, now: Millis) {
         let swarm = &self.swarm;
-        self.desk
-            .reach
-            .again
+        self.reconnect
             .lost
             .retain(|peer, _| !swarm.is_connected(peer));
-        for (peer, addresses) in self.desk.reach.again.due(now) {
+        for (peer, addresses) in self.reconnect.due(now) {
             let opts = DialOpts::peer_id(peer)
                 .condition(PeerCondition::DisconnectedAndNotDialing)
                 .addresses(addresses)

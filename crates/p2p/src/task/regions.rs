@@ -153,9 +153,9 @@ impl Task {
                 tracing::debug!(%peer, %error, "could not dial a peer in a DHT region");
                 continue;
             }
-            if self.desk.unasked.len() < MAX_AWAITED {
+            if self.unasked.len() < MAX_AWAITED {
                 let found = found.clone();
-                self.desk.unasked.push(Unasked {
+                self.unasked.push(Unasked {
                     peer,
                     account,
                     found,
@@ -164,22 +164,22 @@ impl Task {
             }
         }
         let out = self.gossip.ask(&ready, account, &found);
-        self.carry_out(out);
+        self.execute(out);
     }
 
     /// Sends the requests that were waiting for a peer to open the protocol.
     pub(super) fn ask_who_speaks(&mut self, peer: PeerId) {
-        let all = std::mem::take(&mut self.desk.unasked);
+        let all = std::mem::take(&mut self.unasked);
         let (now, later): (Vec<_>, Vec<_>) = all.into_iter().partition(|one| one.peer == peer);
-        self.desk.unasked = later;
+        self.unasked = later;
         for one in now {
             let out = self.gossip.ask(&[peer], one.account, &one.found);
-            self.carry_out(out);
+            self.execute(out);
         }
     }
 
     /// Drops requests whose peers did not open the protocol in time.
     pub(super) fn forget_unasked(&mut self, now: Millis) {
-        self.desk.unasked.retain(|one| one.until > now);
+        self.unasked.retain(|one| one.until > now);
     }
 }

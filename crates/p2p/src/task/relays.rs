@@ -65,14 +65,14 @@ fn is_ourspace(peer: &Peer) -> bool {
 impl Task {
     /// The relays used for inbound or outbound connections.
     pub(super) fn relays_in_use(&self) -> BTreeSet<PeerId> {
-        let own = self.desk.reach.relays.reservations.values();
+        let own = self.reach.relays.reservations.values();
         let own = own.map(|reservation| reservation.relay);
-        own.chain(self.desk.reach.links.relays()).collect()
+        own.chain(self.reach.links.relays()).collect()
     }
 
     /// Makes and gives up reservations until they are as wanted.
     pub(super) fn keep_relays(&mut self, wanted: Wanted, now: Millis) {
-        let relays = &mut self.desk.reach.relays;
+        let relays = &mut self.reach.relays;
         relays
             .paused
             .retain(|_, pause| now < pause.at + FAILURE_TTL);
@@ -82,15 +82,15 @@ impl Task {
         let missing = wanted.total.saturating_sub(ourspace);
         let stock = self.keep_kind(false, missing.max(held), now);
         if ourspace + stock < wanted.total
-            && self.desk.reach.relays.explore.is_due(now)
+            && self.reach.relays.explore.is_due(now)
             && self.explore_ipfs()
         {
-            self.desk.reach.relays.explore.delay(now, EXPLORE);
+            self.reach.relays.explore.delay(now, EXPLORE);
         }
     }
 
     fn reservations(&self, ourspace: bool) -> Vec<ListenerId> {
-        let all = self.desk.reach.relays.reservations.iter();
+        let all = self.reach.relays.reservations.iter();
         let of_kind = all.filter(|(_, reservation)| reservation.ourspace == ourspace);
         of_kind.map(|(listener, _)| *listener).collect()
     }
@@ -100,7 +100,7 @@ impl Task {
         let held = self.reservations(ourspace);
         for listener in held.iter().skip(wanted) {
             // One that has not been answered yet is given up when it has.
-            let reservation = self.desk.reach.relays.reservations.get(listener);
+            let reservation = self.reach.relays.reservations.get(listener);
             if reservation.is_some_and(|reservation| reservation.granted.is_some()) {
                 self.forget_reservation(*listener);
                 self.swarm.remove_listener(*listener);
@@ -117,7 +117,7 @@ impl Task {
                         granted: None,
                         addresses: Vec::new(),
                     };
-                    let reservations = &mut self.desk.reach.relays.reservations;
+                    let reservations = &mut self.reach.relays.reservations;
                     reservations.insert(listener, reservation);
                 }
                 Err(error) => {
@@ -134,7 +134,7 @@ impl Task {
         ourspace: bool,
         now: Millis,
     ) -> impl Iterator<Item = (PeerId, Multiaddr)> + use<> {
-        let relays = &self.desk.reach.relays;
+        let relays = &self.reach.relays;
         let is_free = |id: &PeerId| {
             relays.reservations.values().all(|held| held.relay != *id)
                 && relays.paused.get(id).is_none_or(|pause| pause.is_due(now))
@@ -153,7 +153,7 @@ impl Task {
     }
 
     fn forget_reservation(&mut self, listener: ListenerId) -> Option<Reservation> {
-        let reservation = self.desk.reach.relays.reservations.remove(&listener)?;
+        let reservation = self.reach.relays.reservations.remove(&listener)?;
         for address in &reservation.addresses {
             self.swarm.remove_external_address(address);
         }
@@ -163,7 +163,7 @@ impl Task {
     /// A relay has accepted or renewed a reservation.
     pub(super) fn granted(&mut self, relay: PeerId) {
         let now = self.now();
-        let relays = &mut self.desk.reach.relays;
+        let relays = &mut self.reach.relays;
         relays.error = None;
         let all = relays.reservations.values_mut();
         for reservation in all.filter(|reservation| reservation.relay == relay) {
@@ -175,7 +175,7 @@ impl Task {
     /// A relay has named one of its addresses. libp2p advertises only the one that this node
     /// dialled, whose transport the next person's network may block.
     pub(super) fn relay_address(&mut self, listener: ListenerId, address: &Multiaddr) {
-        let Some(reservation) = self.desk.reach.relays.reservations.get_mut(&listener) else {
+        let Some(reservation) = self.reach.relays.reservations.get_mut(&listener) else {
             return;
         };
         if dial_filter::peer(address) == Some(reservation.relay) {
@@ -191,7 +191,7 @@ impl Task {
         };
         let now = self.now();
         let refused = granted.is_none() && self.swarm.is_connected(&relay);
-        let relays = &mut self.desk.reach.relays;
+        let relays = &mut self.reach.relays;
         let pause = if refused {
             REFUSAL_BACKOFF
         } else {

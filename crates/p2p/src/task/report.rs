@@ -25,21 +25,21 @@ impl Task {
         let relayed = external.filter(|one| is_relayed(one) && !listening.contains(one));
         listening.extend(relayed.collect::<Vec<_>>());
         let has_ip = |address: &Multiaddr| !is_onion(address) || is_relayed(address);
-        listening.retain(|address| !(self.desk.reach.onions.transport.only && has_ip(address)));
+        listening.retain(|address| !(self.reach.onions.transport.only && has_ip(address)));
         listening.sort_by_key(|one| (is_onion(one), is_relayed(one), is_ipv6(one)));
         let listen = listening.into_iter().map(with_id).collect();
         let confirmed = self.confirmed().map(with_id).collect();
-        let (bytes_in, bytes_out) = self.desk.reach.relayed.read();
+        let (bytes_in, bytes_out) = self.reach.relayed.read();
         let routing = self
             .rows()
             .kbuckets()
             .map(|bucket| bucket.num_entries())
             .sum();
-        let mut counts = self.desk.counts.clone();
+        let mut counts = self.counts.clone();
         counts.extend(self.queries.counts());
-        let (came, went) = self.desk.memory.read();
+        let (came, went) = self.memory.read();
         counts.extend([("memory_bytes_in", came), ("memory_bytes_out", went)]);
-        let named = self.desk.reach.again.named();
+        let named = self.reconnect.named();
         let away = named.filter(|peer| !self.swarm.is_connected(peer)).count();
         counts.insert("named_away", away as u64);
         let provided = self.rows().store_mut().provided().count();
@@ -79,8 +79,8 @@ impl Task {
 
     pub(super) fn connectivity(&self) -> Connectivity {
         Connectivity {
-            probes_failed: self.desk.reach.probes_failed,
-            relay_error: self.desk.reach.relays.error.clone(),
+            probes_failed: self.reach.probes_failed,
+            relay_error: self.reach.relays.error.clone(),
             has_relay: self.swarm.listeners().any(is_relayed),
             failed_external: self.failed_configured_addresses(),
             ipfs: self.ipfs.status(),
@@ -99,7 +99,7 @@ impl Task {
             (*account, mirrors)
         });
         // On one machine there is no other network to be in.
-        let local = self.desk.reach.neighbours.is_local();
+        let local = self.reach.neighbours.is_local();
         let is_remote = |at: &Multiaddr| local || dial_filter::ip(at).is_none() || is_outside(at);
         let speaking = self.peers.iter().filter(|(_, peer)| peer.speaks);
         Presence {

@@ -24,7 +24,7 @@ impl Task {
         let (mut new_relay, mut dialled) = (false, None);
         let mut away = false;
         if let Some(known) = self.peers.get_mut(&peer) {
-            if let Some(ip) = self.desk.reach.links.remote(link) {
+            if let Some(ip) = self.reach.links.remote(link) {
                 known.listens(ip, &info.listen_addrs);
             }
             let relays = info.protocols.contains(&HOP);
@@ -112,7 +112,7 @@ impl Task {
 
     /// Handles a peer discovered on the LAN.
     pub(super) fn found_near(&mut self, peer: PeerId, address: Multiaddr) {
-        self.desk.reach.neighbours.met(peer, &address);
+        self.reach.neighbours.met(peer, &address);
         self.rows().add_address(&peer, address);
         if !self.swarm.is_connected(&peer)
             && let Err(error) = self.swarm.dial(peer)

@@ -7,10 +7,10 @@ use std::{
 
 use libp2p::{Multiaddr, Swarm, core::upgrade::Version, identity::Keypair};
 use ourspace_protocol::machine::upkeep::Upkeep;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 use super::{
-    LoopState, Task, conn_limit,
+    Task, conn_limit,
     gossip::Gossip,
     ipfs::{self, Bootstrap},
     onion::Onions,
@@ -18,6 +18,7 @@ use super::{
     queries::Queries,
     ranges::Ranges,
     reachability::Reach,
+    upnp::Upnp,
 };
 use crate::{
     NodeError,
@@ -26,6 +27,7 @@ use crate::{
     config::{Config, Switches},
     handle::{Event, Node},
     internet::Internet,
+    metering::Meter,
     transport::{self, Kinds},
 };
 
@@ -73,7 +75,7 @@ impl Task {
         config: &Config,
         internet: &Internet,
     ) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
-        let (swarm, desk) = swarm(config, internet)?;
+        let (swarm, reach, memory) = swarm(config, internet)?;
         let own = *swarm.local_peer_id();
         let (commands, come) = mpsc::channel(COMMANDS);
         let (events, told) = mpsc::channel(EVENTS);
@@ -90,22 +92,45 @@ impl Task {
             upkeep: Upkeep::new(behaviour::rng(&own)),
             queries: Queries::new(config.budget.replicas.get(), next_rng()),
             gossip: Gossip::new(next_rng()),
-            ipfs: ipfs::Side::new(config, bootstrap(internet)?, next_rng()),
+            ipfs: ipfs::IpfsDht::new(config, bootstrap(internet)?, next_rng()),
             peers: Peers::default(),
-            desk,
+            upkeep_paused: false,
+            changes: watch::Sender::default(),
+            reconnect: Default::default(),
+            upnp: Upnp::new(config.switches.upnp),
+            ranges: Ranges::new(config.blocks.clone()),
+            gittorrent: Default::default(),
+            contacts: Default::default(),
+            successions: Default::default(),
+            counts: BTreeMap::new(),
+            deferred: Vec::new(),
+            reach,
+            next_maintenance: 0,
+            sessions: BTreeMap::new(),
+            early_sessions: BTreeSet::new(),
+            unasked: Vec::new(),
+            leases: conn_limit::Leases::beside(config.budget.connections as usize),
+            memory,
         };
         for address in addresses(&config.peers)? {
-            let (address, now) = (task.desk.reach.onions.dialable(address), task.now());
-            task.desk.reach.again.name(&address, now);
+            let (address, now) = (task.reach.onions.dialable(address), task.now());
+            task.reconnect.name(&address, now);
             task.begin_with(address);
         }
         let bitswap = task.swarm.behaviour().bitswap.handle();
-        Ok((Node::new(commands, bitswap, &own), told, task))
+        Ok((
+            Node::new(commands, bitswap, task.changes.subscribe(), &own),
+            told,
+            task,
+        ))
     }
 }
 
 /// The listening swarm, and the state that shares parts with its transport.
-fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, LoopState), NodeError> {
+fn swarm(
+    config: &Config,
+    internet: &Internet,
+) -> Result<(Swarm<Behaviour>, Reach, Meter), NodeError> {
     let key = key(&config.seed)?;
     let listen = addresses(&config.listen)?;
     let kinds = Kinds::of(&listen);
@@ -129,24 +154,8 @@ fn swarm(config: &Config, internet: &Internet) -> Result<(Swarm<Behaviour>, Loop
     }
     let external = addresses(&internet.external_addresses)?;
     let onions = Onions::new(built.tor);
-    let desk = LoopState {
-        counts: BTreeMap::new(),
-        behind: Vec::new(),
-        reach: Reach::new(built.relayed, built.neighbours, external, onions),
-        house_at: 0,
-        sessions: BTreeMap::new(),
-        early: BTreeSet::new(),
-        requests: super::Requests {
-            ranges: Ranges::new(config.blocks.clone()),
-            gittorrent: Default::default(),
-            contacts: Default::default(),
-            successions: Default::default(),
-        },
-        unasked: Vec::new(),
-        leases: conn_limit::Leases::beside(config.budget.connections as usize),
-        memory: built.memory,
-    };
-    Ok((swarm, desk))
+    let reach = Reach::new(built.relayed, built.neighbours, external, onions);
+    Ok((swarm, reach, built.memory))
 }
 
 fn swarm_config() -> libp2p::swarm::Config {

@@ -24,7 +24,7 @@ impl Task {
             false => drop(self.gossip.unlisted.insert(account)),
         }
         let out = self.gossip.join(account, heads, now);
-        self.carry_out(out);
+        self.execute(out);
         self.note_newest(now);
     }
 }

@@ -19,7 +19,7 @@ pub(super) struct Claims {
 impl Task {
     /// Sends the node's claims to all peers if they have changed, and returns those of the peers.
     pub(super) fn exchange_successions(&mut self, own: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
-        let claims = &mut self.desk.requests.successions;
+        let claims = &mut self.successions;
         let heard: BTreeSet<Vec<u8>> = claims.heard.values().flatten().cloned().collect();
         claims.heard.retain(|peer, _| self.peers.speaks(peer));
         if claims.own != own {
@@ -33,7 +33,7 @@ impl Task {
     }
 
     pub(super) fn send_successions(&mut self, peer: PeerId) {
-        let own = &self.desk.requests.successions.own;
+        let own = &self.successions.own;
         if !own.is_empty() {
             self.swarm
                 .behaviour_mut()
@@ -52,7 +52,7 @@ impl Task {
             ..
         } = event
         {
-            let heard = &mut self.desk.requests.successions.heard;
+            let heard = &mut self.successions.heard;
             heard.retain(|peer, _| self.swarm.is_connected(peer));
             heard.insert(peer, request);
             // The peer may have gone.

@@ -9,7 +9,7 @@ use ourspace_protocol::machine::rows;
 use super::{
     Task,
     ipfs::{cause, root_cause},
-    queries::{For, Heard},
+    queries::{ProviderPurpose, QueryEvent},
 };
 use crate::{
     behaviour::{BehaviourEvent, ReachEvent},
@@ -18,8 +18,23 @@ use crate::{
     peer_protocol,
 };
 
+/// Whether an event can change the peers, their subscriptions or the node's addresses.
+fn changes_status(event: &SwarmEvent<BehaviourEvent>) -> bool {
+    use BehaviourEvent::{Identify, PeerProtocol, Reach};
+    match event {
+        SwarmEvent::Behaviour(event) => matches!(event, Identify(_) | PeerProtocol(_) | Reach(_)),
+        SwarmEvent::Dialing { .. }
+        | SwarmEvent::OutgoingConnectionError { .. }
+        | SwarmEvent::NewExternalAddrOfPeer { .. } => false,
+        _ => true,
+    }
+}
+
 impl Task {
     pub(super) fn swarm_event(&mut self, event: SwarmEvent<BehaviourEvent>) {
+        if changes_status(&event) {
+            self.changes.send_replace(());
+        }
         match event {
             SwarmEvent::Behaviour(event) => self.behaviour_event(event),
             SwarmEvent::ConnectionEstablished {
@@ -47,7 +62,7 @@ impl Task {
             } => {
                 let (why, now) = ("it closed the connection", self.now());
                 self.ipfs.bootstrap.dial_failed(connection_id, why, now);
-                self.desk.reach.links.remove(connection_id);
+                self.reach.links.remove(connection_id);
                 if num_established == 0 {
                     self.lost(peer_id, &endpoint, cause.as_ref());
                     self.peers.gone(&peer_id);
@@ -66,7 +81,7 @@ impl Task {
                 tracing::trace!(?peer_id, why, "dial failed");
                 self.ipfs.bootstrap.dial_failed(connection_id, &why, now);
                 self.ipfs.searches.dial_ended(connection_id, now);
-                self.desk.reach.onions.dial_ended(connection_id, false);
+                self.reach.onions.dial_ended(connection_id, false);
             }
             event => self.address_event(event),
         }
@@ -88,6 +103,7 @@ impl Task {
             } => {
                 tracing::info!(%address, "listening");
                 self.listens(&address);
+                self.address_added(listener_id, &address);
                 match is_relayed(&address) {
                     true => self.relay_address(listener_id, &address),
                     false => self.add_configured_addresses(),
@@ -109,7 +125,7 @@ impl Task {
 
     fn behaviour_event(&mut self, event: BehaviourEvent) {
         match event {
-            BehaviourEvent::PeerProtocol(event) => self.line_event(event),
+            BehaviourEvent::PeerProtocol(event) => self.peer_protocol_event(event),
             BehaviourEvent::Rows(event) => self.rows_event(event),
             BehaviourEvent::Ipfs(event) => self.ipfs_event(event),
             BehaviourEvent::Identify(identify::Event::Received {
@@ -136,6 +152,7 @@ impl Task {
                 connection,
                 result: Err(failure),
             }) => self.ping_failed(peer, connection, &failure),
+            BehaviourEvent::Upnp(event) => self.upnp.on_event(event),
             BehaviourEvent::Reach(event) => self.reach_event(event),
             BehaviourEvent::Bitswap(event) => self.bitswap_event(event),
             _ => {}
@@ -160,7 +177,7 @@ impl Task {
         }
     }
 
-    fn line_event(&mut self, event: peer_protocol::Event) {
+    fn peer_protocol_event(&mut self, event: peer_protocol::Event) {
         let now = self.now();
         match event {
             peer_protocol::Event::Open(peer) => {
@@ -168,7 +185,7 @@ impl Task {
                     peer.speaks = true;
                 }
                 let out = self.gossip.opened(peer, now);
-                self.carry_out(out);
+                self.execute(out);
                 self.ask_who_speaks(peer);
                 self.send_successions(peer);
                 self.queries.met(&mut self.swarm.behaviour_mut().rows, peer);
@@ -176,15 +193,15 @@ impl Task {
             peer_protocol::Event::Another(peer) => {
                 // The peer may have lost the previous connection, and the state sent on it.
                 let out = self.gossip.introduce(peer, now);
-                self.carry_out(out);
+                self.execute(out);
             }
             peer_protocol::Event::Moved(peer) => {
                 let out = self.gossip.introduce(peer, now);
-                self.carry_out(out);
+                self.execute(out);
             }
             peer_protocol::Event::Closed(peer) => {
                 let out = self.gossip.closed(peer, now);
-                self.carry_out(out);
+                self.execute(out);
             }
             peer_protocol::Event::Frame(peer, frame) => {
                 if !self.peers.may_speak(&peer, now) {
@@ -193,7 +210,7 @@ impl Task {
                 }
                 let rows = self.swarm.behaviour_mut().rows.store_mut();
                 let out = self.gossip.frame(peer, &frame, rows, now);
-                self.carry_out(out);
+                self.execute(out);
             }
             peer_protocol::Event::Fault(peer, what) => {
                 tracing::debug!(%peer, what, "closing a faulty peer stream");
@@ -204,6 +221,9 @@ impl Task {
     }
 
     fn rows_event(&mut self, event: kad::Event) {
+        if matches!(event, kad::Event::RoutingUpdated { .. }) {
+            self.resume_upkeep();
+        }
         if let kad::Event::OutboundQueryProgressed {
             id,
             result,
@@ -235,31 +255,31 @@ impl Task {
         }
     }
 
-    pub(super) fn hear(&mut self, heard: Vec<Heard>) {
+    pub(super) fn hear(&mut self, heard: Vec<QueryEvent>) {
         let now = self.now();
         for one in heard {
             match one {
-                Heard::Record(record, peer) => {
+                QueryEvent::Record(record, peer) => {
                     let out = self.gossip.learnt(&record, peer, now);
-                    self.carry_out(out);
+                    self.execute(out);
                 }
-                Heard::Fault(peer, what) => self.fault(peer, what),
-                Heard::Looked(account, holders) => {
+                QueryEvent::Fault(peer, what) => self.fault(peer, what),
+                QueryEvent::Looked(account, holders) => {
                     let wanted = self.queries.replicas.min(self.peers.speaking());
                     let members = self.gossip.members(account).len();
                     self.upkeep.looked(account, (holders, wanted), members, now);
                 }
-                Heard::Region(account, peers, found) => self.ask_region(account, peers, found),
-                Heard::Providers(peers, For::Upkeep(account)) => {
+                QueryEvent::Region(account, peers, found) => self.ask_region(account, peers, found),
+                QueryEvent::Providers(peers, ProviderPurpose::Upkeep(account)) => {
                     self.upkeep.kept_by(account, peers.len());
                     self.meet(peers);
                 }
-                Heard::Providers(peers, For::Mail) => self.meet(peers),
-                Heard::AccountProviders(mut peers, account, found) => {
+                QueryEvent::Providers(peers, ProviderPurpose::Mail) => self.meet(peers),
+                QueryEvent::AccountProviders(mut peers, account, found) => {
                     peers.truncate(super::QUERY_FANOUT);
                     self.ask_region(account, peers, Some(found));
                 }
-                Heard::Providers(peers, For::Session(session)) => {
+                QueryEvent::Providers(peers, ProviderPurpose::Session(session)) => {
                     let own = *self.swarm.local_peer_id();
                     let all = peers.iter().filter(|peer| **peer != own);
                     let all: Vec<String> = all.map(PeerId::to_string).collect();
@@ -269,8 +289,8 @@ impl Task {
                     let bitswap = self.swarm.behaviour().bitswap.handle();
                     bitswap.add_providers(session, &peers);
                 }
-                Heard::SearchOver(session) if !self.ipfs.ends(session) => {}
-                Heard::SearchOver(session) => {
+                QueryEvent::SearchOver(session) if !self.ipfs.ends(session) => {}
+                QueryEvent::SearchOver(session) => {
                     self.swarm
                         .behaviour()
                         .bitswap
@@ -283,14 +303,14 @@ impl Task {
 
     /// Looks up more providers for a session's feed.
     pub(super) fn providers_wanted(&mut self, session: u64) {
-        match self.desk.sessions.get(&session).copied() {
+        match self.sessions.get(&session).copied() {
             Some(Some(account)) => {
                 self.count("searches_for_blocks", 1);
                 self.give_named(session);
                 let rows = &mut self.swarm.behaviour_mut().rows;
                 let key = row_key(account);
                 self.queries
-                    .find_providers(rows, key, For::Session(session));
+                    .find_providers(rows, key, ProviderPurpose::Session(session));
                 self.ipfs.begins(session);
                 self.look_in_ipfs(session, account);
             }
@@ -300,7 +320,7 @@ impl Task {
             }
             // The session's account arrives in a later command.
             None => {
-                self.desk.early.insert(session);
+                self.early_sessions.insert(session);
             }
         }
     }
@@ -310,7 +330,7 @@ impl Task {
             bitswap::Event::ProvidersWanted { session, alone } => {
                 // Wants can precede a session's providers. Try the connected mirrors first; the
                 // session emits this event again if they lack the blocks.
-                let account = self.desk.sessions.get(&session).copied().flatten();
+                let account = self.sessions.get(&session).copied().flatten();
                 let given =
                     alone && account.is_some_and(|account| self.give_members(session, account));
                 if !given {

@@ -10,7 +10,7 @@ use ourspace_protocol::{
     verify::Verified,
 };
 
-use super::{Do, Gossip, send};
+use super::{Action, Gossip, send};
 use crate::dht::RowStore;
 
 /// Maximum record bytes per response frame.
@@ -35,7 +35,7 @@ impl Gossip {
         (peer, id): (PeerId, u64),
         accounts: &[(Account, Short)],
         rows: &RowStore,
-    ) -> Vec<Do> {
+    ) -> Vec<Action> {
         let mut records = Vec::new();
         for (account, known) in accounts {
             match self.heads.get(account) {

@@ -168,7 +168,7 @@ impl Bootstrap {
     }
 
     /// The machine has a new address, so a round is worth trying at once.
-    pub(super) fn network_changed(&mut self) {
+    pub(in crate::task) fn network_changed(&mut self) {
         if self.failed {
             self.round = Backoff::default();
         }
@@ -182,7 +182,7 @@ impl Task {
         let mut refused = Vec::new();
         for address in due {
             if self.ipfs.bootstrap.named.contains(&address) {
-                self.desk.reach.neighbours.trust(&address);
+                self.reach.neighbours.trust(&address);
             }
             let dial = DialOpts::from(address.clone());
             let id = dial.connection_id();

@@ -18,7 +18,7 @@ use libp2p::{
 use ourspace_protocol::{account::Account, seams::Candidate, time::Millis};
 use tokio::sync::{mpsc, oneshot};
 
-use super::super::{Task, queries::Heard};
+use super::super::{Task, queries::QueryEvent};
 use crate::{dht, internet::Searched};
 
 /// How often a running search is advanced.
@@ -188,7 +188,7 @@ impl Task {
         match (waiter, target) {
             (Waiter::Records(found), Some(account)) => {
                 let out = self.gossip.ask(peers, account, found);
-                self.carry_out(out);
+                self.execute(out);
             }
             (Waiter::Session(session), _) => {
                 let peers: Vec<String> = peers.iter().map(PeerId::to_string).collect();
@@ -325,7 +325,7 @@ impl Task {
         let searched = self.ipfs.bootstrap.joined.then_some(searched);
         for waiter in search.waiters {
             match waiter {
-                Waiter::Session(session) => self.hear(vec![Heard::SearchOver(session)]),
+                Waiter::Session(session) => self.hear(vec![QueryEvent::SearchOver(session)]),
                 waiter => report(waiter, searched),
             }
         }

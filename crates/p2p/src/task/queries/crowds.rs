@@ -9,7 +9,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 
-use super::{Finding, Heard, Purpose, Queries};
+use super::{Finding, Purpose, Queries, QueryEvent};
 use crate::{
     dht::{self, Guarded},
     task::regions::Region,
@@ -59,7 +59,7 @@ impl Queries {
         rows: &mut Guarded,
         (spacing, far): (Spacing, Key),
         mut region: Region<Purpose>,
-    ) -> Vec<Heard> {
+    ) -> Vec<QueryEvent> {
         let place = dht::key_position(&region.key);
         // Include a quarter of the region, since the cluster may be larger than observed.
         let near = |node: &Key| {
@@ -84,7 +84,7 @@ impl Queries {
         rows: &mut Guarded,
         query: QueryId,
         mut peers: Vec<PeerId>,
-    ) -> Vec<Heard> {
+    ) -> Vec<QueryEvent> {
         match self.finding.remove(&query) {
             Some(Finding::Put(putting)) => {
                 let key = putting.key;
@@ -108,7 +108,12 @@ impl Queries {
     }
 
     /// Records one of a region's lookups. After the last, performs the pending put or read.
-    fn found_part(&mut self, rows: &mut Guarded, number: u64, peers: Vec<PeerId>) -> Vec<Heard> {
+    fn found_part(
+        &mut self,
+        rows: &mut Guarded,
+        number: u64,
+        peers: Vec<PeerId>,
+    ) -> Vec<QueryEvent> {
         let Some(seen) = self.regions.found(number, peers, self.replicas) else {
             return Vec::new();
         };
@@ -118,7 +123,7 @@ impl Queries {
                 self.send_row(rows, putting, peers);
                 Vec::new()
             }
-            Purpose::Read(account, found) => vec![Heard::Region(account, seen.others, found)],
+            Purpose::Read(account, found) => vec![QueryEvent::Region(account, seen.others, found)],
         }
     }
 }
