@@ -18,7 +18,7 @@ use std::{
 use ourspace_protocol::account::Account;
 use ourspace_store::{Store, StoreError};
 
-use crate::reservation::Reservations;
+use crate::{changes::Changes, reservation::Reservations};
 
 /// The setting that holds the account. Written last when a data directory is created.
 const ACCOUNT: &str = "node.account";
@@ -53,7 +53,8 @@ pub enum HomeError {
 #[derive(Debug)]
 pub struct Home {
     store: Store,
-    room: Reservations,
+    changes: Changes,
+    reservations: Reservations,
     /// Cached on first use; never changes.
     account: OnceLock<Account>,
 }
@@ -117,10 +118,14 @@ impl Home {
 
     /// Wraps a store that is already open: for tests with an observer.
     #[must_use]
-    pub fn of_store(store: Store) -> Self {
+    pub fn of_store(mut store: Store) -> Self {
+        let changes = Changes::default();
+        let hook = changes.clone();
+        store.on_change(move || hook.notify());
         Self {
             store,
-            room: Reservations::default(),
+            changes,
+            reservations: Reservations::default(),
             account: OnceLock::new(),
         }
     }
@@ -147,7 +152,13 @@ impl Home {
 
     /// Space reserved for downloads in progress.
     pub(crate) fn reservations(&self) -> &Reservations {
-        &self.room
+        &self.reservations
+    }
+
+    /// Change notifications for background services.
+    #[must_use]
+    pub fn changes(&self) -> &Changes {
+        &self.changes
     }
 
     /// The underlying store.

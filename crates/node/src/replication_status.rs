@@ -30,6 +30,13 @@ fn note(home: &Home, signed: Millis) -> Result<(), StoreError> {
     home.store().write(note)
 }
 
+/// When the newest version is old enough to count as replicated, if that is in the future.
+pub(crate) fn deadline(home: &Home, now: Millis) -> Option<Millis> {
+    let own = home.account().ok()?;
+    let heads = home.store().read().ok()?.heads(own).ok()?;
+    Some(heads.newest()?.record().timestamp.saturating_add(CARRIED)).filter(|at| *at > now)
+}
+
 /// Checks whether the newest version is now replicated; `mirrors` counts a feed's connected
 /// mirrors. Returns whether open pages may need a refresh.
 ///

@@ -1,12 +1,12 @@
-//! The daemon's periodic work for payments, names and friends.
-//!
-//! They have a loop each, so that a slow website cannot delay a confirmation.
+//! The daemon's background checks. Each has its own loop, so that a slow website cannot delay a
+//! payment's confirmation.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use ourspace_protocol::{account::Account, time::Millis};
 use tokio::{
     sync::broadcast::{Receiver, error::RecvError},
+    task::JoinSet,
     time::{Instant, sleep, timeout_at},
 };
 use tokio_util::sync::CancellationToken;
@@ -19,63 +19,122 @@ use crate::{
     payments::{PayError, Status, ledger, tips, track::PROPAGATION},
 };
 
-/// How often payments are looked at. Commands do not report theirs.
+/// How often recent pending payments are checked.
 const PAYMENT_INTERVAL: Duration = Duration::from_secs(10);
 /// How often the claims of all follows are looked at. Each name has its own time for a lookup.
 const NAME_INTERVAL: Duration = Duration::from_secs(3_600);
-/// How often friends are synced without an event, for changes that commands have made.
+/// The minimum interval between syncs of friends that no event has caused.
 const FRIEND_INTERVAL: Duration = Duration::from_secs(2);
 /// How long events are collected before they are handled.
 const DEBOUNCE: Duration = Duration::from_millis(500);
-/// A payment that is older (ten minutes), or has failed, is checked only every 30th time.
+/// A payment that is older (ten minutes), or has failed, is checked at the slow interval.
 const RECENT: Millis = 600_000;
-const SLOW_ROUNDS: u64 = 30;
+const SLOW_INTERVAL: Duration = Duration::from_mins(5);
+
+/// A background check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum BackgroundCheck {
+    /// Tracks pending payments and checks received tips. It signs nothing, and calls no RPC endpoint
+    /// before the user has used a payment feature.
+    Payments,
+    /// Verifies the names that profiles claim.
+    Names,
+    /// Decrypts what arrives, and publishes keys and relays.
+    Friends,
+    /// Updates the exported folder.
+    Export,
+    /// Follows moves, reviews devices and syncs preferences.
+    Account,
+    /// Makes the automatic backups.
+    Backups,
+}
+
+/// What a round of payment checks covers.
+#[derive(Clone, Copy)]
+struct PaymentRound {
+    is_first: bool,
+    includes_old: bool,
+    has_notices: bool,
+}
 
 impl Node {
-    /// Tracks pending payments, checks received tips, verifies names, syncs friends, follows moves, updates the exported folder and makes backups,
-    /// until `stop`. It calls no RPC endpoint before the user has used a payment feature.
+    /// Runs every [`BackgroundCheck`] until `stop`, for a program that has no supervisor.
     pub async fn run_background_checks(self, stop: CancellationToken) {
-        let Some(events) = self.daemon().events().cloned() else {
+        use BackgroundCheck::{Account, Backups, Export, Friends, Names, Payments};
+        let (node, mut tasks) = (Arc::new(self), JoinSet::new());
+        let stop = stop.child_token();
+        let _cancel = stop.clone().drop_guard();
+        for check in [Payments, Names, Friends, Export, Account, Backups] {
+            let (node, stop) = (Arc::clone(&node), stop.clone());
+            tasks.spawn(async move {
+                while tokio::spawn(Arc::clone(&node).run_check(check, stop.clone()))
+                    .await
+                    .is_err()
+                {
+                    sleep(FRIEND_INTERVAL).await;
+                }
+            });
+        }
+        tasks.join_all().await;
+    }
+
+    /// Runs one check until `stop`. Its state is in the store, so it can be restarted after a panic.
+    pub async fn run_check(self: Arc<Self>, check: BackgroundCheck, stop: CancellationToken) {
+        let Some(events) = self.daemon().events() else {
             return;
         };
-        let node = Arc::new(self);
         let work = async {
-            tokio::join!(
-                node.watch_payments(events.hear()),
-                node.watch_names(events.hear()),
-                node.watch_friends(events.hear()),
-                node.watch_export(&stop),
-                node.watch_account(),
-                node.watch_backups()
-            )
+            match check {
+                BackgroundCheck::Payments => self.watch_payments(events.hear()).await,
+                BackgroundCheck::Names => self.watch_names(events.hear()).await,
+                BackgroundCheck::Friends => self.watch_friends(events.hear()).await,
+                BackgroundCheck::Export => self.watch_export(&stop).await,
+                BackgroundCheck::Account => self.watch_account().await,
+                BackgroundCheck::Backups => self.watch_backups().await,
+            }
         };
         stop.run_until_cancelled(work).await;
     }
 
     /// Events are not debounced here, so that an encrypted post shows as soon as a public one.
     async fn watch_friends(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {
+        let mut watcher = self.home().changes().watch_store(FRIEND_INTERVAL);
         loop {
-            self.run_job(Self::sync_friends).await;
-            if let Ok(Err(RecvError::Closed)) =
-                timeout_at(Instant::now() + FRIEND_INTERVAL, events.recv()).await
-            {
-                return;
+            watcher.retry_if(self.run_job(Self::sync_friends).await.is_none());
+            tokio::select! {
+                () = watcher.wait() => {}
+                _ = events.recv() => {}
             }
             events = events.resubscribe();
         }
     }
 
     async fn watch_payments(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {
-        let own = self.account();
-        let mut notified = true;
-        for round in 0.. {
-            self.run_job(move |node| node.check_payments(round, notified))
-                .await;
-            let deadline = Instant::now() + PAYMENT_INTERVAL;
-            let for_us = |event| (event == NodeEvent::Notices(own)).then_some(own);
-            notified = changed(&mut events, deadline, for_us)
-                .await
-                .is_none_or(|all| !all.is_empty());
+        let notices = NodeEvent::Notices(self.account());
+        // A payment that was just made is still tracked by its command or page.
+        let watcher = self.home().changes().watch_store(PAYMENT_INTERVAL);
+        let mut watcher = watcher.with_debounce(PAYMENT_INTERVAL / 2);
+        let (mut has_notices, mut checked_old) = (true, None::<Instant>);
+        loop {
+            let round = PaymentRound {
+                is_first: checked_old.is_none(),
+                includes_old: checked_old.is_none_or(|at| at.elapsed() >= SLOW_INTERVAL),
+                has_notices,
+            };
+            if round.includes_old {
+                checked_old = Some(Instant::now());
+            }
+            let delay = self.run_job(move |node| node.check_payments(round)).await;
+            watcher.wake_in(delay.unwrap_or_default());
+            has_notices = tokio::select! {
+                () = watcher.wait() => false,
+                () = async { while events.recv().await.is_ok_and(|event| event != notices) {} } => true,
+            };
+            if has_notices {
+                sleep(DEBOUNCE).await;
+                events = events.resubscribe();
+            }
         }
     }
 
@@ -99,40 +158,51 @@ impl Node {
         }
     }
 
-    pub(super) async fn run_job<E: std::fmt::Display>(
+    /// Runs a job on a blocking thread; `None` if it fails. A panic is passed on to the supervisor.
+    pub(super) async fn run_job<T: Send + 'static, E: std::fmt::Display>(
         self: &Arc<Self>,
-        job: impl FnOnce(&Self) -> Result<(), E> + Send + 'static,
-    ) {
+        job: impl FnOnce(&Self) -> Result<T, E> + Send + 'static,
+    ) -> Option<T> {
         let node = Arc::clone(self);
-        let done = tokio::task::spawn_blocking(move || {
-            if let Err(error) = job(&node) {
-                tracing::debug!(%error, "a background check failed");
-            }
-        });
-        if let Err(error) = done.await {
-            tracing::error!(%error, "a background check stopped");
+        let log = |error: &E| tracing::debug!(%error, "a background check failed");
+        match tokio::task::spawn_blocking(move || job(&node).inspect_err(log).ok()).await {
+            Ok(result) => result,
+            Err(error) => std::panic::resume_unwind(error.try_into_panic().ok()?),
         }
     }
 
-    fn check_payments(&self, round: u64, notified: bool) -> Result<(), PayError> {
-        if notified {
+    /// Returns the time until the next check is due.
+    fn check_payments(&self, round: PaymentRound) -> Result<Duration, PayError> {
+        if round.has_notices {
             tips::collect(self.home())?;
         }
         let (online, reader) = (self.online()?, self.home().store().read()?);
         if !chains::in_use(&reader)? {
-            return Ok(());
+            return Ok(Duration::MAX);
         }
         let (open, chains) = (ledger::open(&reader)?, chains::all(&reader)?);
-        let due = tips::unconfirmed(&reader, Some(online.now))?;
+        let mut due = tips::unconfirmed(&reader, None)?;
         drop(reader);
+        due.retain(|one| chains.iter().any(|chain| chain.id() == one.tip.chain_id));
+        let mut delay = due.first().map_or(Duration::MAX, |tip| {
+            Duration::from_millis(tip.next_check.saturating_sub(online.now))
+        });
+        due.retain(|tip| tip.next_check <= online.now);
         let mut changed = false;
         for payment in open {
             let (status, age) = (
                 payment.progress.status,
                 online.now.saturating_sub(payment.progress.since),
             );
-            if round.is_multiple_of(SLOW_ROUNDS) || status == Status::Pending && age < RECENT {
-                let refreshed = self.refresh_payment(payment, round == 0 || age > PROPAGATION / 4);
+            let is_recent = status == Status::Pending && age < RECENT;
+            delay = delay.min(if is_recent {
+                PAYMENT_INTERVAL
+            } else {
+                SLOW_INTERVAL
+            });
+            if is_recent || round.includes_old {
+                let refreshed =
+                    self.refresh_payment(payment, round.is_first || age > PROPAGATION / 4);
                 changed |= refreshed.is_ok_and(|payment| payment.progress.status != status);
             }
         }
@@ -142,7 +212,7 @@ impl Node {
         if changed {
             self.refresh_clients();
         }
-        Ok(())
+        Ok(delay)
     }
 
     fn known_accounts(&self) -> Result<BTreeSet<Account>, LookupError> {

@@ -13,6 +13,7 @@ use crate::{
     contacts::{ContactError, Identifier, SearchState, Sighting},
     discovery::Discovery,
     gittorrent::{GitTorrentError, Magnet},
+    health::ServiceHealth,
     messages::{CallError, ChatStatus, Messenger},
     network::{EventBus, Playing, Transfer},
     preview::{Depth, Preview, PreviewError, Previews},
@@ -116,6 +117,11 @@ pub trait Daemon: Send + Sync + 'static {
     /// The service that would start this node at login, with the options that it runs with.
     fn autostart(&self) -> Option<&Autostart> {
         None
+    }
+
+    /// The state of each background service. This method blocks briefly.
+    fn health(&self) -> Vec<ServiceHealth> {
+        Vec::new()
     }
 
     /// Shuts the node down.

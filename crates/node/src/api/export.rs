@@ -15,7 +15,7 @@ use crate::{
     site::{self, BaseUrlError, ExportError, ExportReport, KeptExport, RECORD, Watch},
 };
 
-/// How often the feed is checked for changes, and how often a failed export is repeated.
+/// The minimum interval between exports, and how often a failed export is repeated.
 const INTERVAL: Duration = Duration::from_secs(2);
 const RETRY: Duration = Duration::from_secs(60);
 
@@ -77,6 +77,7 @@ impl Node {
 
     pub(super) async fn watch_export(self: &Arc<Self>, stop: &CancellationToken) {
         let mut last: Option<(Version, Instant)> = None;
+        let mut watcher = self.home().changes().watch_store(INTERVAL);
         loop {
             let version = self.export_version().ok().flatten();
             let is_done = |new: &Version| {
@@ -90,7 +91,13 @@ impl Node {
                     .await;
                 last = Some((version, Instant::now()));
             }
-            tokio::time::sleep(INTERVAL).await;
+            if let Some(((kept, _), at)) = &last
+                && kept.problem.is_some()
+                && let Some(delay) = RETRY.checked_sub(at.elapsed())
+            {
+                watcher.wake_in(delay);
+            }
+            watcher.wait().await;
         }
     }
 

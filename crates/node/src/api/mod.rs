@@ -45,6 +45,7 @@ mod upkeep;
 mod views;
 
 pub use crate::vault::VaultState;
+pub use background::BackgroundCheck;
 pub use composer::Composer;
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
 pub use display_names::{Among, DisplayNameError};

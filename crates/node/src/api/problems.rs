@@ -4,6 +4,7 @@ use super::Node;
 use crate::{
     backup::automatic,
     device_trust::{self, DeviceApproval, OwnDevices},
+    health::ServiceState,
     identity::{Identity, IdentityError},
     recover, successors,
     vault::{self, VaultState},
@@ -23,6 +24,8 @@ pub enum AccountProblem {
     EarlierSuccessor,
     /// The account that this one continues has not been found.
     UnprovenRecovery,
+    /// A background service has failed and is not running.
+    ServiceDown,
     /// The last automatic backup failed.
     BackupFailed,
     /// The account has friends, and the user has not decided about the vault.
@@ -30,6 +33,13 @@ pub enum AccountProblem {
 }
 
 impl Node {
+    fn has_failed_service(&self) -> bool {
+        self.daemon()
+            .health()
+            .iter()
+            .any(|one| one.state != ServiceState::Running)
+    }
+
     /// The current problems, the most urgent first.
     ///
     /// # Errors
@@ -75,6 +85,7 @@ impl Node {
             ),
             (AccountProblem::EarlierSuccessor, has_earlier),
             (AccountProblem::UnprovenRecovery, is_unproven),
+            (AccountProblem::ServiceDown, self.has_failed_service()),
             (
                 AccountProblem::BackupFailed,
                 automatic::schedule(&reader)?.problem.is_some(),

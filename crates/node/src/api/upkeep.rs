@@ -1,14 +1,13 @@
-//! The daemon's periodic work on the account: successions, devices, preferences, the clock and backups.
+//! The daemon's background work on the account: successions, devices, preferences, the clock and backups.
 
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, PoisonError},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use ourspace_protocol::{limits::CLOCK_SKEW, time::Millis};
 use ourspace_store::CarrierState;
-use tokio::time::sleep;
 
 use super::{Node, Wake};
 use crate::{
@@ -22,23 +21,23 @@ use crate::{
     successors::{self, Claim},
 };
 
+/// The minimum intervals between rounds.
 const INTERVAL: Duration = Duration::from_secs(2);
 const BACKUP_INTERVAL: Duration = Duration::from_secs(60);
-/// Every so many rounds (an hour), what revoked devices have left is looked for without a cause.
-const TIDY_ROUNDS: u64 = 1_800;
+/// How often the data of revoked devices is cleaned up without a new revocation.
+const TIDY_INTERVAL: Duration = Duration::from_hours(1);
 /// The most claims that one round verifies.
 const MAX_VERIFIED: usize = 256;
 
 /// What the rounds remember.
 #[derive(Default)]
 struct Memory {
-    round: u64,
     /// The claims that peers currently tell, verified.
     claims: BTreeMap<Vec<u8>, Option<Claim>>,
     /// The store's generation when friends' devices were last reviewed.
     generation: Option<u64>,
-    /// The epoch in which revoked devices were last tidied up.
-    tidied: Option<u64>,
+    /// The epoch in which revoked devices were last tidied up, and when.
+    tidied: Option<(u64, Instant)>,
 }
 
 impl Node {
@@ -67,26 +66,28 @@ impl Node {
     pub(super) async fn watch_account(self: &Arc<Self>) {
         self.run_job(Self::search_successors).await;
         let memory = Arc::new(Mutex::new(Memory::default()));
+        let mut watcher = self.home().changes().watch_all(INTERVAL);
         loop {
             let memory = Arc::clone(&memory);
-            self.run_job(move |node| {
+            let round = self.run_job(move |node| {
                 node.keep_up(&mut memory.lock().unwrap_or_else(PoisonError::into_inner))
-            })
-            .await;
-            sleep(INTERVAL).await;
+            });
+            watcher.retry_if(round.await.is_none());
+            watcher.wait().await;
         }
     }
 
     pub(super) async fn watch_backups(self: &Arc<Self>) {
+        let mut watcher = self.home().changes().watch_store(BACKUP_INTERVAL);
         loop {
-            self.run_job(|node| automatic::run_due(node.home(), node.now()).map(drop))
+            self.run_job(|node| automatic::run_due(node.home(), node.now()))
                 .await;
-            sleep(BACKUP_INTERVAL).await;
+            watcher.wait().await;
         }
     }
 
-    /// Applies successions, reviews devices, syncs preferences and corrects dates, as the daemon does every
-    /// two seconds.
+    /// Applies successions, reviews devices, syncs preferences and corrects dates, as the daemon does
+    /// after each change.
     ///
     /// # Errors
     /// The first [`MoveError`]; the other jobs still run.
@@ -96,7 +97,6 @@ impl Node {
 
     /// One round. A job that fails does not hold up the others.
     fn keep_up(&self, memory: &mut Memory) -> Result<(), MoveError> {
-        memory.round += 1;
         let results = [
             self.correct_dates().map_err(MoveError::from),
             self.exchange_claims(memory),
@@ -157,7 +157,11 @@ impl Node {
         for bytes in self.daemon().exchange_successions(told) {
             let claim = match before.remove(&bytes) {
                 Some(claim) => claim,
-                None if verified == MAX_VERIFIED => continue,
+                None if verified == MAX_VERIFIED => {
+                    // Ask for another round.
+                    home.changes().notify_network();
+                    continue;
+                }
                 None => {
                     verified += 1;
                     let claim = Claim::read(&bytes);
@@ -218,7 +222,7 @@ impl Node {
         let reader = home.store().read()?;
         let (generation, epoch) = (
             Some(reader.private()?.generation()?),
-            Some(reader.heads(own)?.epoch()),
+            reader.heads(own)?.epoch(),
         );
         // The review skips accounts with unread carriers, and reading them need not change the generation.
         let is_final = reader.private()?.carriers(CarrierState::Due, 1)?.is_empty();
@@ -229,11 +233,14 @@ impl Node {
             }
             memory.generation = generation.filter(|_| is_final);
         }
-        if memory.tidied != epoch || memory.round.is_multiple_of(TIDY_ROUNDS) {
+        if memory
+            .tidied
+            .is_none_or(|(last, at)| last != epoch || at.elapsed() >= TIDY_INTERVAL)
+        {
             if messages::tidy_retired_devices(home, own, self.safe_time())? {
                 self.daemon().wake(Wake::Changed);
             }
-            memory.tidied = epoch;
+            memory.tidied = Some((epoch, Instant::now()));
         }
         Ok(())
     }

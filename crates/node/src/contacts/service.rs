@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Notify, oneshot},
     task::spawn_blocking,
-    time::{sleep, timeout},
+    time::sleep,
 };
 
 use super::{
@@ -28,6 +28,7 @@ use super::{
     topics::{self, Batch, Put, outgoing},
 };
 use crate::{
+    changes::Changes,
     home::Home,
     identity::Identity,
     network::{Clock, EventBus, NodeEvent},
@@ -37,9 +38,8 @@ use crate::{
 const BATCH: usize = 16;
 /// The pause for each query of a batch, which keeps within other nodes' rate limits.
 const QUERY_PACE: Duration = Duration::from_millis(25);
-/// How often the store is checked for work that has become due, with and without any topics.
-const POLL_INTERVAL: Duration = Duration::from_secs(5);
-const IDLE_INTERVAL: Duration = Duration::from_secs(60);
+/// The minimum interval between checks that the user has not caused, and the pause while offline.
+const MIN_INTERVAL: Duration = Duration::from_secs(5);
 /// The pause after an error.
 const ERROR_DELAY: Duration = Duration::from_secs(30);
 /// The niceness of background hashing.
@@ -128,8 +128,10 @@ impl ContactService {
     /// Works until the future is dropped.
     pub async fn run(&self) {
         tokio::join!(
-            repeat(&self.keys_wanted, || self.derive_next()),
-            repeat(&self.queries_wanted, || self.query_batch())
+            repeat(self.home.changes(), &self.keys_wanted, || self
+                .derive_next()),
+            repeat(self.home.changes(), &self.queries_wanted, || self
+                .query_batch())
         );
     }
 
@@ -172,7 +174,7 @@ impl ContactService {
             .blocking(|home, _| Ok(home.store().read()?.private()?.unhashed_contact_topic()?));
         let Some(topic) = next.await? else {
             *self.hasher.lock().await = None;
-            return Ok(IDLE_INTERVAL);
+            return Ok(Duration::MAX);
         };
         let derived = self.derive(vec![topic], true).await;
         self.set_state(
@@ -230,15 +232,11 @@ impl ContactService {
 
     /// Runs the queries that are due. Returns how long to wait before the next call.
     async fn query_batch(&self) -> Result<Duration, ContactError> {
-        let (withdrawals, topics, is_idle) = self.blocking(due).await?;
+        let (withdrawals, topics, delay) = self.blocking(due).await?;
         let queries = withdrawals.len() + topics.len();
         if queries == 0 {
             self.set_state(SearchState::Offline, false);
-            return Ok(if is_idle {
-                IDLE_INTERVAL
-            } else {
-                POLL_INTERVAL
-            });
+            return Ok(delay);
         }
         let pace = sleep(QUERY_PACE * u32::try_from(queries).unwrap_or(u32::MAX));
         let (withdrew, looked_up, ()) =
@@ -248,7 +246,7 @@ impl ContactService {
         Ok(if is_online {
             Duration::ZERO
         } else {
-            POLL_INTERVAL
+            MIN_INTERVAL
         })
     }
 
@@ -329,32 +327,50 @@ impl ContactService {
 
 /// Calls `step` again after the pause that it returns, or when woken.
 async fn repeat<F: Future<Output = Result<Duration, ContactError>>>(
+    changes: &Changes,
     wake: &Notify,
     step: impl Fn() -> F,
 ) {
+    let mut watcher = changes.watch_store(MIN_INTERVAL);
     loop {
         let pause = step().await.unwrap_or_else(|error| {
             tracing::warn!(%error, "contact discovery failed; retrying");
             ERROR_DELAY
         });
         if !pause.is_zero() {
-            timeout(pause, wake.notified()).await.unwrap_or(());
+            watcher.wake_in(pause);
+            tokio::select! {
+                () = wake.notified() => {}
+                () = watcher.wait() => {}
+            }
         }
     }
 }
 
-/// The withdrawals and topics that are due, and whether there are no topics at all.
+/// The withdrawals and topics that are due, and the time until the first one is.
 fn due(
     home: &Home,
     now: Millis,
-) -> Result<(Vec<Withdrawal>, Vec<ContactTopic>, bool), ContactError> {
+) -> Result<(Vec<Withdrawal>, Vec<ContactTopic>, Duration), ContactError> {
     let reader = home.store().read()?;
     let private = reader.private()?;
-    let is_idle = private.due_contact_topics(MAX_MILLIS, 1)?.is_empty();
+    let topic = private
+        .due_contact_topics(MAX_MILLIS, 1)?
+        .pop()
+        .map(|one| one.due);
+    let withdrawal = private
+        .due_withdrawals(MAX_MILLIS, 1)?
+        .pop()
+        .map(|one| one.due);
+    let first = topic
+        .into_iter()
+        .chain(withdrawal)
+        .min()
+        .unwrap_or(MAX_MILLIS);
     Ok((
         private.due_withdrawals(now, BATCH / 2)?,
         private.due_contact_topics(now, BATCH)?,
-        is_idle,
+        Duration::from_millis(first.saturating_sub(now)),
     ))
 }
 

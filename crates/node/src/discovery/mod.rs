@@ -28,9 +28,9 @@ use crate::{
     network::{Clock, Input},
 };
 
-/// How often the connected peers are checked: while something is missing, and otherwise.
+/// How often the connected peers are checked while the user waits, and at most otherwise.
 const BUSY: Duration = Duration::from_millis(500);
-const IDLE: Duration = Duration::from_secs(2);
+const MIN_INTERVAL: Duration = Duration::from_secs(2);
 /// The short interval holds so long after a person's request.
 const BUSY_FOR: Millis = 60_000;
 /// With fewer mirrors of an account, or no more remote peers than this, more are sought now and then.
@@ -261,7 +261,10 @@ impl Discovery {
         connected: Connected,
         stop: CancellationToken,
     ) {
+        // A run that has panicked leaves its searches marked as running.
+        self.state().schedules.clear();
         let mut running = JoinSet::new();
+        let mut watcher = self.0.home.changes().watch_all(MIN_INTERVAL);
         while let Some(presence) = connected().await {
             let requests = std::mem::take(&mut self.state().requests);
             let this = self.clone();
@@ -278,11 +281,19 @@ impl Discovery {
             for (directory, target) in due {
                 running.spawn(self.clone().search(directory, target));
             }
+            let deadline = self
+                .state()
+                .schedules
+                .values()
+                .filter_map(Schedule::deadline)
+                .min();
+            watcher.wake_at(deadline, (self.0.clock)());
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = self.0.wake.notified() => {}
                 Some(_) = running.join_next() => {}
-                () = tokio::time::sleep(if busy { BUSY } else { IDLE }) => {}
+                () = tokio::time::sleep(BUSY), if busy => {}
+                () = watcher.wait() => {}
             }
         }
     }

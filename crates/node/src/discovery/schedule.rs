@@ -116,6 +116,12 @@ impl Schedule {
         (!entry.running).then(|| self.start_time(entry))
     }
 
+    /// When the next search may start.
+    pub(super) fn deadline(&self) -> Option<Millis> {
+        let waiting = self.entries.values().filter(|entry| !entry.running);
+        waiting.map(|entry| self.start_time(entry)).min()
+    }
+
     /// Starts the most urgent search that is due.
     pub(super) fn start(&mut self, now: Millis) -> Option<Target> {
         if self.entries.values().filter(|entry| entry.running).count() >= MAX_SEARCHES {

@@ -41,7 +41,7 @@ use crate::{
 };
 
 /// How often the public follows and their connected mirrors are read: right after the user has
-/// changed something, and when idle.
+/// changed something, and at most otherwise.
 const PRESENCE_INTERVAL: (Duration, Duration) =
     (Duration::from_millis(100), Duration::from_secs(10));
 /// How often all histories are checked against the deadlines and limits.
@@ -49,7 +49,7 @@ const REVIEW_INTERVAL: Duration = Duration::from_secs(5 * 60);
 /// The least pause after a review, and the factor on its duration: many histories take long.
 const REVIEW_PAUSE: Duration = Duration::from_secs(1);
 const REVIEW_PAUSE_FACTOR: u32 = 20;
-/// How often the user's location and history are checked without an event.
+/// The minimum interval between checks of the user's location and history without an event.
 const PUBLISH_INTERVAL: Duration = Duration::from_secs(10);
 /// The least time between two passes over the catalog.
 const CATALOG_PAUSE: Duration = Duration::from_secs(5);
@@ -169,9 +169,13 @@ impl GitTorrent {
         self.server().filter(|_| has_it).map(|server| server.port)
     }
 
-    /// Runs the service, for ever.
+    /// Runs the service, for ever. It can be called again after a panic.
     pub async fn run(&self, outputs: Outputs, connected: Connected) {
-        self.0.follower.outputs.get_or_init(|| outputs.clone());
+        if self.0.follower.outputs.set(outputs.clone()).is_err() {
+            // An earlier run has taken the signal, and its watchers have ended.
+            self.0.switched.notify_one();
+            lock(&self.0.watchers).clear();
+        }
         tokio::join!(
             self.dispatch_events(&outputs),
             self.keep_published(&outputs),
@@ -206,6 +210,7 @@ impl GitTorrent {
         // Until the switch is set at startup, "off" would withdraw the history from its followers.
         self.0.switched.notified().await;
         let mut was_on = false;
+        let mut watcher = self.library().home.changes().watch_store(PUBLISH_INTERVAL);
         loop {
             let (library, now, on) = (self.library(), self.now(), self.server().is_some());
             let turned_off = std::mem::replace(&mut was_on, on) && !on;
@@ -220,6 +225,8 @@ impl GitTorrent {
                 (located, committed, before != after)
             });
             if let Ok((located, committed, changed)) = step.await {
+                // A history has its own deadline for dropping deleted posts.
+                watcher.retry_if(on || located.is_err() || committed.is_err());
                 if matches!(located, Ok(true)) {
                     drop(outputs.inputs.send(Input::Changed).await);
                 }
@@ -231,18 +238,23 @@ impl GitTorrent {
                     self.0.review.notify_one();
                 }
             }
-            drop(timeout(PUBLISH_INTERVAL, self.0.publish.notified()).await);
+            tokio::select! {
+                () = watcher.wait() => {}
+                () = self.0.publish.notified() => {}
+            }
         }
     }
 
     /// Runs a watcher for each public follow.
     async fn keep_watching(&self, connected: Connected) {
         let (mut tasks, mut pause) = (JoinSet::new(), PRESENCE_INTERVAL.0);
+        let mut changes = self.library().home.changes().watch_all(PRESENCE_INTERVAL.1);
         loop {
-            pause = match timeout(pause, self.0.presence.notified()).await {
-                Ok(()) => PRESENCE_INTERVAL.0,
-                Err(_) => PRESENCE_INTERVAL.1.min(pause * 2),
-            };
+            tokio::select! {
+                () = self.0.presence.notified() => pause = PRESENCE_INTERVAL.0,
+                () = sleep(pause), if pause < PRESENCE_INTERVAL.1 => pause *= 2,
+                () = changes.wait() => {}
+            }
             let Some(mut presence) = connected().await else {
                 return;
             };

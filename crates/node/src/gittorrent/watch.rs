@@ -15,7 +15,7 @@ const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_se
 /// The least time between two syncs.
 const PAUSE: Duration = Duration::from_millis(100);
 /// How often the record of an account that is not on GitTorrent is checked again.
-const RECHECK: Duration = Duration::from_secs(60);
+const RECHECK: Duration = Duration::from_mins(10);
 
 /// What a watcher depends on. Any change ends a pause.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

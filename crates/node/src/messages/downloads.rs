@@ -262,6 +262,13 @@ impl Downloads {
         Ok(has_changed || !changes.is_empty())
     }
 
+    /// Whether any file is still wanted.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.wanted
+            .as_ref()
+            .is_some_and(|wanted| !wanted.is_empty())
+    }
+
     /// Deletes the downloads that are not wanted any more. True if the wanted ones have changed.
     fn sweep(&mut self, wanted: BTreeSet<i64>) -> bool {
         if self.wanted.as_ref() == Some(&wanted) {

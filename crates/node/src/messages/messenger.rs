@@ -15,12 +15,14 @@ use tokio::sync::watch;
 
 use super::call_client::{CallAction, CallClient, CallError, CallView, MediaRoute};
 use crate::{
+    changes::Watcher,
     home::Home,
     identity::{IdentityError, device_key_of},
 };
 
 /// The first release of the library with all known security fixes.
 const CURRENT_VERSION: [u32; 3] = [0, 2, 23];
+const INPUT_CAPACITY: usize = 256;
 
 /// The state of the Tox client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,8 +84,10 @@ pub struct ChatStatus {
 #[derive(Debug)]
 pub(crate) enum Input {
     Tox(ToxEvent),
-    /// The store may have changed.
+    /// Messages or contacts may have changed.
     Changed,
+    /// Anything in the store may have changed.
+    Committed,
     Typing(Peer),
     Call(CallClient, CallAction, mpsc::Sender<Result<(), CallError>>),
     Stop,
@@ -96,7 +100,7 @@ pub struct Inputs(pub(super) mpsc::Receiver<Input>);
 /// The handle to the message service.
 #[derive(Debug)]
 pub struct Messenger {
-    inputs: mpsc::SyncSender<Input>,
+    inputs: Mutex<mpsc::SyncSender<Input>>,
     status: Mutex<ChatStatus>,
     changes: watch::Sender<()>,
     media: Mutex<Option<MediaRoute>>,
@@ -107,11 +111,11 @@ impl Messenger {
     /// A handle, and the inputs for `Node::run_messenger`.
     #[must_use]
     pub fn new() -> (Self, Inputs) {
-        let (inputs, receiver) = mpsc::sync_channel(256);
+        let (inputs, receiver) = mpsc::sync_channel(INPUT_CAPACITY);
         let (status, changes) = (Mutex::default(), watch::Sender::new(()));
         (
             Self {
-                inputs,
+                inputs: inputs.into(),
                 status,
                 changes,
                 media: Mutex::default(),
@@ -119,6 +123,32 @@ impl Messenger {
             },
             Inputs(receiver),
         )
+    }
+
+    /// Ends the current run of the service, if there is one, and returns the inputs for another.
+    #[must_use]
+    pub fn reset(&self) -> Inputs {
+        let (inputs, receiver) = mpsc::sync_channel(INPUT_CAPACITY);
+        *self.inputs.lock().unwrap_or_else(PoisonError::into_inner) = inputs;
+        *self.media() = None;
+        self.set_status(&ChatStatus::default());
+        Inputs(receiver)
+    }
+
+    fn sender(&self) -> mpsc::SyncSender<Input> {
+        self.inputs
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
+    }
+
+    /// Wakes the service after commits, for ever. It needs this in a
+    /// [monitored](crate::changes::Changes::set_monitored) data directory.
+    pub async fn forward_changes(&self, mut watcher: Watcher) {
+        loop {
+            watcher.wait().await;
+            drop(self.sender().try_send(Input::Committed));
+        }
     }
 
     /// Passes on an event of the Tox client. It blocks while the service is behind.
@@ -129,7 +159,7 @@ impl Messenger {
                     route.receive(frame);
                 }
             }
-            event => drop(self.inputs.send(Input::Tox(event))),
+            event => drop(self.sender().send(Input::Tox(event))),
         }
     }
 
@@ -139,7 +169,10 @@ impl Messenger {
     /// [`CallError`]; nothing has changed then.
     pub fn control_call(&self, client: &CallClient, action: CallAction) -> Result<(), CallError> {
         let (reply, result) = mpsc::channel();
-        drop(self.inputs.send(Input::Call(client.clone(), action, reply)));
+        drop(
+            self.sender()
+                .send(Input::Call(client.clone(), action, reply)),
+        );
         result.recv().unwrap_or(Err(CallError::Offline))
     }
 
@@ -175,16 +208,16 @@ impl Messenger {
     /// Ends the service after it has published what is pending. It blocks like [`report`](Self::report).
     pub fn stop(&self) {
         self.has_stopped.send_replace(true);
-        drop(self.inputs.send(Input::Stop));
+        drop(self.sender().send(Input::Stop));
     }
 
     /// Makes the service look at the store now rather than at its next tick.
     pub fn wake(&self) {
-        drop(self.inputs.try_send(Input::Changed));
+        drop(self.sender().try_send(Input::Changed));
     }
 
     pub(crate) fn typing(&self, peer: Peer) {
-        drop(self.inputs.try_send(Input::Typing(peer)));
+        drop(self.sender().try_send(Input::Typing(peer)));
     }
 
     /// The current status.

@@ -4,7 +4,10 @@ mod events;
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, mpsc::RecvTimeoutError},
+    sync::{
+        Arc,
+        mpsc::{Receiver, RecvTimeoutError},
+    },
     time::Duration,
 };
 
@@ -24,7 +27,8 @@ use super::{
 };
 use crate::{friends::FriendError, home::Home, identity::Identity};
 
-const IDLE_TICK: Duration = Duration::from_secs(2);
+/// The tick for a while after an input or an error, and while a timer runs.
+const ACTIVE_TICK: Duration = Duration::from_secs(2);
 const BUSY_TICK: Duration = Duration::from_millis(250);
 /// The tick while a download is being stored.
 const STORING_TICK: Duration = Duration::from_millis(20);
@@ -36,7 +40,7 @@ const BATCH: usize = 64;
 const MIN_INTERVAL: Millis = 1_000;
 /// How often grants and queued messages are checked for expiry.
 const EXPIRY_INTERVAL: Millis = 3_600_000;
-/// How long the outbox is checked after an input, and how often without one.
+/// How long the outbox is checked after an input, and how often at most without one.
 const ACTIVE: Millis = 5_000;
 const IDLE_INTERVAL: Millis = 30_000;
 
@@ -74,6 +78,8 @@ struct Schedule {
     next_expiry: Millis,
     next_files: Millis,
     next_progress: Millis,
+    /// The loop ticks until then, and sleeps afterwards.
+    awake_until: Millis,
     /// The last input, and the store's generation then.
     last_input: (Millis, u64),
 }
@@ -115,9 +121,7 @@ pub(crate) fn run(
         messenger,
         link,
     };
-    while service.round(&inputs) {}
-    // The client's last events must not block on the channel while it is shut down.
-    drop(inputs);
+    service.serve(inputs);
     (service.here.now, service.due) = (host.now(), Schedule::default());
     service.disconnect(|_| false);
     *messenger.media() = None;
@@ -136,23 +140,47 @@ fn log(result: Result<(), MessageError>) {
 }
 
 impl Service<'_> {
-    /// Sends what is due, then waits for inputs and handles them. False once it is stopped.
-    fn round(&mut self, Inputs(inputs): &Inputs) -> bool {
-        log(self.sync());
-        log(self.sync_files());
-        log(self.sync_call());
-        log(self.publish());
-        self.report();
+    /// Drops the inputs at the end, also in a panic, so that the client's last events cannot block
+    /// its shutdown.
+    fn serve(&mut self, Inputs(inputs): Inputs) {
+        while self.round(&inputs) {}
+    }
+
+    /// How long to wait for the next input.
+    fn timeout(&self) -> Duration {
+        let now = self.here.now;
         let is_busy = self.link.is_busy()
             || self.calls.is_busy()
             || !self.progress.is_empty()
-            || self.due.next_publish + MIN_INTERVAL > self.here.now;
-        let tick = match is_busy {
-            _ if self.downloads.is_storing() => STORING_TICK,
-            true => BUSY_TICK,
-            false => IDLE_TICK,
-        };
-        let first = match inputs.recv_timeout(tick) {
+            || self.due.next_publish + MIN_INTERVAL > now;
+        let is_active = now < self.due.awake_until
+            || self.downloads.is_waiting() && !self.link.connections.is_empty()
+            || !self.home.changes().is_monitored();
+        if self.downloads.is_storing() {
+            STORING_TICK
+        } else if is_busy {
+            BUSY_TICK
+        } else if is_active {
+            ACTIVE_TICK
+        } else {
+            Duration::from_millis(self.due.next_expiry.saturating_sub(now))
+        }
+    }
+
+    /// Sends what is due, then waits for inputs and handles them. False once it is stopped.
+    fn round(&mut self, inputs: &Receiver<Input>) -> bool {
+        let results = [
+            self.sync(),
+            self.sync_files(),
+            self.sync_call(),
+            self.publish(),
+        ];
+        if results.iter().any(Result::is_err) {
+            self.due.awake_until = self.here.now + ACTIVE;
+        }
+        results.into_iter().for_each(log);
+        self.report();
+        let first = match inputs.recv_timeout(self.timeout()) {
             Ok(input) => Some(input),
             Err(RecvTimeoutError::Timeout) => None,
             Err(RecvTimeoutError::Disconnected) => return false,
@@ -163,8 +191,12 @@ impl Service<'_> {
             self.due = Schedule::default();
         }
         for input in first.into_iter().chain(inputs.try_iter()).take(BATCH) {
-            self.due.last_input.0 = self.here.now;
+            self.due.awake_until = self.here.now + ACTIVE;
+            if !matches!(input, Input::Committed) {
+                self.due.last_input.0 = self.here.now;
+            }
             match input {
+                Input::Committed => {}
                 Input::Stop => return false,
                 Input::Changed => self.due.next_files = 0,
                 Input::Call(client, action, reply) => {

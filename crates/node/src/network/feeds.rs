@@ -51,8 +51,8 @@ impl Feeds {
         }
     }
 
-    /// Polls the feeds that are due and not busy.
-    pub(super) fn go(&self, parts: &Adapters, now: Millis) {
+    /// Polls the feeds that are due and not busy. Returns the time of the next poll.
+    pub(super) fn start_due(&self, parts: &Adapters, now: Millis) -> Option<Millis> {
         let due = webfeeds::due(&parts.home, now).unwrap_or_else(|error| {
             tracing::warn!(%error, "could not check which web feeds are due");
             Vec::new()
@@ -69,6 +69,11 @@ impl Feeds {
                 tokio::spawn(turn.take(parts.clone()));
             }
         }
+        let all = parts.home.store().read().ok()?.web_feeds().ok()?;
+        all.iter()
+            .filter(|feed| !feed.gone)
+            .map(|feed| feed.next)
+            .min()
     }
 
     fn busy(&self) -> MutexGuard<'_, BTreeMap<Account, Millis>> {

@@ -1,6 +1,11 @@
 //! Schedules feed fetches. Text and media have separate queues, so videos cannot starve text.
 
-use std::{collections::BTreeMap, future::pending, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    future::pending,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::Arc,
+};
 
 use ourspace_protocol::{account::Account, time::Millis};
 use tokio::{
@@ -79,7 +84,16 @@ impl Work {
                 let (handle, stop) = (Handle::current(), stop.clone());
                 // A video download can take hours, so allow cancellation. Received data is kept.
                 let run = async move { stop.run_until_cancelled(run).await };
-                line.running.spawn_blocking(move || handle.block_on(run));
+                line.running.spawn_blocking(move || {
+                    // One feed must not stop the others, so a panic is retried like missing data.
+                    catch_unwind(AssertUnwindSafe(|| handle.block_on(run))).unwrap_or(Some(Done {
+                        account,
+                        part,
+                        new: false,
+                        missing: true,
+                        lacks_media: false,
+                    }))
+                });
             }
         }
     }

@@ -12,6 +12,7 @@ mod feeds;
 mod fetch_queue;
 mod hedged_session;
 mod jobs;
+mod local_state;
 mod older;
 mod polling;
 mod rate_limit;

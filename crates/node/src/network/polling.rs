@@ -7,7 +7,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{
         Arc,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        atomic::{AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -18,7 +18,7 @@ use ourspace_protocol::{
     account::Account, announcement::Announcement, dag::Cid, heads::Heads, machine::rng::Rng,
     time::Millis,
 };
-use tokio::sync::mpsc;
+use tokio::{sync::mpsc, task::JoinHandle};
 
 use super::{
     adapters::{Adapters, EventBus, Input},
@@ -26,6 +26,7 @@ use super::{
     resolver::{ResolverKind, resolve},
 };
 use crate::{
+    changes::Watcher,
     home::Home,
     mirror::{self, Quotas},
 };
@@ -54,8 +55,7 @@ pub(super) struct Rounds {
     rng: Rng,
     inputs: mpsc::WeakSender<Input>,
     web_feeds: Feeds,
-    /// Whether maintenance is running.
-    busy: Arc<AtomicBool>,
+    cleanup: Option<JoinHandle<()>>,
     evict_at: Millis,
     /// The earliest time to rewrite packs; postponed after a failure.
     free_at: Arc<AtomicU64>,
@@ -76,7 +76,7 @@ impl Rounds {
             rng: Rng::new(u64::from_le_bytes(seed)),
             inputs: inputs.downgrade(),
             web_feeds: Feeds::new(happened),
-            busy: Arc::default(),
+            cleanup: None,
             evict_at: 0,
             free_at: Arc::default(),
             kept: Arc::default(),
@@ -177,7 +177,12 @@ impl Rounds {
     }
 
     /// Starts the polls that are due. Returns the quiet follow that was polled, if any.
-    pub(super) fn go(&mut self, parts: &Adapters, now: Millis) -> Option<Account> {
+    pub(super) fn start_due(
+        &mut self,
+        parts: &Adapters,
+        watcher: &mut Watcher,
+        now: Millis,
+    ) -> Option<Account> {
         let due = self.quiet.iter_mut().find(|(_, at)| **at <= now);
         let quiet = due.map(|(account, at)| {
             *at = now + QUIET_INTERVAL / 2 + self.rng.below(QUIET_INTERVAL);
@@ -192,21 +197,23 @@ impl Rounds {
             let account = *account;
             self.find(parts, (account, Vec::new()), now);
         }
-        self.web_feeds.go(parts, now);
-        self.chores(parts, now);
+        let hosts = self.named.values().map(|(_, at)| at);
+        watcher.wake_at(self.quiet.values().chain(hosts).min().copied(), now);
+        watcher.wake_at(self.web_feeds.start_due(parts, now), now);
+        match self.cleanup.as_ref().is_none_or(JoinHandle::is_finished) {
+            true => self.cleanup = Some(self.start_cleanup(parts, now)),
+            false => watcher.wake_in(Duration::ZERO),
+        }
         quiet
     }
 
-    /// Indexes pending pages and evicts excess files, unless a previous run is still active.
-    fn chores(&mut self, parts: &Adapters, now: Millis) {
-        if self.busy.swap(true, Ordering::AcqRel) {
-            return;
-        }
+    /// Indexes pending pages and evicts excess files.
+    fn start_cleanup(&mut self, parts: &Adapters, now: Millis) -> JoinHandle<()> {
         let evicts = self.evict_at <= now;
         if evicts {
             self.evict_at = now + EVICT_INTERVAL;
         }
-        let (home, busy) = (Arc::clone(&parts.home), Arc::clone(&self.busy));
+        let home = Arc::clone(&parts.home);
         let (kept, inputs) = (Arc::clone(&self.kept), self.inputs.upgrade());
         let (free_at, mirrors) = (Arc::clone(&self.free_at), Arc::clone(&parts.mirrors));
         tokio::task::spawn_blocking(move || {
@@ -238,8 +245,7 @@ impl Rounds {
                 }
                 Err(error) => tracing::warn!(%error, "could not measure storage use"),
             }
-            busy.store(false, Ordering::Release);
-        });
+        })
     }
 }
 

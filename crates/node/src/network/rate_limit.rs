@@ -75,6 +75,10 @@ impl Shares {
         taken.is_some_and(|taken| taken.overdrawn(now).is_some())
     }
 
+    pub(super) fn has_held(&self) -> bool {
+        !self.held.is_empty()
+    }
+
     /// Removes and returns the records whose hold has expired.
     pub(super) fn release(&mut self, now: Millis) -> Vec<Verified<SignedRecord>> {
         self.taken.retain(|_, taken| !taken.has_drained(now));

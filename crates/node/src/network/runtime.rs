@@ -1,16 +1,11 @@
 //! The node's event loop.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use ourspace_protocol::{
-    account::Account, announcement::Announcement, dag::Cid, record::SignedRecord, time::Millis,
+    account::Account, announcement::Announcement, record::SignedRecord, time::Millis,
     verify::Verified,
 };
-use ourspace_store::{Follow, Named};
 use tokio::{sync::mpsc, task::JoinError};
 use tokio_util::sync::CancellationToken;
 
@@ -20,25 +15,24 @@ use super::{
     announcements::Outcome,
     fetch_queue::Work,
     jobs::{Done, Tools},
+    local_state::{self, LocalState},
     older,
     polling::Rounds,
     rate_limit::Shares,
     restore_sync::RestoreSync,
 };
 use crate::{
-    HomeError, follows,
-    home::Home,
+    HomeError,
+    changes::Watcher,
     mirror,
     mirror::{Applied, MirrorError},
-    replication_status, restore_guard, webfeeds,
+    replication_status, restore_guard,
 };
 
-/// Polling interval for changes by commands that were killed before they could notify the node.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// The minimum interval between maintenance rounds.
+const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(2);
 /// Announcements applied per batch.
 const APPLY_BATCH: usize = 64;
-/// Announcements read from the outbox per batch.
-const OUTBOX_BATCH: usize = 64;
 /// Maximum records buffered for retry after a failed write.
 const MAX_UNWRITTEN: usize = 4_096;
 /// Capacity of the input channel.
@@ -59,7 +53,7 @@ pub struct Runtime {
     /// Records that could not be written, newest last.
     unwritten: Vec<Verified<SignedRecord>>,
     /// The search for posts newer than a restored backup.
-    returning: Option<RestoreSync>,
+    restore_sync: Option<RestoreSync>,
 }
 
 impl Runtime {
@@ -72,7 +66,7 @@ impl Runtime {
         let happened = EventBus::new();
         let own = parts.home.account()?;
         let runtime = Self {
-            returning: RestoreSync::begin(&parts)?,
+            restore_sync: RestoreSync::begin(&parts)?,
             parts,
             inputs,
             happened: happened.clone(),
@@ -92,32 +86,55 @@ impl Runtime {
     /// # Errors
     /// [`HomeError`] if the data directory cannot be read at startup.
     pub async fn run(mut self, stop: CancellationToken) -> Result<(), HomeError> {
-        self.look().await?;
-        let mut look = tokio::time::interval(POLL_INTERVAL);
-        look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        self.serve(stop).await
+    }
+
+    /// Like [`run`](Self::run), but it can be called again after an error or a panic, with the same
+    /// input channel. The earlier call's token must be canceled, which ends its fetches.
+    ///
+    /// # Errors
+    /// See [`run`](Self::run).
+    pub async fn serve(&mut self, stop: CancellationToken) -> Result<(), HomeError> {
+        self.work.shutdown().await;
+        self.work = Work::default();
+        self.recheck_all();
+        let mut watcher = self.parts.home.changes().watch_all(MAINTENANCE_INTERVAL);
+        self.reload().await?;
+        self.begin_jobs(&stop);
+        self.maintain(&mut watcher).await;
         loop {
             self.begin_jobs(&stop);
+            watcher.retry_if(
+                self.restore_sync.is_some() || !self.unwritten.is_empty() || self.shares.has_held(),
+            );
             let wait = self.until_job();
             tokio::select! {
                 () = stop.cancelled() => break,
                 input = self.inputs.recv() => match input {
-                    Some(input) => note(self.input(input).await),
+                    Some(input) => watcher.retry_if(has_failed(self.input(input).await)),
                     None => break,
                 },
                 done = self.work.ended() => self.done(done).await,
-                _ = look.tick() => {
-                    note(self.look().await);
-                    self.make_up().await;
-                    self.come_back().await;
-                    self.reach().await;
-                    let looked_for = self.rounds.go(&self.parts, self.now());
-                    self.go_on(looked_for);
-                }
+                () = watcher.wait() => self.maintain(&mut watcher).await,
                 () = tokio::time::sleep(wait) => {}
             }
         }
         self.work.shutdown().await;
         Ok(())
+    }
+
+    /// Does the work that is due, and sets the next deadline.
+    async fn maintain(&mut self, watcher: &mut Watcher) {
+        watcher.retry_if(has_failed(self.reload().await));
+        self.apply_deferred().await;
+        self.sync_after_restore().await;
+        watcher.wake_at(
+            replication_status::deadline(&self.parts.home, self.now()),
+            self.now(),
+        );
+        self.update_replication().await;
+        let polled = self.rounds.start_due(&self.parts, watcher, self.now());
+        self.resume_quiet(polled);
     }
 
     fn now(&self) -> Millis {
@@ -126,7 +143,7 @@ impl Runtime {
 
     fn until_job(&self) -> Duration {
         let wake = self.work.wake();
-        wake.map_or(POLL_INTERVAL, |at| {
+        wake.map_or(Duration::MAX, |at| {
             Duration::from_millis(at.saturating_sub(self.now()))
         })
     }
@@ -141,7 +158,7 @@ impl Runtime {
                 Input::Changed => changed = true,
                 Input::Again => {
                     changed = true;
-                    self.again();
+                    self.recheck_all();
                 }
                 Input::Find(account, locations) => self.find(account, locations),
             }
@@ -152,7 +169,7 @@ impl Runtime {
         }
         self.admit(&news).await;
         if changed {
-            self.look().await?;
+            self.reload().await?;
             if self
                 .parts
                 .home
@@ -227,7 +244,7 @@ impl Runtime {
     }
 
     /// Applies records that were held or could not be written. Peers consider them delivered.
-    async fn make_up(&mut self) {
+    async fn apply_deferred(&mut self) {
         let mut records = std::mem::take(&mut self.unwritten);
         records.extend(self.shares.release(self.now()));
         let bare = |record| Announcement::of(record, None).ok().map(Arc::new);
@@ -237,28 +254,28 @@ impl Runtime {
         }
     }
 
-    async fn come_back(&mut self) {
-        let Some(returning) = &mut self.returning else {
+    async fn sync_after_restore(&mut self) {
+        let Some(restore_sync) = &mut self.restore_sync else {
             return;
         };
-        if returning.is_over(&self.parts).await {
-            self.returning = None;
+        if restore_sync.is_over(&self.parts).await {
+            self.restore_sync = None;
             // Merging other devices' changes was deferred until now.
             self.work.push(self.own, self.now());
-        } else if returning.is_due() {
+        } else if restore_sync.is_due() {
             self.find(self.own, Vec::new());
         }
     }
 
     /// Records whether a peer has the user's newest posts.
-    async fn reach(&mut self) {
+    async fn update_replication(&mut self) {
         let (home, mirrors) = (
             Arc::clone(&self.parts.home),
             Arc::clone(&self.parts.mirrors),
         );
         let now = self.now();
-        let reach = move || replication_status::look(&home, &*mirrors, now);
-        match tokio::task::spawn_blocking(reach).await {
+        let update_replication = move || replication_status::look(&home, &*mirrors, now);
+        match tokio::task::spawn_blocking(update_replication).await {
             Ok(Ok(true)) => self.happened.tell(NodeEvent::Feed(self.own)),
             Ok(Err(error)) => {
                 tracing::warn!(%error, "could not update which peers have your newest posts")
@@ -275,7 +292,7 @@ impl Runtime {
 
     /// Resumes fetching a quiet follow only if data is missing, so a complete one sends no
     /// requests.
-    fn go_on(&mut self, quiet: Option<Account>) {
+    fn resume_quiet(&mut self, quiet: Option<Account>) {
         let home = &self.parts.home;
         let lacks = |account: &Account| mirror::is_missing(home, *account).unwrap_or(true);
         if let Some(account) = quiet.filter(lacks) {
@@ -284,7 +301,7 @@ impl Runtime {
     }
 
     /// Rechecks all follows for missing data.
-    fn again(&mut self) {
+    fn recheck_all(&mut self) {
         let now = self.now();
         for account in self.joined.keys().chain(self.rounds.quiet()) {
             self.work.push(*account, now);
@@ -292,14 +309,14 @@ impl Runtime {
     }
 
     /// Picks up follows and posts that commands have changed.
-    async fn look(&mut self) -> Result<(), HomeError> {
+    async fn reload(&mut self) -> Result<(), HomeError> {
         let home = Arc::clone(&self.parts.home);
         let (seen, now) = (self.rounds.seen, self.now());
-        let looked = tokio::task::spawn_blocking(move || look(&home, seen, now)).await;
+        let looked = tokio::task::spawn_blocking(move || local_state::read(&home, seen, now)).await;
         let Ok(looked) = looked else {
             return Ok(());
         };
-        let Looked {
+        let LocalState {
             pushed,
             quiet,
             named,
@@ -399,86 +416,7 @@ impl Runtime {
     }
 }
 
-fn note(done: Result<(), HomeError>) {
-    if let Err(error) = done {
-        tracing::warn!(%error, "could not read the data directory; will retry");
-    }
-}
-
-struct Looked {
-    /// The user's account and public follows (true), and friends and contacts who are followed quietly (false).
-    pushed: BTreeMap<Account, bool>,
-    /// The other quiet follows, which are polled.
-    quiet: BTreeSet<Account>,
-    /// User-supplied feed locations.
-    named: BTreeMap<Account, Named>,
-    /// The root of the user's feed.
-    root: Option<Cid>,
-    /// Pending announcements, with their outbox numbers.
-    outgoing: Vec<(i64, Arc<Announcement>)>,
-}
-
-fn look(home: &Home, seen: Option<Cid>, now: Millis) -> Result<Looked, HomeError> {
-    let own = home.account()?;
-    let root = home.store().read()?.root(own)?.map(|root| root.cid);
-    if root != seen {
-        // Another device, or another command, may have changed the public list.
-        reconcile(home, now);
-    }
-    let follows = {
-        let reader = home.store().read()?;
-        let web = reader.web_feeds()?.into_iter();
-        // Web feeds have synthetic accounts, which never publish.
-        let web: BTreeSet<Account> = web.map(|feed| feed.account).collect();
-        let mut follows = reader.follows()?;
-        follows.retain(|follow| !web.contains(&follow.account));
-        follows
-    };
-    let (quiet, public): (Vec<&Follow>, Vec<&Follow>) =
-        follows.iter().partition(|follow| follow.quiet);
-    let public = public.iter().map(|follow| follow.account).chain([own]);
-    let mut pushed: BTreeMap<Account, bool> = public.map(|account| (account, true)).collect();
-    let mut quiet: BTreeSet<Account> = quiet.iter().map(|follow| follow.account).collect();
-    for friend in friends_and_contacts(home)? {
-        pushed.extend(quiet.remove(&friend).then_some((friend, false)));
-    }
-    let (named, waiting) = {
-        let reader = home.store().read()?;
-        (reader.locations()?, reader.outbox(OUTBOX_BATCH)?)
-    };
-    let outgoing = waiting.into_iter().filter_map(|outgoing| {
-        // The stored record and delta matched when they were signed.
-        let news = Announcement::of(outgoing.record, outgoing.delta).ok()?;
-        Some((outgoing.number, Arc::new(news)))
-    });
-    Ok(Looked {
-        pushed,
-        quiet,
-        named,
-        root,
-        outgoing: outgoing.collect(),
-    })
-}
-
-/// Applies the public follow list. Failures are logged and block nothing else.
-fn reconcile(home: &Home, now: Millis) {
-    if let Err(error) = follows::reconcile(home) {
-        tracing::warn!(%error, "could not apply your public follows");
-    }
-    if let Err(error) = webfeeds::reconcile(home, now) {
-        tracing::warn!(%error, "could not apply your public web feed follows");
-    }
-}
-
-fn friends_and_contacts(home: &Home) -> Result<Vec<Account>, HomeError> {
-    let reader = home.store().read()?;
-    let private = reader.private()?;
-    let active = private
-        .contacts()?
-        .into_iter()
-        .filter(|one| one.state.is_active());
-    Ok(active
-        .filter_map(|one| one.peer.account())
-        .chain(private.added_friends()?)
-        .collect())
+fn has_failed(result: Result<(), HomeError>) -> bool {
+    let log = |error: &_| tracing::warn!(%error, "could not read the data directory; will retry");
+    result.inspect_err(log).is_err()
 }

@@ -21,14 +21,15 @@ use tokio_util::sync::CancellationToken;
 use self::{outgoing::Outgoing, owing::Deliveries, rounds::Rounds};
 use crate::{
     HomeError,
+    changes::Watcher,
     home::Home,
     mailbox::kept,
     network::{Clock, EventBus, NodeEvent},
 };
 
-/// Interval for checking for pending work.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Interval for refreshing the set of mailboxes that this node holds.
+/// The minimum interval between rounds of scheduled work.
+const ROUND_INTERVAL: Duration = Duration::from_secs(1);
+/// The minimum interval for refreshing the set of mailboxes that this node holds.
 const REFRESH_INTERVAL: Millis = 10_000;
 /// Capacity of the input channel.
 const INPUT_CAPACITY: usize = 1024;
@@ -83,7 +84,7 @@ struct IngestState {
 
 impl std::fmt::Debug for NoticeService {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Mailroom")
+        f.debug_struct("NoticeService")
             .field("home", &self.home.path())
             .finish_non_exhaustive()
     }
@@ -127,30 +128,36 @@ impl NoticeService {
 
     /// Runs until canceled. Failures, such as a full disk, are retried.
     pub async fn run(mut self, stop: CancellationToken) {
-        let mut look = tokio::time::interval(POLL_INTERVAL);
-        look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        self.serve(stop).await;
+    }
+
+    /// Like [`run`](Self::run), but it can be called again after a panic, with the same input
+    /// channel.
+    pub async fn serve(&mut self, stop: CancellationToken) {
+        let mut watcher = self.home.changes().watch_store(ROUND_INTERVAL);
         let mut letters = Vec::new();
         let mut happened = self.happened.hear();
         let own = self.home.account().ok();
+        let mut done = self.run_due(&mut watcher).await;
         loop {
-            let done = tokio::select! {
+            if let Err(error) = done {
+                tracing::warn!(%error, "could not process notifications");
+                watcher.wake_in(Duration::ZERO);
+            }
+            watcher.wake_at(self.rounds.deadline(), self.now());
+            done = tokio::select! {
                 () = stop.cancelled() => return,
                 came = self.letters.recv_many(&mut letters, BATCH) => match came {
                     0 => return,
                     _ => self.open(std::mem::take(&mut letters)).await,
                 },
-                _ = look.tick() => self.look().await,
+                () = watcher.wait() => self.run_due(&mut watcher).await,
                 // A new post may have notices to deliver.
-                Ok(NodeEvent::Feed(whose)) = happened.recv() => {
-                    match Some(whose) == own {
-                        true => self.hand_over(self.now()).await,
-                        false => Ok(()),
-                    }
+                event = happened.recv() => match event {
+                    Ok(NodeEvent::Feed(account)) if Some(account) == own => self.hand_over(self.now()).await,
+                    _ => Ok(()),
                 }
             };
-            if let Err(error) = done {
-                tracing::warn!(%error, "could not process notifications");
-            }
         }
     }
 
@@ -158,13 +165,19 @@ impl NoticeService {
         (self.clock)()
     }
 
-    async fn look(&mut self) -> Result<(), HomeError> {
+    async fn run_due(&mut self, watcher: &mut Watcher) -> Result<(), HomeError> {
         let now = self.now();
         if self.rounds.kept_at <= now {
             self.rounds.kept_at = now + REFRESH_INTERVAL;
             self.kept = kept(&self.home)?;
+        } else {
+            watcher.wake_at(Some(self.rounds.kept_at), now);
         }
         self.hand_over(now).await?;
+        watcher.wake_at(
+            self.home.store().read()?.next_notice_delivery()?,
+            self.now(),
+        );
         self.go_round(now).await
     }
 

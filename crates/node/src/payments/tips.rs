@@ -46,7 +46,7 @@ pub(crate) struct Received {
     /// The decimals of a token that is not listed.
     pub(crate) decimals: Option<u8>,
     pub(crate) error: Option<String>,
-    next_check: Millis,
+    pub(crate) next_check: Millis,
 }
 
 impl Received {

@@ -55,6 +55,12 @@ impl Rounds {
         }
     }
 
+    /// When the next work is due.
+    pub(super) fn deadline(&self) -> Option<Millis> {
+        let fixed = [self.senders_at, self.others_at, self.expire_at];
+        self.compare.values().copied().chain(fixed).min()
+    }
+
     /// Schedules an early reconciliation of a changed mailbox.
     pub(super) fn changed(&mut self, account: Account, now: Millis) {
         let at = now + CHANGED_DELAY + self.rng.below(2 * CHANGED_DELAY);

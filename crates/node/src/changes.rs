@@ -1,0 +1,177 @@
+//! Change notifications, which let background services sleep until they have work (decision 0049).
+
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+
+use ourspace_protocol::time::Millis;
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep_until},
+};
+
+/// The longest sleep. Services need not report deadlines that are hours or days away.
+const MAX_SLEEP: Duration = Duration::from_mins(10);
+/// The default delay after a change, so that background work does not compete with its delivery.
+const DEBOUNCE: Duration = Duration::from_millis(100);
+
+/// Signals changes to a data directory and to its node's connections. Clones share their state.
+#[derive(Clone, Debug, Default)]
+pub struct Changes {
+    store: watch::Sender<()>,
+    all: watch::Sender<()>,
+    is_monitored: Arc<AtomicBool>,
+}
+
+impl Changes {
+    /// Wakes all watchers. The store calls this after each commit.
+    pub fn notify(&self) {
+        self.store.send_replace(());
+        self.all.send_replace(());
+    }
+
+    /// Reports a change of peers or addresses.
+    pub fn notify_network(&self) {
+        self.all.send_replace(());
+    }
+
+    /// Promises that network changes, clock jumps and other processes' commits will be reported.
+    /// Without that, watchers poll at their minimum interval.
+    pub fn set_monitored(&self) {
+        self.is_monitored.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_monitored(&self) -> bool {
+        self.is_monitored.load(Ordering::Relaxed)
+    }
+
+    /// A watcher of the store that wakes at most once per `min_interval`.
+    #[must_use]
+    pub fn watch_store(&self, min_interval: Duration) -> Watcher {
+        self.watch(&self.store, min_interval)
+    }
+
+    /// The same for the store and the network.
+    #[must_use]
+    pub fn watch_all(&self, min_interval: Duration) -> Watcher {
+        self.watch(&self.all, min_interval)
+    }
+
+    fn watch(&self, signal: &watch::Sender<()>, min_interval: Duration) -> Watcher {
+        let max_interval = if self.is_monitored() {
+            MAX_SLEEP
+        } else {
+            min_interval
+        };
+        Watcher {
+            changes: signal.subscribe(),
+            min_interval,
+            max_interval,
+            debounce: DEBOUNCE,
+            earliest: Instant::now() + min_interval,
+            deadline: Instant::now() + max_interval,
+        }
+    }
+}
+
+/// The timer of a service that does its work, sets its deadlines, and then calls
+/// [`wait`](Self::wait). A change during the work causes another round.
+#[derive(Debug)]
+pub struct Watcher {
+    changes: watch::Receiver<()>,
+    min_interval: Duration,
+    max_interval: Duration,
+    debounce: Duration,
+    earliest: Instant,
+    deadline: Instant,
+}
+
+impl Watcher {
+    pub(crate) fn with_debounce(self, debounce: Duration) -> Self {
+        Self { debounce, ..self }
+    }
+
+    /// Sets a deadline for the next wait, unless it has an earlier one.
+    pub fn wake_in(&mut self, delay: Duration) {
+        self.deadline = self.deadline.min(Instant::now() + delay.min(MAX_SLEEP));
+    }
+
+    /// The same for a wall-clock time.
+    pub(crate) fn wake_at(&mut self, time: Option<Millis>, now: Millis) {
+        if let Some(time) = time {
+            self.wake_in(Duration::from_millis(time.saturating_sub(now)));
+        }
+    }
+
+    /// Asks for another round after the minimum interval, as after an error.
+    pub fn retry_if(&mut self, is_unfinished: bool) {
+        if is_unfinished {
+            self.wake_in(Duration::ZERO);
+        }
+    }
+
+    /// Waits for a change or the deadline. It is cancel safe.
+    pub async fn wait(&mut self) {
+        tokio::select! {
+            () = sleep_until(self.deadline) => {}
+            Ok(()) = self.changes.changed() => self.wake_in(self.debounce),
+        }
+        sleep_until(self.deadline.max(self.earliest)).await;
+        self.changes.mark_unchanged();
+        self.earliest = Instant::now() + self.min_interval;
+        self.deadline = Instant::now() + self.max_interval;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::timeout;
+
+    use super::*;
+
+    const SHORT: Duration = Duration::from_millis(10);
+
+    async fn wakes(watcher: &mut Watcher) -> bool {
+        timeout(Duration::from_secs(30), watcher.wait())
+            .await
+            .is_ok()
+    }
+
+    async fn sleeps(watcher: &mut Watcher) -> bool {
+        timeout(DEBOUNCE * 2, watcher.wait()).await.is_err()
+    }
+
+    #[tokio::test]
+    async fn a_watcher_wakes_once_for_its_changes_and_deadlines() {
+        let changes = Changes::default();
+        assert!(
+            wakes(&mut changes.watch_store(SHORT)).await,
+            "it polls without a monitor"
+        );
+        changes.set_monitored();
+        let (mut store, mut all) = (changes.watch_store(SHORT), changes.watch_all(SHORT));
+        changes.notify_network();
+        assert!(wakes(&mut all).await && sleeps(&mut store).await);
+        changes.notify();
+        changes.notify();
+        assert!(wakes(&mut store).await && sleeps(&mut store).await);
+        store.wake_in(SHORT);
+        assert!(wakes(&mut store).await && sleeps(&mut store).await);
+    }
+
+    #[tokio::test]
+    async fn canceled_waits_lose_no_change_and_keep_the_minimum_interval() {
+        let (changes, start) = (Changes::default(), Instant::now());
+        changes.set_monitored();
+        let mut watcher = changes.watch_store(DEBOUNCE * 3);
+        changes.notify();
+        while timeout(SHORT, watcher.wait()).await.is_err() {
+            assert!(start.elapsed() < Duration::from_secs(30));
+        }
+        assert!(start.elapsed() >= DEBOUNCE * 3);
+    }
+}
