@@ -5,6 +5,7 @@ use ourspace_node::{
     connectivity::{Connectivity, Dht, DhtState, Invite, Party, Reach, ThirdParty},
     discovery::{Method, Outcome, Search},
     gittorrent::GitTorrentView,
+    health::{ServiceHealth, ServiceState},
     tor::TorView,
 };
 use ourspace_protocol::{
@@ -76,6 +77,28 @@ impl Explain {
             text,
         }));
         all
+    }
+
+    /// The services that have failed since the node started.
+    #[must_use]
+    pub fn services(self, health: &[ServiceHealth]) -> Vec<Finding> {
+        let finding = |service: &ServiceHealth| {
+            let key = match service.state {
+                ServiceState::Running => "health-recovered",
+                ServiceState::Restarting => "health-restarting",
+                _ => "health-failed",
+            };
+            Finding {
+                what: "service",
+                ok: service.state == ServiceState::Running,
+                text: self.0.x(key, &service.name),
+            }
+        };
+        health
+            .iter()
+            .filter(|service| service.failures > 0)
+            .map(finding)
+            .collect()
     }
 
     /// Reachability and the two DHTs.

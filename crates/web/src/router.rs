@@ -72,7 +72,17 @@ impl AppRouter {
 
     /// Starts serving the app.
     pub fn serve_app(&self, site: Arc<Site>, node: Node) {
-        let (mut auth, node) = (self.auth.clone(), Arc::new(node));
+        self.serve_shared(site, Arc::new(node));
+    }
+
+    /// Stops serving pages, and releases the node.
+    pub fn close(&self) {
+        *self.shown.write().unwrap_or_else(PoisonError::into_inner) = None;
+    }
+
+    /// Starts serving the app, with a node that others use too.
+    pub fn serve_shared(&self, site: Arc<Site>, node: Arc<Node>) {
+        let mut auth = self.auth.clone();
         auth.node = Some(Arc::clone(&node));
         let is_first_run = self.shown.read().is_ok_and(|setup| setup.is_some());
         let service = node

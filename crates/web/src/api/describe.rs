@@ -42,6 +42,7 @@ const SCHEMAS: &[(&str, &str)] = schemas![
     "friend-list",
     "friend-stats",
     "gittorrent",
+    "health",
     "invite",
     "item",
     "magnets",

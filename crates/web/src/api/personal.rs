@@ -297,6 +297,10 @@ pub(super) fn network(asked: &ApiCall) -> Result<Answer, Problem> {
     }))
 }
 
+pub(super) fn health(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.app.node.daemon().health())
+}
+
 pub(super) fn invite(asked: &ApiCall) -> Result<Answer, Problem> {
     let node = &asked.app.node;
     Answer::of(&node.named_invite(Handle::current().block_on(node.invite()))?)

@@ -298,6 +298,12 @@ pub(super) const ROUTES: &[Route] = &[
         personal::network,
     ),
     route(
+        ("GET", "/health"),
+        "List the node's background services, with their state and failures.",
+        Some("health"),
+        personal::health,
+    ),
+    route(
         ("GET", "/invite"),
         "Get this account's invite link, and whether it works outside the local network.",
         Some("invite"),

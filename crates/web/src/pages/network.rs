@@ -52,7 +52,7 @@ struct Page {
 
 /// The connectivity report, in the words that `doctor` uses.
 struct Report {
-    /// Reachability and the DHTs.
+    /// Failed services, reachability and the DHTs.
     status: Vec<Finding>,
     third_parties: Vec<String>,
     tor: TorView,
@@ -72,7 +72,11 @@ impl Report {
             .gittorrent(connectivity)
             .map_err(PageError::failed)?;
         Ok(Self {
-            status: explain.status(connectivity),
+            status: [
+                explain.services(&request.node().daemon().health()),
+                explain.status(connectivity),
+            ]
+            .concat(),
             third_parties: explain.third_parties(connectivity),
             tor_findings: explain.tor(&tor),
             tor: TorView { url, ..tor },

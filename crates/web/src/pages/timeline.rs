@@ -189,6 +189,7 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
         AccountProblem::DeniedDevice => ("problem-denied-device", "/settings/recovery#recover"),
         AccountProblem::EarlierSuccessor => ("problem-successor", "/devices"),
         AccountProblem::UnprovenRecovery => ("move-own-waiting", "/moves"),
+        AccountProblem::ServiceDown => ("problem-service", "/network"),
         AccountProblem::BackupFailed => ("backups-failed", "/settings/recovery"),
         AccountProblem::NoVault => ("problem-no-vault", "/settings/recovery#vault"),
         _ => return None,
