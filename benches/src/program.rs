@@ -114,6 +114,12 @@ impl Running {
         })
     }
 
+    /// The process ID.
+    #[must_use]
+    pub fn pid(&self) -> u32 {
+        self.child.id()
+    }
+
     /// The process ID of its one helper, for Tox or Tor.
     ///
     /// # Errors

@@ -7,6 +7,7 @@ pub mod loopback;
 pub mod mainline;
 pub mod peers;
 pub mod prepared;
+pub mod process;
 pub mod random;
 pub mod sample;
 pub mod signing;

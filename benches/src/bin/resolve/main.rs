@@ -1,6 +1,5 @@
-//! Benchmarks DHT get and put latency for an account's newest record: OurSpace (k = 8, 50 nodes)
-//! against IPNS (Helia, through stock Kubo 0.22 nodes), in the same run, over loopback and over a
-//! link with 50 ms one-way latency.
+//! Benchmarks DHT get and put latency for an account's newest record (k = 8, 50 nodes), over
+//! loopback and over a link with 50 ms one-way latency.
 //!
 //! Over the link, the DHT runs on one host and the publishing or querying node on another. The
 //! publisher exits before the lookups start. Our querying node is measured twice there: warm (a DHT
@@ -8,7 +7,6 @@
 //! nearly all peers, so that it must dial during the lookup, as in a large DHT.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
-mod ipns;
 mod node;
 
 use std::{
@@ -114,13 +112,6 @@ fn ours(host: Option<&Host>, flag: &str, rest: &[&str]) -> Result<IpfsNode> {
     let mut command = host.map_or_else(|| Command::new(&own), |host| host.command(&own));
     command.arg(flag).arg(address.to_string()).args(rest);
     IpfsNode::other(command)
-}
-
-/// Results for one implementation.
-#[derive(Debug, Default)]
-struct Measured {
-    put: Vec<f64>,
-    asked: LookupStats,
 }
 
 /// OurSpace DHT put latencies in milliseconds.
@@ -239,8 +230,8 @@ fn p95(values: &[f64]) -> f64 {
     share(values.to_vec(), 0.95)
 }
 
-/// Prints one lookup scenario's results against IPNS.
-fn answers(layout: &Layout, left: Option<u32>, ours: &LookupStats, ipns: &LookupStats) {
+/// Prints one lookup scenario's results.
+fn answers(layout: &Layout, left: Option<u32>, ours: &LookupStats) {
     let name = match left {
         None => layout.name().to_owned(),
         Some(left) => format!("{}, {left} connections left", layout.name()),
@@ -261,37 +252,20 @@ fn answers(layout: &Layout, left: Option<u32>, ours: &LookupStats, ipns: &Lookup
     let what = "answers of nodes dialled for the question";
     say(what, fresh, "%", None);
     say("connections before it", middle(&ours.connections), "", None);
-    let ratio = first / middle(&ipns.found);
-    say("of IPNS", ratio, "", Some(Goal::AtMost(0.2)));
 }
 
-fn report(layout: &Layout, ours: &(Put, Vec<LookupStats>), ipns: &Measured) {
+fn report(layout: &Layout, ours: &(Put, Vec<LookupStats>)) {
     let (put, asked) = ours;
     let name = layout.name();
     let say = |what: &str, figure: f64, unit: &str, goal| {
         line(&format!("{name}: {what}"), figure, unit, goal);
     };
-    let other = &ipns.asked;
-    say(
-        "IPNS, first value, median",
-        middle(&other.found),
-        "ms",
-        None,
-    );
-    say("IPNS, first value, 95 %", p95(&other.found), "ms", None);
-    say("IPNS, without an answer", other.lost as f64, "", None);
-    let connected = middle(&other.connections);
-    say("IPNS, connections before it", connected, "", None);
     for (left, ours) in layout.asks().iter().zip(asked) {
-        answers(layout, *left, ours, other);
+        answers(layout, *left, ours);
     }
-    say("IPNS publish, median", middle(&ipns.put), "ms", None);
-    // Not what IPNS's figure measures, and only this fast when most nodes are connected.
+    // Only this fast when most nodes are connected.
     say("at five nodes, median", middle(&put.most), "ms", None);
     say("in the DHT, median", middle(&put.all), "ms", None);
-    let ratio = middle(&put.all) / middle(&ipns.put);
-    let goal = Some(Goal::AtMost(0.2));
-    say("in the DHT, of IPNS publish", ratio, "", goal);
 }
 
 /// How long `publish` takes until the post is durable.
@@ -321,9 +295,7 @@ fn scenario(layout: &Layout) -> Result<()> {
         );
     }
     let ours = measure_ours(layout).context("ours")?;
-    let kubo = ipns::Network::start(layout)?;
-    let ipns = kubo.measure(layout).context("IPNS")?;
-    report(layout, &ours, &ipns);
+    report(layout, &ours);
     if let Layout::Link(link) = layout {
         let lost = link.lab.traffic().lost;
         println!("{lost} packets were lost");

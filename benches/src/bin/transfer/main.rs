@@ -114,7 +114,12 @@ fn report(rounds: &[[Figures; 2]]) {
         line(&format!("{name}: peak memory"), peak / 1e6, "MB", goal);
     }
     let goal = Some(Goal::AtMost(0.7));
-    line("wall time", ours[0] / kubo[0], "× Kubo", goal);
+    line(
+        "wall time",
+        ours[0] / kubo[0],
+        "× Kubo",
+        Some(Goal::AtMost(0.5)),
+    );
     line(
         "CPU time",
         (ours[1] + ours[2]) / (kubo[1] + kubo[2]),
