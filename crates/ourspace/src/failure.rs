@@ -6,6 +6,7 @@ use std::{
 };
 
 use clap::error::ErrorKind;
+use ourspace_daemon::error::Describe as _;
 use ourspace_node::{api::FollowsError, item_ref::WhichError, webfeeds::WebFeedError};
 use serde_json::json;
 
@@ -58,7 +59,7 @@ impl Failure {
     pub(crate) fn text(&self) -> String {
         match self {
             Self::Usage(text) => text.clone(),
-            Self::Refused(error) => chain(error),
+            Self::Refused(error) => error.describe(),
             Self::Hangup => String::new(),
         }
     }
@@ -79,19 +80,6 @@ impl Failure {
         writeln!(io::stderr().lock(), "{line}").ok();
         ExitCode::from(code)
     }
-}
-
-/// Joins an error and its causes, skipping any that the message already contains.
-fn chain(error: &anyhow::Error) -> String {
-    let mut text = error.to_string();
-    for cause in error.chain().skip(1) {
-        let cause = cause.to_string();
-        if !text.contains(&cause) {
-            text.push_str(": ");
-            text.push_str(&cause);
-        }
-    }
-    text
 }
 
 impl<E: Into<anyhow::Error>> From<E> for Failure {

@@ -1,25 +1,17 @@
-//! The `ourspace` binary: the command line and the daemon that runs a user's node.
+//! The `ourspace` binary: the command line. The node that `run` starts is in `ourspace_daemon`.
 //!
 //! ```text
 //! cli      argument parsing, commands, prompts and output
-//! daemon   the running node: wiring, bootstrap, control socket, web servers and shutdown
-//! clock    the system clock
-//! egress   the choice between a direct connection and Tor
 //! failure  error messages and exit codes
 //! log      logging to standard error
-//! net      socket creation
 //! ```
 //!
 //! Each command has a module in `cli::commands`; this file only parses arguments and dispatches.
-//! Only this crate prompts on the terminal, opens sockets and supplies the node with the time.
+//! Only this crate prompts on the terminal.
 
 mod cli;
-mod clock;
-mod daemon;
-mod egress;
 mod failure;
 mod log;
-mod net;
 
 use std::{env, io, process::ExitCode};
 

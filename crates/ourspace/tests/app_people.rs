@@ -9,6 +9,7 @@ use std::{
     time::Duration,
 };
 
+use crate::support::Place;
 use crate::{
     nodes::{Node, until},
     served::{Guest, Program, after, sound},
@@ -18,8 +19,8 @@ use serde_json::json;
 
 #[test]
 fn bookmarks_and_mutes_apply_locally() {
-    let author = Node::new();
-    let reader = Node::new();
+    let author = Node::in_process(Place::new());
+    let reader = Node::in_process(Place::new());
     let guest = Guest::enter(&reader.app);
     guest.follow(&author.place);
     author.post(&["A spoiler, and more"]);
@@ -47,7 +48,7 @@ fn bookmarks_and_mutes_apply_locally() {
         ("back", "/"),
     ];
     // A mute also hides reposts of the account's posts.
-    let friend = Node::new();
+    let friend = Node::in_process(Place::new());
     friend.follow(&author.account, &author);
     friend.post(&["--repost", &format!("ourspace:{post}")]);
     guest.follow(&friend.place);
@@ -69,8 +70,8 @@ fn bookmarks_and_mutes_apply_locally() {
 
 #[test]
 fn accounts_followed_by_friends_are_suggested() {
-    let friend = Node::new();
-    let reader = Node::new();
+    let friend = Node::in_process(Place::new());
+    let reader = Node::in_process(Place::new());
     let stranger = "0x52908400098527886E0F7030069857D2E4169EE7";
     let words = ["follow", stranger, "--title", "Cara"];
     friend.place.run(&words).ok();
@@ -93,8 +94,8 @@ fn accounts_followed_by_friends_are_suggested() {
 
 #[test]
 fn lists_filter_timeline_and_catch_up_shows_missed_posts() {
-    let author = Node::new();
-    let reader = Node::new();
+    let author = Node::in_process(Place::new());
+    let reader = Node::in_process(Place::new());
     let guest = Guest::enter(&reader.app);
     guest.follow(&author.place);
     author.post(&["For the list"]);
@@ -130,9 +131,9 @@ fn lists_filter_timeline_and_catch_up_shows_missed_posts() {
 
 #[test]
 fn subscribed_moderation_list_hides_replies() {
-    let judge = Node::new();
-    let stranger = Node::new();
-    let reader = Node::new();
+    let judge = Node::in_process(Place::new());
+    let stranger = Node::in_process(Place::new());
+    let reader = Node::in_process(Place::new());
     let guest = Guest::enter(&reader.app);
     guest.follow(&judge.place);
     stranger.place.run(&["profile", "--name", "Spammer"]).ok();
@@ -179,7 +180,10 @@ fn subscribed_moderation_list_hides_replies() {
 
 #[test]
 fn api_publishes_moderation_lists_subscribes_and_blocks() {
-    let (judge, reader) = (Node::new(), Node::new());
+    let (judge, reader) = (
+        Node::in_process(Place::new()),
+        Node::in_process(Place::new()),
+    );
     let guests = [&judge, &reader].map(|node| Guest::enter(&node.app));
     let token = |guest| Program::new(guest, &[("name", "w"), ("writes", "1")]);
     let [judges, readers] = guests.each_ref().map(token);
@@ -224,7 +228,7 @@ fn podcast_episode_is_playable() {
     );
     fs::write(folder.path().join("feed.xml"), feed).unwrap();
     fs::write(folder.path().join("first.wav"), sound()).unwrap();
-    let reader = Node::new();
+    let reader = Node::in_process(Place::new());
     let guest = Guest::enter(&reader.app);
     let url = format!("{}feed.xml", host.url);
     reader.place.run(&["follow", &url, "--private"]).ok();
@@ -281,7 +285,7 @@ fn endless() -> (String, mpsc::Receiver<()>) {
 #[test]
 fn slow_host_does_not_block_other_feeds() {
     let (slow, asked) = endless();
-    let reader = Node::new();
+    let reader = Node::in_process(Place::new());
     let guest = Guest::enter(&reader.app);
     reader.place.run(&["follow", &slow, "--private"]).ok();
     asked.recv_timeout(Duration::from_secs(30)).unwrap();
@@ -298,7 +302,7 @@ fn slow_host_does_not_block_other_feeds() {
 
 #[test]
 fn handles_are_edited_in_settings_and_shown_as_links() {
-    let node = Node::new();
+    let node = Node::in_process(Place::new());
     node.place
         .run(&["profile", "--pay", "monero=4<b>", "--pay", "paypal=old"])
         .ok();

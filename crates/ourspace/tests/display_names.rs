@@ -1,10 +1,11 @@
 //! `reply`, `like` and `repost`, and display names as arguments.
 
 use crate::nodes::{Node, until};
+use crate::support::Place;
 
 #[test]
 fn a_display_name_works_until_it_is_ambiguous_and_never_for_money() {
-    let [ada, bob, other] = [(); 3].map(|()| Node::new());
+    let [ada, bob, other] = [(); 3].map(|()| Node::in_process(Place::new()));
     let introduce = |node: &Node, name| {
         node.place.run(&["profile", "--name", name]).ok();
         let post = node.post(&["Hello"]);

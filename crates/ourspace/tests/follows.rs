@@ -108,7 +108,7 @@ fn altered_file_does_not_block_other_files() {
     bytes[1_000] ^= 1;
     std::fs::write(&newest, bytes).unwrap();
     let host = WebHost::start(&site).unwrap();
-    let reader = Node::new();
+    let reader = Node::in_process(Place::new());
     reader
         .place
         .run(&["follow", account, "--at", &host.url])
@@ -121,9 +121,9 @@ fn altered_file_does_not_block_other_files() {
 
 #[test]
 fn followed_posts_resolve_by_ids_shown_in_timeline() {
-    let author = Node::new();
+    let author = Node::in_process(Place::new());
     let id = author.post(&["--title", "A title", "to be found"]);
-    let reader = Node::new();
+    let reader = Node::in_process(Place::new());
     reader.follow(&author.account, &author);
     until("the post", || reader.texts(&author.account).len() == 1);
     let shown = reader.place.run(&["timeline"]).ok().to_owned();

@@ -27,7 +27,10 @@ fn send(api: &Program<'_>, line: &str, body: &Value) {
 
 #[test]
 fn mutes_apply_to_timelines_searches_threads_and_notifications() {
-    let (user, friend) = (Node::new(), Node::new());
+    let (user, friend) = (
+        Node::in_process(Place::new()),
+        Node::in_process(Place::new()),
+    );
     let id = user.post(&["film night"]);
     user.follow(&friend.account, &friend);
     friend.follow(&user.account, &user);
@@ -86,7 +89,11 @@ fn mutes_apply_to_timelines_searches_threads_and_notifications() {
 
 #[test]
 fn a_subscribed_block_list_applies_to_the_cli() {
-    let (user, curator, spammer) = (Node::new(), Node::new(), Node::new());
+    let (user, curator, spammer) = (
+        Node::in_process(Place::new()),
+        Node::in_process(Place::new()),
+        Node::in_process(Place::new()),
+    );
     let uri = format!("ourspace:{}/{}", user.account, user.post(&["Hello"]));
     user.follow(&curator.account, &curator);
     spammer.follow(&user.account, &user);
@@ -125,7 +132,10 @@ fn the_cli_follows_a_bare_domain() {
 
 #[test]
 fn the_cli_names_each_kind_of_notification() {
-    let (user, friend) = (Node::new(), Node::new());
+    let (user, friend) = (
+        Node::in_process(Place::new()),
+        Node::in_process(Place::new()),
+    );
     let uri = format!("ourspace:{}/{}", user.account, user.post(&["Hello"]));
     friend.follow(&user.account, &user);
     until("the post", || !friend.texts(&user.account).is_empty());
@@ -148,7 +158,7 @@ fn the_cli_names_each_kind_of_notification() {
 #[test]
 fn saving_the_follow_form_keeps_a_limit_that_it_cannot_show() {
     const ADA: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
-    let user = Node::new();
+    let user = Node::in_process(Place::new());
     user.place.run(&["follow", ADA, "--quota", "100MB"]).ok();
     let guest = Guest::enter(&user.app);
     for (gigabytes, bytes) in [("1", json!(100_000_000)), ("0", Value::Null)] {

@@ -77,8 +77,8 @@ fn follower_mirrors_and_serves_feed_while_author_is_offline() {
 
 #[test]
 fn edits_and_deletions_propagate_and_unfollow_clears_feed() {
-    let author = Node::new();
-    let follower = Node::new();
+    let author = Node::in_process(Place::new());
+    let follower = Node::in_process(Place::new());
     follower.follow(&author.account, &author);
     let first = author.post(&["a first thought"]);
     let second = author.post(&["a second thought"]);
@@ -114,7 +114,7 @@ fn feed_on_static_web_host_is_mirrored_and_served() {
     author.run(&["post", "from a plain web site"]).ok();
     author.run(&["export", "site"]).ok();
     let host = WebHost::start(&author.folder().join("site")).unwrap();
-    let reader = Node::new();
+    let reader = Node::in_process(Place::new());
     reader
         .place
         .run(&["follow", &account, "--at", &host.url])
@@ -126,7 +126,7 @@ fn feed_on_static_web_host_is_mirrored_and_served() {
     });
     // The feed is then available from the mirror alone.
     drop(host);
-    let late = Node::new();
+    let late = Node::in_process(Place::new());
     late.follow(&account, &reader);
     until("the feed from a mirror", || late.texts(&account) == there);
     // A web feed appears in the same timeline.
@@ -197,7 +197,7 @@ const RSS: &str = r#"<?xml version="1.0"?><rss version="2.0"><channel><title>Ord
 
 #[test]
 fn invite_link_is_enough_to_follow() {
-    let author = Node::new();
+    let author = Node::in_process(Place::new());
     author.post(&["found by a link"]);
     let code = author.place.folder().join("link.svg");
     let whoami = ["whoami", "--link-qr", code.to_str().unwrap()];
@@ -206,14 +206,14 @@ fn invite_link_is_enough_to_follow() {
     assert!(std::fs::metadata(&code).unwrap().len() > 500);
     let link = whoami["link"].as_str().unwrap();
     assert!(link.starts_with(&format!("ourspace:{}?peer=/ip4/127.0.0.1/", author.account)));
-    let follower = Node::new();
+    let follower = Node::in_process(Place::new());
     follower.place.run(&["follow", link]).ok();
     let there = ["found by a link"];
     until("the post", || follower.texts(&author.account) == there);
     // A link followed before startup is dialed at startup, since the node is loopback-only too.
     let later = Place::new();
     later.run(&["follow", link]).ok();
-    let later = Node::of(later);
+    let later = Node::in_process(later);
     until("the post", || later.texts(&author.account) == there);
     // A link with any unsupported parameter is rejected entirely.
     for more in ["&peer=/dns4/example.org/tcp/1", "&at=x", "&peer="] {
@@ -234,7 +234,7 @@ fn commands_without_running_node_explain_how_to_start_it() {
         );
     }
     // `resolve` does not need a running node.
-    let author = Node::new();
+    let author = Node::in_process(Place::new());
     author.post(&["hello"]);
     author.place.run(&["publish"]).ok();
     let words = [

@@ -1,6 +1,11 @@
 //! Wrong clocks, on real nodes. The clocks are set with libfaketime.
 
-use std::{fs, net::TcpListener, thread, time::Duration};
+use std::{
+    fs, io,
+    net::{TcpListener, TcpStream},
+    thread,
+    time::Duration,
+};
 
 use crate::{
     messages::{catches_up, second_device, without_tox},
@@ -173,4 +178,42 @@ fn a_revocation_that_was_dated_in_the_future_takes_effect_after_the_repair() {
     });
     assert!(!reaches_reader(&bea, &stolen, "After the revocation"));
     assert!(reaches_reader(&bea, &ada, "For the owner"));
+}
+
+/// On Linux, a suspend looks like this to a process: the clock jumps, and its timers do not.
+#[test]
+fn a_node_that_wakes_from_sleep_replaces_its_connections() {
+    let (bea, proxy) = (owner::node(), TcpListener::bind("127.0.0.1:0").unwrap());
+    let listen = bea.place.json(&["status"])["listen"].to_string();
+    let port = listen
+        .split("/tcp/")
+        .nth(1)
+        .unwrap()
+        .split('/')
+        .next()
+        .unwrap();
+    let (id, mut place) = (
+        bea.listen.rsplit('/').next().unwrap(),
+        with_adjustable_clock("-60"),
+    );
+    let address = format!(
+        "/ip4/127.0.0.1/tcp/{}/p2p/{id}",
+        proxy.local_addr().unwrap().port()
+    );
+    place.run_options.push(format!("--peer={address}"));
+    let ada = without_tox(place);
+    let (near, far) = (
+        proxy.accept().unwrap().0,
+        TcpStream::connect(format!("127.0.0.1:{port}")).unwrap(),
+    );
+    let [from_ada, _] = [(&near, &far), (&far, &near)].map(|(from, to)| {
+        let (mut from, mut to) = (from.try_clone().unwrap(), to.try_clone().unwrap());
+        thread::spawn(move || io::copy(&mut from, &mut to))
+    });
+    ada.place.run(&["follow", &bea.account]).ok();
+    catches_up(&ada, &bea, "Before");
+    assert!(!from_ada.is_finished());
+    step_clock(&ada.place, "+0");
+    until("the end of the old connection", || from_ada.is_finished());
+    catches_up(&ada, &bea, "After");
 }

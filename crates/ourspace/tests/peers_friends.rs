@@ -107,7 +107,7 @@ fn kill_9_during_a_key_change_loses_no_post_and_leaks_none() {
 
 #[test]
 fn a_token_needs_the_friends_scope() {
-    let ada = Node::new();
+    let ada = Node::in_process(Place::new());
     fs::write(ada.place.folder().join("a.wav"), crate::nodes::sound(1)).unwrap();
     let id = ada.post(&["--audience", "friends", "lemon pie", "--media", "a.wav"]);
     let guest = Guest::enter(&ada.app);

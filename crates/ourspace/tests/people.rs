@@ -83,7 +83,7 @@ fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
 
 #[test]
 fn suggestions_have_names_and_reasons() {
-    let me = without_tox(Place::new());
+    let me = Node::in_process(Place::new());
     let [ada, bea, cy, star, near, fan] =
         ["Ada", "Bea", "Cy", "Star", "Near", "Fan"].map(|name| named(&me, name));
     for friend in [&ada, &bea, &cy] {
@@ -166,7 +166,7 @@ fn share_list(ada: &Node, members: &[String]) -> Value {
 
 #[test]
 fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
-    let ada = without_tox(Place::new());
+    let ada = Node::in_process(Place::new());
     let (bea, reader) = (named(&ada, "Bea [x](y) @z #w"), joined(&ada));
     ada.follow(&bea.account, &bea);
     until("the name", || {

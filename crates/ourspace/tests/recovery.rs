@@ -17,7 +17,7 @@ use crate::{
 #[test]
 fn a_move_can_be_undone_and_a_loop_or_a_forged_claim_moves_nothing() {
     let (ada, place) = Phrases::create();
-    let (owner, follower) = (without_tox(place), owner::node());
+    let (owner, follower) = (Node::in_process(place), Node::in_process(Place::new()));
     owner.post(&["Hello"]);
     follower.follow(&ada.account, &owner);
     follower.wait_for_feed(&owner);
@@ -94,7 +94,7 @@ fn followers_pass_through_a_chain_of_successors_and_undo_ends_the_follow() {
 #[test]
 fn the_recovery_phrase_alone_brings_back_friends_and_preferences_but_no_messages() {
     let (phrases, place) = Phrases::create();
-    let (mut lost, bea) = (without_tox(place), owner::node());
+    let (mut lost, bea) = (Node::in_process(place), Node::in_process(Place::new()));
     let [quiet, muted, blocked] = ["11", "22", "33"].map(|byte| format!("0x{}", byte.repeat(20)));
     befriend(&lost, &bea);
     lost.post(&["--audience", "friends", "Mine"]);
@@ -131,8 +131,8 @@ fn the_recovery_phrase_alone_brings_back_friends_and_preferences_but_no_messages
         conversation(&second, &bea.account, "text") == ["A message"]
     });
     schema::holds("device-list", &lost.place.json(&["device", "list"]));
-    second.kill();
-    lost.kill();
+    second.go_offline();
+    lost.go_offline();
 
     let found = beside(phrases.restore().1, &bea);
     reaches(&found, &bea, "friends");
@@ -167,7 +167,7 @@ fn inherits_the_commitment(found: &Node) {
 #[test]
 fn without_the_vault_a_denied_device_reads_nothing_and_can_delete_what_it_cannot_read() {
     let (phrases, place) = Phrases::create();
-    let (ada, bea) = (without_tox(place), owner::node());
+    let (ada, bea) = (Node::in_process(place), Node::in_process(Place::new()));
     schema::holds("vault", &ada.place.json(&["vault", "off"]));
     befriend(&ada, &bea);
     let secret = ada.post(&["--audience", "friends", "Secret"]);
@@ -270,9 +270,9 @@ fn release(guardians: &[Node], ada: &Node) -> Vec<String> {
 #[test]
 fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
     let (phrases, place) = Phrases::create();
-    let mut ada = without_tox(place);
+    let mut ada = Node::in_process(place);
     let (guardians, codes) = guarded(&phrases, &ada);
-    ada.kill();
+    ada.go_offline();
     let (place, arguments) = (
         Place::empty(),
         ["recover", "--yes", "--json", "--mnemonic", "-"],
@@ -330,7 +330,10 @@ fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
 
 #[test]
 fn tokens_need_the_right_scope_and_stay_out_of_backups() {
-    let (ada, bea) = (owner::node(), owner::node());
+    let (ada, bea) = (
+        Node::in_process(Place::new()),
+        Node::in_process(Place::new()),
+    );
     befriend(&ada, &bea);
     let app = Guest::enter(&ada.app);
     let plain = Program::new(&app, &[("name", "plain"), ("writes", "1")]);
@@ -368,7 +371,7 @@ fn tokens_need_the_right_scope_and_stay_out_of_backups() {
             ada.place.folder().join("ada.backup").to_str().unwrap(),
         ])
         .ok();
-    let restored = without_tox(place);
+    let restored = Node::in_process(place);
     let host = Guest::enter(&restored.app).host;
     assert_eq!(
         Program {

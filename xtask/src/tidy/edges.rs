@@ -41,8 +41,9 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-testkit", &["ourspace-protocol"]),
 ];
 
-/// Crates that may depend on any workspace crate: the main binary, and those never shipped.
-const FREE: [&str; 5] = [
+/// Crates that may depend on any workspace crate: the daemon, the binary, and those never shipped.
+const FREE: [&str; 6] = [
+    "ourspace-daemon",
     "ourspace",
     "ourspace-fuzz",
     "ourspace-bench",

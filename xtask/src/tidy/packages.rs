@@ -62,11 +62,12 @@ const OWNERS: &[(&[&str], &[&str])] = &[
             "ourspace-web",
         ],
     ),
-    (&["axum"], &["ourspace-web", "ourspace"]),
+    (&["axum"], &["ourspace-web", "ourspace-daemon"]),
     (
         &["tokio"],
         &[
             "ourspace-web",
+            "ourspace-daemon",
             "ourspace",
             "ourspace-node",
             "ourspace-p2p",
@@ -105,7 +106,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         &["ourspace-chain"],
     ),
     (&["webpki-roots"], &["ourspace-http"]),
-    (&["tokio-rustls"], &["ourspace-http", "ourspace"]),
+    (&["tokio-rustls"], &["ourspace-http", "ourspace-daemon"]),
     (&["mainline"], &["ourspace-torrent", "ourspace-testkit"]),
     (
         &[
@@ -121,7 +122,12 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     // librqbit's storage trait returns anyhow's errors.
     (
         &["anyhow"],
-        &["ourspace", "ourspace-testkit", "ourspace-torrent"],
+        &[
+            "ourspace",
+            "ourspace-daemon",
+            "ourspace-testkit",
+            "ourspace-torrent",
+        ],
     ),
     (
         &["getrandom"],
@@ -129,6 +135,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
             "ourspace-wallet",
             "ourspace-p2p",
             "ourspace-node",
+            "ourspace-daemon",
             "ourspace",
         ],
     ),

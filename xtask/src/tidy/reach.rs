@@ -7,7 +7,7 @@ use super::{
 };
 
 /// The one file that may open sockets. Other code uses the `Net` trait.
-const NET: &str = "crates/ourspace/src/net.rs";
+const NET: &str = "crates/daemon/src/net.rs";
 
 /// A process of its own, whose C library opens sockets regardless of the seam.
 const TOX_HELPER: &str = "crates/tox/src/helper.rs";

@@ -15,6 +15,10 @@ use std::{
 };
 
 use futures::{StreamExt as _, stream::FuturesUnordered};
+use ourspace_daemon::{
+    http::new_key,
+    net::{Listener, Net},
+};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
     net::TcpStream,
@@ -22,11 +26,7 @@ use tokio::{
     time::timeout,
 };
 
-use crate::{
-    daemon::web_server::new_key,
-    failure::Failure,
-    net::{Listener, Net},
-};
+use crate::failure::Failure;
 
 /// How long the browser may take to start.
 const START_TIMEOUT: Duration = Duration::from_secs(60);

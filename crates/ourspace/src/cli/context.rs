@@ -9,15 +9,11 @@ use std::{
 };
 
 use clap::Args;
+use ourspace_daemon::{adapters::doh_servers, control::Remote, net};
 use ourspace_node::{Home, HomeError, account, api::Node};
 use ourspace_protocol::time::{Millis, rfc3339};
 
-use crate::{
-    cli::output::Output,
-    daemon::{control::Remote, services::doh_servers},
-    failure::Failure,
-    net,
-};
+use crate::{cli::output::Output, failure::Failure};
 
 /// Environment variable for the data directory.
 const VARIABLE: &str = "OURSPACE_HOME";
@@ -51,6 +47,8 @@ pub(crate) struct Context {
     /// Whether output is JSON.
     pub(crate) json: bool,
     pub(crate) output: Output,
+    /// This program. It is read at startup, because an upgrade unlinks the running one.
+    pub(crate) program: PathBuf,
     daemon: Arc<Remote>,
 }
 
@@ -64,9 +62,11 @@ impl Context {
             (None, None) => default_home()?,
         };
         net::name_server().map_err(|error| Failure::usage(error.to_string()))?;
-        doh_servers()?;
+        doh_servers().map_err(|error| Failure::usage(error.to_string()))?;
+        let program = env::current_exe().unwrap_or_else(|_| "ourspace".into());
         Ok(Self {
-            daemon: Arc::new(Remote::new(home.clone())),
+            daemon: Arc::new(Remote::new(home.clone(), program.clone())),
+            program,
             home,
             json: global.json,
             output: Output::new(global.json),
@@ -113,7 +113,7 @@ impl Context {
 
     /// Tells a running daemon what the API has changed. Drop the [`Node`] first.
     pub(crate) fn notify_daemon(&self) -> Result<(), Failure> {
-        self.daemon.flush()
+        Ok(self.daemon.flush()?)
     }
 
     /// Opens the data directory for writing.

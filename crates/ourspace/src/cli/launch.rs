@@ -9,14 +9,13 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ourspace_daemon::{
+    net::is_local_mode,
+    setup_lock::{self, SetupLock, home_id},
+};
 use ourspace_node::{autostart::Autostart, running};
 
-use crate::{
-    cli::context::default_home,
-    daemon::setup_lock::{self, SetupLock, home_id},
-    failure::Failure,
-    net::is_local_mode,
-};
+use crate::{cli::context::default_home, failure::Failure};
 
 /// How long a node may take to start or stop.
 const TIMEOUT: Duration = Duration::from_secs(60);

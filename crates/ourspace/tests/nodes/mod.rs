@@ -1,4 +1,4 @@
-//! Fixture: real node processes on loopback.
+//! Fixture: real nodes on loopback, in child processes or in the test's own.
 
 #![expect(clippy::print_stderr, reason = "test helpers fail by panicking")]
 
@@ -9,8 +9,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ourspace_node::Home;
-use serde_json::Value;
+use ourspace_daemon::{Handle, Options};
+use ourspace_node::{Home, api::AccountQuery};
+use serde_json::{Value, json};
 
 use crate::{schema, support::Place};
 
@@ -18,6 +19,9 @@ use crate::{schema, support::Place};
 pub(crate) struct Node {
     pub(crate) place: Place,
     child: Option<Child>,
+    /// The node, while it runs in this process.
+    daemon: Option<Handle>,
+    is_in_process: bool,
     pub(crate) account: String,
     pub(crate) listen: String,
     /// The link to its app.
@@ -30,14 +34,23 @@ impl Node {
     }
 
     pub(crate) fn of(place: Place) -> Self {
-        let account = place.json(&["whoami"])["account"]
-            .as_str()
-            .unwrap()
-            .to_owned();
+        Self::launch(place, false)
+    }
+
+    /// A node without Tox in this process, which is cheaper to start and to query. It cannot be
+    /// killed. While it runs, the test must not open its database files, because closing one drops
+    /// SQLite's locks.
+    pub(crate) fn in_process(place: Place) -> Self {
+        Self::launch(place, true)
+    }
+
+    fn launch(place: Place, is_in_process: bool) -> Self {
         let mut node = Self {
             place,
             child: None,
-            account,
+            daemon: None,
+            is_in_process,
+            account: String::new(),
             listen: String::new(),
             app: String::new(),
         };
@@ -45,7 +58,34 @@ impl Node {
         node
     }
 
+    pub(crate) fn daemon(&self) -> &Handle {
+        self.daemon.as_ref().unwrap()
+    }
+
     pub(crate) fn start(&mut self) {
+        if !self.is_in_process {
+            return self.spawn();
+        }
+        let Place {
+            env,
+            run_options,
+            host,
+            ..
+        } = &self.place;
+        assert!(
+            env.is_empty() && run_options.is_empty() && host.is_none(),
+            "this needs a process"
+        );
+        let mut options = Options::local();
+        options.program = env!("CARGO_BIN_EXE_ourspace").into();
+        let daemon = ourspace_daemon::start(self.place.home(), options).unwrap();
+        self.account = daemon.node().account().to_string();
+        self.listen = daemon.listen_addresses().remove(0);
+        self.app = daemon.app_link().to_owned();
+        self.daemon = Some(daemon);
+    }
+
+    fn spawn(&mut self) {
         let mut command = self.place.command(&["run", "--port", "0", "--json"]);
         if self.place.host.is_none() {
             command.args(["--local", "--node-port", "0"]);
@@ -63,12 +103,14 @@ impl Node {
         let out = child.stdout.take().unwrap();
         BufReader::new(out).read_line(&mut line).unwrap();
         let said: Value = serde_json::from_str(&line).unwrap();
+        self.account = said["account"].as_str().unwrap().to_owned();
         self.listen = said["listen"][0].as_str().unwrap().to_owned();
         self.app = said["app"].as_str().unwrap().to_owned();
         self.child = Some(child);
     }
 
     pub(crate) fn kill(&mut self) {
+        assert!(self.daemon.is_none(), "this needs a process");
         if let Some(mut child) = self.child.take() {
             child.kill().unwrap();
             child.wait().unwrap();
@@ -77,10 +119,19 @@ impl Node {
 
     /// Stops it as Ctrl-C does.
     pub(crate) fn stop(&mut self) {
+        self.daemon = None;
         if let Some(mut child) = self.child.take() {
             let pid = child.id().to_string();
             let sent = Command::new("kill").args(["-INT", &pid]).status().unwrap();
             assert!(sent.success() && child.wait().unwrap().success());
+        }
+    }
+
+    /// Takes it offline without waiting for peers to get its last posts.
+    pub(crate) fn go_offline(&mut self) {
+        match self.daemon.take() {
+            Some(daemon) => daemon.stop_by(async {}),
+            None => self.kill(),
         }
     }
 
@@ -126,7 +177,20 @@ impl Node {
 
     /// The texts of an account's stored posts, newest first.
     pub(crate) fn texts(&self, of: &str) -> Vec<String> {
-        let items = self.place.json(&["timeline", "--account", of]);
+        let items = match &self.daemon {
+            Some(daemon) => {
+                let query = AccountQuery {
+                    account: of.parse().unwrap(),
+                    before: None,
+                    until: None,
+                    limit: 20,
+                };
+                let snapshot = daemon.node().snapshot().unwrap();
+                let page = snapshot.account_timeline(query, |_| true).unwrap();
+                json!(snapshot.views(&page.hits).unwrap())
+            }
+            None => self.place.json(&["timeline", "--account", of]),
+        };
         let items = items.as_array().unwrap().iter();
         items
             .map(|item| item["content_text"].as_str().unwrap_or_default().to_owned())
@@ -173,7 +237,11 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        self.kill();
+        let health = self
+            .daemon
+            .as_ref()
+            .map(|daemon| daemon.node().daemon().health());
+        self.go_offline();
         let log = std::fs::read_to_string(self.place.folder().join("node.log"));
         let log = log.unwrap_or_default();
         if thread::panicking() {
@@ -182,6 +250,10 @@ impl Drop for Node {
             return;
         }
         assert!(!log.contains("panicked"), "{log}");
+        assert!(
+            health.iter().flatten().all(|one| one.failures == 0),
+            "{health:?}"
+        );
     }
 }
 
@@ -194,8 +266,10 @@ pub(crate) fn until(what: &str, holds: impl FnMut() -> bool) {
 pub(crate) fn within(timeout: Duration, what: &str, mut holds: impl FnMut() -> bool) {
     let begin = Instant::now();
     while !holds() {
-        assert!(begin.elapsed() < timeout, "{what} did not come about");
-        thread::sleep(Duration::from_millis(50));
+        assert!(begin.elapsed() < timeout, "timed out waiting for {what}");
+        // Most checks start a process, so a long wait would take the CPU from the nodes.
+        let pause = begin.elapsed() / 5;
+        thread::sleep(pause.clamp(Duration::from_millis(30), Duration::from_millis(400)));
     }
 }
 

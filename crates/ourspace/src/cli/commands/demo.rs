@@ -59,15 +59,14 @@ struct PersonAnswer<'a> {
 
 /// Runs the demo accounts until stopped.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
+    let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
     let folder = tempfile::Builder::new()
         .prefix("ourspace-demo-")
         .tempdir()?;
     let requests = arguments.attached.then(read_requests);
-    let done = runtime.block_on(until_stopped(context, folder.path(), requests));
+    let done = until_stopped(&runtime, context, folder.path(), requests);
     // Stop all tasks before deleting their directory.
     drop(runtime);
     folder.close()?;
@@ -93,12 +92,14 @@ struct Inputs {
     requests: Option<mpsc::Receiver<Target>>,
 }
 
-async fn until_stopped(
+fn until_stopped(
+    runtime: &tokio::runtime::Runtime,
     context: &Context,
     folder: &std::path::Path,
     requests: Option<mpsc::Receiver<Target>>,
 ) -> Outcome {
     // Closing the terminal sends SIGHUP, which must also trigger cleanup.
+    let signal = |kind| runtime.block_on(async { signal(kind) });
     let signals = [
         signal(SignalKind::interrupt())?,
         signal(SignalKind::terminate())?,
@@ -106,26 +107,29 @@ async fn until_stopped(
     ];
     let mut inputs = Inputs { signals, requests };
     let path = folder.to_owned();
-    let preparing = tokio::task::spawn_blocking(move || prepare(&path));
-    let people = tokio::select! {
-        _ = inputs.next() => None,
-        people = preparing => Some(people.map_err(|error| Failure::refused(error.to_string()))??),
-    };
+    let preparing = runtime.spawn_blocking(move || prepare(&path));
+    let people = runtime.block_on(async {
+        tokio::select! {
+            _ = inputs.next() => None,
+            people = preparing => Some(people),
+        }
+    });
     let Some(people) = people else {
         return Ok(ExitCode::SUCCESS);
     };
     let mut demo_accounts: Vec<DemoAccount> = Vec::new();
-    for person in people {
+    for person in people?? {
         let peers = demo_accounts.iter().filter_map(|one| one.listen.first());
         let peers = peers.cloned().collect();
-        demo_accounts.push(DemoAccount::start(person, peers).await?);
+        demo_accounts.push(DemoAccount::start(person, peers, &context.program)?);
     }
     tell(context, folder, &demo_accounts)?;
-    while let (Some(post), Some(first)) = (inputs.next().await, demo_accounts.first()) {
-        first.welcome(post).await?;
+    while let (Some(post), Some(first)) = (runtime.block_on(inputs.next()), demo_accounts.first()) {
+        first.welcome(post)?;
     }
     for demo_account in demo_accounts {
-        demo_account.stop().await;
+        // Their data is deleted, so nothing has to be delivered.
+        demo_account.daemon.stop_by(async {});
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -159,8 +163,8 @@ fn tell(
             name: &one.person.name,
             account: one.person.account.to_string(),
             home: one.person.home.display().to_string(),
-            app: &one.app,
-            url: &one.url,
+            app: one.daemon.app_link(),
+            url: one.daemon.feed_url(),
             listen: &one.listen,
         });
         let answer = Answer {
@@ -175,7 +179,7 @@ fn tell(
         let Person { name, account, .. } = &one.person;
         push(
             &mut out,
-            format_args!("{name}\n  {account}\n  {}\n", one.app),
+            format_args!("{name}\n  {account}\n  {}\n", one.daemon.app_link()),
         );
     }
     if let Some(first) = demo_accounts.first() {
@@ -184,7 +188,8 @@ fn tell(
             &mut out,
             format_args!(
                 "\nOpen this link to browse as {}:\n  {}\n",
-                first.person.name, first.app
+                first.person.name,
+                first.daemon.app_link()
             ),
         );
         push(

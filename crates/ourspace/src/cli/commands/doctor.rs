@@ -7,17 +7,17 @@ use std::{
 };
 
 use clap::Args;
+use ourspace_daemon::{
+    control::{Client, Request},
+    invite_link::relayed,
+    status::NetworkView,
+};
 use ourspace_node::{account, connectivity::DhtState, status, tor::TorView, verify};
 use ourspace_web::{Explain, Finding};
 
 use super::Outcome;
 use crate::{
     cli::{context::Context, format},
-    daemon::{
-        control::{Client, Request},
-        invite_link::relayed,
-        status::NetworkView,
-    },
     failure::Failure,
 };
 
@@ -49,8 +49,15 @@ pub(crate) fn run(context: &Context) -> Outcome {
             findings
         }
         Some(mut node) => {
-            let network = serde_json::from_value(node.one(&Request::Network)?)?;
-            look(&network, context.now()?)
+            let health = context.read_only_node().map(|node| node.daemon().health());
+            let mut findings = Explain::english().services(&health.unwrap_or_default());
+            match node.one(&Request::Network) {
+                Ok(json) => findings.extend(look(&serde_json::from_value(json)?, context.now()?)),
+                // The failed service explains it.
+                Err(_) if findings.iter().any(|one| !one.ok) => {}
+                Err(error) => return Err(error.into()),
+            }
+            findings
         }
     };
     findings.push(posts(context));

@@ -3,6 +3,10 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use ourspace_daemon::{
+    control::{self, Client, Request},
+    status::NetworkView,
+};
 use ourspace_node::{
     api::{Among, FollowOptions, FollowTarget, Followed, FollowsError},
     connectivity::{Dht, DhtState},
@@ -16,10 +20,6 @@ use serde::Serialize;
 use super::Outcome;
 use crate::{
     cli::{context::Context, parse},
-    daemon::{
-        control::{self, Client, Request},
-        status::NetworkView,
-    },
     failure::Failure,
 };
 

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use ourspace_daemon::control::{self, Request};
 use ourspace_node::{
     connectivity::FollowStatus,
     follows,
@@ -14,8 +15,12 @@ use serde::Serialize;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format, format::push, parse, person::Person},
-    daemon::{control, control::Request},
+    cli::{
+        context::Context,
+        format::{self, push},
+        parse,
+        person::Person,
+    },
     failure::Failure,
 };
 

@@ -3,13 +3,13 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::item_ref;
+use ourspace_daemon::control;
+use ourspace_node::{Home, gittorrent::GitTorrentView, item_ref};
 use ourspace_web::Explain;
 
 use super::Outcome;
 use crate::{
     cli::{context::Context, format, parse, person::Person, prompt},
-    daemon::{control, wiring::Running},
     failure::Failure,
 };
 
@@ -97,23 +97,10 @@ fn magnet(context: &Context, post: Option<&str>, account: Option<&Person>) -> Ou
     Ok(ExitCode::SUCCESS)
 }
 
-/// Starts seeding if the node is set to, after a warning if only `--gittorrent` asks for it. Returns
-/// the feed's URL then.
-pub(super) async fn start(
-    context: &Context,
-    node: Option<&Running>,
-) -> Result<Option<String>, Failure> {
-    let Some((uplink, switch)) =
-        node.and_then(|it| Some((&it.uplink, it.uplink.gittorrent.as_ref()?)))
-    else {
-        return Ok(None);
-    };
-    let is_enabled = switch.view().enabled;
-    if uplink.options.gittorrent.on && !is_enabled {
+/// Warns about seeding, if only `--gittorrent` asks for it.
+pub(super) fn warn_unless_enabled(context: &Context, home: &Home) -> Result<(), Failure> {
+    if !GitTorrentView::stored(home)?.enabled {
         context.output.say(Explain::english().gittorrent_warning());
     }
-    switch
-        .set(uplink.options.gittorrent.on || is_enabled)
-        .await?;
-    Ok(switch.view().url)
+    Ok(())
 }

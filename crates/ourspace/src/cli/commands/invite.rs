@@ -3,13 +3,11 @@
 use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
+use ourspace_daemon::{control, invite_link};
 use ourspace_node::connectivity::Invite;
 
 use super::Outcome;
-use crate::{
-    cli::{context::Context, format::push, qr},
-    daemon::{control, invite_link},
-};
+use crate::cli::{context::Context, format::push, qr};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\

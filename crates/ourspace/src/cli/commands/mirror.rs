@@ -8,6 +8,7 @@ use std::{
 };
 
 use clap::{ArgGroup, Args};
+use ourspace_daemon::control::{Client, Request};
 use ourspace_node::{
     Home,
     api::{FollowOptions, FollowTarget},
@@ -18,8 +19,12 @@ use ourspace_protocol::account::Account;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format, format::push, parse, person::Person},
-    daemon::control::{Client, Request},
+    cli::{
+        context::Context,
+        format::{self, push},
+        parse,
+        person::Person,
+    },
     failure::Failure,
 };
 use ourspace_node::{

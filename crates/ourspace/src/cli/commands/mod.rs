@@ -3,10 +3,10 @@
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
+use ourspace_daemon::control;
 
 use crate::{
     cli::context::{Context, Global},
-    daemon::control,
     failure::Failure,
 };
 
@@ -276,7 +276,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         _ => false,
     };
     let done = dispatch(command, context)?;
-    // The change is made, and the daemon also polls the store, so this is not a failure.
+    // The change is made, and the daemon also detects it by itself, so this is not a failure.
     if let Err(failure) = context.notify_daemon() {
         tracing::debug!(error = failure.text(), "could not notify the node");
     }

@@ -8,6 +8,10 @@ use std::{
 };
 
 use clap::Args;
+use ourspace_daemon::{
+    control::{Client, Request},
+    status::NetworkView,
+};
 
 use super::Outcome;
 use crate::{
@@ -15,10 +19,6 @@ use crate::{
         context::Context,
         format::{counted, push},
         parse,
-    },
-    daemon::{
-        control::{Client, Request},
-        status::NetworkView,
     },
     failure::Failure,
 };

@@ -3,11 +3,12 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use ourspace_daemon::control::Request;
 use ourspace_node::restore_guard;
 use serde::{Deserialize, Serialize};
 
 use super::{Outcome, peers::node};
-use crate::{cli::context::Context, daemon::control::Request};
+use crate::cli::context::Context;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:

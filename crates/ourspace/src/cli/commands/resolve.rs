@@ -3,6 +3,12 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use ourspace_daemon::{
+    control::{Client, Request},
+    resolve::{Resolution, TemporaryNode},
+    status::{LookupStepView, RecordView},
+    tor::CommandEgress,
+};
 use ourspace_node::addresses::{FeedAddress, addresses};
 use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
@@ -10,12 +16,11 @@ use serde::Serialize;
 
 use super::Outcome;
 use crate::{
-    cli::{context::Context, format, format::push, parse, person::Person},
-    daemon::{
-        control::{Client, Request},
-        resolve::{Resolution, TemporaryNode},
-        status::{LookupStepView, RecordView},
-        tor::CommandEgress,
+    cli::{
+        context::Context,
+        format::{self, push},
+        parse,
+        person::Person,
     },
     failure::Failure,
 };
@@ -70,7 +75,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                 account,
                 locations: arguments.locations.clone(),
             };
-            node.ask(&request, |part| {
+            node.ask::<Failure>(&request, |part| {
                 take(serde_json::from_value(part)?);
                 Ok(())
             })?;
@@ -115,7 +120,7 @@ fn visit(
     take: &mut dyn FnMut(LookupStepView),
 ) -> Result<(), Failure> {
     let home = context.open_reader()?;
-    let ways = CommandEgress::new(&context.home, arguments.local, None)?;
+    let ways = CommandEgress::new(&context.home, &context.program, arguments.local, None)?;
     let tor = ways.egress.tor.status();
     if ways.egress.tor_only && !tor.is_ready() {
         return Err(Failure::refused(Explain::english().tor_status(&tor)));

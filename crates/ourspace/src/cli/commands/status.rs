@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, process::ExitCode};
 
 use clap::Args;
+use ourspace_daemon::{control, status::RelayedView};
 use ourspace_node::{
     follows,
     status::{self, GrantState, Status},
@@ -11,9 +12,9 @@ use ourspace_node::{
 use serde::Serialize;
 
 use super::Outcome;
-use crate::{
-    cli::{context::Context, format, format::push},
-    daemon::{control, status::RelayedView},
+use crate::cli::{
+    context::Context,
+    format::{self, push},
 };
 
 #[derive(Debug, Args)]

@@ -3,16 +3,16 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use ourspace_daemon::{
+    control::{Client, Request},
+    setup_lock::SetupLock,
+};
 use rustix::process::{Signal, kill_process};
 use serde_json::json;
 
 use super::Outcome;
 use crate::{
     cli::{context::Context, launch},
-    daemon::{
-        control::{Client, Request},
-        setup_lock::SetupLock,
-    },
     failure::Failure,
 };
 

@@ -3,14 +3,12 @@
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
+use ourspace_daemon::{control, tor::TorSwitch};
 use ourspace_protocol::seams::TorState;
 use ourspace_web::Explain;
 
 use super::Outcome;
-use crate::{
-    cli::context::Context,
-    daemon::{control, tor::TorSwitch},
-};
+use crate::cli::context::Context;
 
 /// Bootstrap progress is printed in steps of this many percent.
 const PROGRESS_STEP: u8 = 20;

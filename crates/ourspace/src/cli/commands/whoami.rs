@@ -8,6 +8,7 @@ use std::{
 };
 
 use clap::Args;
+use ourspace_daemon::{control, invite_link};
 use ourspace_media::Qr;
 use ourspace_node::{
     account::{self, WalletPlace, Whoami},
@@ -18,7 +19,6 @@ use serde::Serialize;
 use super::Outcome;
 use crate::{
     cli::{context::Context, format::push, output_file, qr},
-    daemon::{control, invite_link},
     failure::Failure,
 };
 

@@ -6,6 +6,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ourspace_daemon::{
+    bootstrap::MainlineOptions,
+    control::{self, Request},
+    egress::Egress,
+    gittorrent::{self, Directories, Found},
+    net::is_local_mode,
+    resolve::TemporaryNode,
+};
 use ourspace_node::{
     Home, HomeError,
     connectivity::Reach,
@@ -15,18 +23,7 @@ use ourspace_protocol::{account::Account, gittorrent::SCHEME};
 use ourspace_store::{NetworkStore, StoreError};
 use tokio::sync::mpsc;
 
-use crate::{
-    cli::parse,
-    daemon::{
-        bootstrap::MainlineOptions,
-        control::{self, Request},
-        gittorrent::{self, Directories, Found},
-        resolve::TemporaryNode,
-    },
-    egress::Egress,
-    failure::Failure,
-    net::is_local_mode,
-};
+use crate::{cli::parse, failure::Failure};
 
 /// Mainline nodes that replace the built-in bootstrap hosts, separated by commas.
 const DHT_NODES: &str = "OURSPACE_DHT_NODES";
@@ -144,7 +141,7 @@ fn ask_node(home: &Path, account: Account, found: &mpsc::Sender<SocketAddr>) {
     if let Ok(Some(mut node)) = control::Client::connect(home) {
         let send = |part| Ok(found.blocking_send(serde_json::from_value(part)?)?);
         // It fails when the search has ended first.
-        drop(node.ask(&Request::Seeders { account }, send));
+        drop(node.ask::<Failure>(&Request::Seeders { account }, send));
     }
 }
 

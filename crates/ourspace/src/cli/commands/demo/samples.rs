@@ -6,6 +6,7 @@ use std::{
     thread,
 };
 
+use ourspace_daemon::clock::now;
 use ourspace_node::{
     Home, account,
     attach::Attacher,
@@ -20,7 +21,7 @@ use ourspace_protocol::{
 use ourspace_wallet::SecretKey;
 use serde::Deserialize;
 
-use crate::{clock::now, failure::Failure};
+use crate::failure::Failure;
 
 const PEOPLE: &str = include_str!("../../../../demo/people.json");
 const ANSWERS: &str = include_str!("../../../../demo/answers.json");

@@ -27,8 +27,7 @@ impl Forwarded {
         if parsed.new_link {
             return Err(Failure::usage("--new-link works only with `ourspace run`"));
         }
-        parsed.network.options()?;
-        parsed.tox()?;
+        parsed.options(context)?;
         launch::service(&context.home, self.options.clone())
     }
 }

@@ -6,22 +6,12 @@ mod forwarded;
 mod network;
 mod restart;
 
-use std::{
-    path::Path,
-    process::{Command, ExitCode},
-    sync::Arc,
-};
+use std::{future::pending, process::ExitCode};
 
-use crate::daemon::messages::ToxOptions;
 use clap::Args;
-use ourspace_node::{
-    Home, HomeError,
-    account::{self, Place, Unfinished},
-    disk::{self, Need},
-    running::Running as Claim,
-};
+use ourspace_daemon::{Handle, Launch, Options, tor::TorSwitch};
+use ourspace_node::HomeError;
 use ourspace_protocol::{account::Account, onion::Onion};
-use ourspace_store::StoreError;
 use ourspace_tox::BootstrapNode;
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
@@ -32,20 +22,8 @@ use self::network::Network;
 use super::Outcome;
 use crate::{
     cli::{browser, context::Context, format::push, launch, parse},
-    daemon::{
-        internet::NetworkOptions,
-        port::Port,
-        setup_lock::SetupLock,
-        tor::TorSwitch,
-        web_server::{WebServer, new_key},
-        wiring,
-    },
     failure::Failure,
 };
-
-/// Preferred ports for the app and the feed, so that bookmarks keep working.
-const APP: u16 = 7878;
-const FEED: u16 = 7879;
 
 /// Options of `run`, also accepted without a command.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
@@ -84,23 +62,18 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    fn tox(&self) -> Result<Option<ToxOptions>, Failure> {
-        let local = self.network.local;
-        if local && !self.tox_nodes.iter().all(BootstrapNode::is_loopback) {
-            return Err(Failure::usage(
-                "with --local, --tox-node must be on this computer, such as 127.0.0.1",
-            ));
-        }
-        let is_public = self.network.uses_well_known_hosts() && self.tox_nodes.is_empty();
-        Ok((!self.no_tox).then(|| ToxOptions {
-            nodes: if is_public {
-                ourspace_tox::public_nodes()
-            } else {
-                self.tox_nodes.clone()
-            },
-            remembers: is_public,
-            local,
-        }))
+    fn options(&self, context: &Context) -> Result<Options, Failure> {
+        let mut options = self.network.options();
+        options.program = context.program.clone();
+        options.app_port = restart::previous_port().or(self.port);
+        options.feed_port = self.feed_port;
+        options.new_link = self.new_link && restart::previous_port().is_none();
+        options.tox = !self.no_tox;
+        options.tox_nodes = self.tox_nodes.clone();
+        options
+            .validate()
+            .map_err(|error| Failure::usage(error.to_string()))?;
+        Ok(options)
     }
 
     /// Refuses the options that ask for connections outside Tor.
@@ -113,24 +86,10 @@ impl Arguments {
             None => Ok(()),
         }
     }
-
-    fn app_port(&self) -> Port {
-        Port {
-            requested: restart::previous_port().or(self.port),
-            usual: APP,
-        }
-    }
-
-    fn feed_port(&self) -> Port {
-        Port {
-            requested: self.feed_port,
-            usual: FEED,
-        }
-    }
 }
 
 /// The JSON output, printed on one line.
-#[derive(Debug, Serialize)]
+#[derive(Default, Serialize)]
 struct Answer<'a> {
     /// URL of the user's feed; absent until there is an account.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -150,202 +109,111 @@ struct Answer<'a> {
 
 /// Runs the node until stopped.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let options = arguments.network.options()?;
-    arguments.tox()?;
-    let opened = match open(context) {
-        Err(_) | Ok(None) if arguments.background && launch::link(&context.home).is_some() => {
-            return Ok(ExitCode::SUCCESS);
-        }
-        opened => opened?,
-    };
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()?;
-    let again = runtime.block_on(serve(arguments, &options, context, opened))?;
-    drop(runtime);
-    again.map_or(Ok(ExitCode::SUCCESS), |command| Err(restart::exec(command)))
-}
-
-/// A data directory and the lock for running its node; no lock if it is read-only.
-type Opened = (Arc<Home>, Option<Claim>);
-
-/// Opens the data directory. Returns `None` if the account has yet to be set up in the browser.
-fn open(context: &Context) -> Result<Option<Opened>, Failure> {
-    disk::make_room(&context.home, Need::Open);
-    let reader = match Home::open_reader(&context.home) {
-        Ok(home) => home,
-        Err(HomeError::NoAccount(_) | HomeError::Store(StoreError::Absent(_)))
-            if begins_in_browser(&context.home)? =>
-        {
-            return Ok(None);
-        }
-        Err(_) => context.open_reader()?,
-    };
-    match Claim::claim(&reader) {
-        Ok(running) => {
-            let home = Home::open_resident(&context.home)?;
-            crate::daemon::shutdown::truncate_log(&home);
-            Ok(Some((Arc::new(home), Some(running))))
-        }
-        // Nothing can be stored, so do not contact peers.
-        Err(error) if error.is_read_only() => Ok(Some((Arc::new(reader), None))),
-        Err(error) => Err(error.into()),
+    let mut options = arguments.options(context)?;
+    let words = std::env::args_os()
+        .skip(1)
+        .map(|word| word.to_string_lossy().into_owned());
+    options.autostart = launch::service(&context.home, words).ok();
+    let seeds = options.gittorrent;
+    let launch = Launch::new(&context.home, options);
+    let has_home = launch.as_ref().is_ok_and(|launch| launch.home().is_some());
+    if !has_home && arguments.background && launch::link(&context.home).is_some() {
+        return Ok(ExitCode::SUCCESS);
     }
-}
-
-/// Whether setup can run in the browser, because no CLI setup is pending. An unanswered wallet
-/// request from a browser is repeated.
-fn begins_in_browser(home: &Path) -> Result<bool, Failure> {
-    Ok(match account::place(home)? {
-        Place::Free => true,
-        Place::Begun => !matches!(account::unfinished(home)?, Some(Unfinished::Wallet(_))),
-    })
-}
-
-/// Runs the node. Returns the command that starts it again, if it has to restart.
-async fn serve(
-    arguments: &Arguments,
-    options: &NetworkOptions,
-    context: &Context,
-    opened: Option<Opened>,
-) -> Result<Option<Command>, Failure> {
+    if launch.as_ref().is_err_and(|error| error.is::<HomeError>()) {
+        // Its error says what to do.
+        context.open_reader()?;
+    }
+    let mut launch = launch?;
     // Before any output, so that no signal is missed.
-    let signaled = stopping()?;
-    let stop = signaled.child_token();
-    let home = opened.as_ref().map(|(home, _)| &**home);
-    let mut pages = listen(arguments, context, home, &stop).await?;
-    let opened = match opened {
-        Some(opened) => Some(opened),
-        None => begin(&pages, arguments, context, &stop).await?,
+    let signaled = stop_on_signal(&launch)?;
+    set_up(&mut launch, arguments, context)?;
+    let Some(home) = launch.home() else {
+        return Ok(ExitCode::SUCCESS);
     };
-    let Some((home, running)) = opened else {
-        pages.ended().await;
-        return Ok(None);
-    };
-    arguments.app_port().remember(home.path(), pages.port());
     if home.is_tor_only()? {
         arguments.check_tor_only()?;
     }
-    let restart = tokio::spawn(restart::stop_when_needed(pages.port(), stop.clone()));
-    let node = running.as_ref().map(|_| wiring::start(&home, options));
-    let node = node.transpose()?;
-    let gittorrent = super::gittorrent::start(context, node.as_ref()).await?;
-    let (port, tox) = (arguments.feed_port(), arguments.tox()?);
-    let url = pages
-        .open(Arc::clone(&home), node.as_ref(), port, tox)
-        .await?;
-    let link = pages.link();
-    if let Some(running) = &running {
-        running.announce(&link)?;
+    if seeds {
+        super::gittorrent::warn_unless_enabled(context, home)?;
     }
-    let listen = listen_addresses(node.as_ref()).await;
-    let tor = node.as_ref().map(|node| &node.uplink.tor);
-    let answer = Answer {
-        app: &link,
-        url: Some(&url),
-        account: Some(home.account()?),
-        listen,
-        onion: tor.and_then(TorSwitch::address).map(Onion::url),
-        gittorrent,
-    };
+    let node = launch.start()?;
     if !arguments.background && restart::previous_port().is_none() {
-        tell(context, &answer)?;
+        let answer = Answer {
+            app: node.app_link(),
+            url: Some(node.feed_url()),
+            account: Some(node.node().account()),
+            listen: node.listen_addresses(),
+            onion: node.tor().and_then(TorSwitch::address).map(Onion::url),
+            gittorrent: node.gittorrent_url(),
+        };
+        print(context, &answer)?;
     }
-    if let Some(tor) = tor {
-        stop.run_until_cancelled(super::tor::show_progress(context, tor))
-            .await;
-    }
-    pages.ended().await;
-    if let Some(node) = node {
-        shut_down(node, &home).await;
-    }
-    Ok(restart.await?.filter(|_| !signaled.is_cancelled()))
-}
-
-/// Opens the app's port.
-async fn listen(
-    arguments: &Arguments,
-    context: &Context,
-    home: Option<&Home>,
-    stop: &CancellationToken,
-) -> Result<WebServer, Failure> {
-    if let Some(home) = home.filter(|_| arguments.new_link && restart::previous_port().is_none()) {
-        new_key()?.replace(home)?;
-        ourspace_node::access::sign_out_all(home.path())?;
-    }
-    let mut pages =
-        WebServer::listen((arguments.app_port(), &context.home), home, stop.clone()).await?;
-    let options = std::env::args_os()
-        .skip(1)
-        .map(|word| word.to_string_lossy().into_owned());
-    pages.autostart = launch::service(&context.home, options).ok();
-    Ok(pages)
-}
-
-async fn listen_addresses(node: Option<&wiring::Running>) -> Vec<String> {
-    match node {
-        Some(node) => node.listening().await,
-        None => Vec::new(),
+    let (restarts, app_port) = (
+        node.runtime().block_on(wait(&node, context)),
+        node.app_port(),
+    );
+    // A second Ctrl-C skips the wait for peers.
+    node.stop_by(tokio::signal::ctrl_c());
+    match restarts && !signaled.is_cancelled() {
+        true => Err(restart::exec(&context.program, app_port)),
+        false => Ok(ExitCode::SUCCESS),
     }
 }
 
-async fn shut_down(node: wiring::Running, home: &Home) {
-    let served = Arc::clone(&node.served);
-    node.stop().await;
-    // Old versions are served from snapshots, which pin the write-ahead log.
-    served.forget_past();
-    crate::daemon::shutdown::truncate_log(home);
+/// Shows Tor's progress until the node has to stop. Returns whether it has to start again.
+async fn wait(node: &Handle, context: &Context) -> bool {
+    let progress = async {
+        if let Some(tor) = node.tor() {
+            super::tor::show_progress(context, tor).await;
+        }
+        pending().await
+    };
+    tokio::select! {
+        () = node.stop_token().cancelled() => false,
+        () = node.clock_set_back() => true,
+        never = progress => never,
+    }
 }
 
-/// Returns a token that SIGINT or SIGTERM cancels.
-fn stopping() -> Result<CancellationToken, Failure> {
+/// Requests a stop on SIGINT or SIGTERM, and returns a token that only those cancel.
+fn stop_on_signal(launch: &Launch) -> Result<CancellationToken, Failure> {
+    let _runtime = launch.runtime().enter();
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
-    let stop = CancellationToken::new();
-    let told = stop.clone();
+    let signaled = CancellationToken::new();
+    let tokens = [signaled.clone(), launch.stop_token().clone()];
     tokio::spawn(async move {
         tokio::select! {
             _ = interrupt.recv() => {}
             _ = terminate.recv() => {}
         }
-        told.cancel();
+        tokens.iter().for_each(CancellationToken::cancel);
     });
-    Ok(stop)
+    Ok(signaled)
 }
 
-/// Waits for the user to create an account in the browser; `None` if stopped first.
-async fn begin(
-    pages: &WebServer,
-    arguments: &Arguments,
-    context: &Context,
-    stop: &CancellationToken,
-) -> Result<Option<Opened>, Failure> {
-    let mut made = pages.begin(context.home.clone());
-    let link = pages.link();
-    let _lock = SetupLock::create(&context.home, &link)
-        .inspect_err(|error| tracing::warn!(%error, "`ourspace open` will not find this node"));
-    let answer = Answer {
-        app: &link,
-        url: None,
-        account: None,
-        listen: Vec::new(),
-        onion: None,
-        gittorrent: None,
-    };
-    if !arguments.background {
-        tell(context, &answer)?;
-    }
-    if !(arguments.background || arguments.no_browser || context.json) {
-        tokio::spawn(browser::open(link));
-    }
-    tokio::select! {
-        () = stop.cancelled() => Ok(None),
-        _ = made.recv() => open(context),
-    }
+/// If there is no account, waits for the user to create one in the browser.
+fn set_up(launch: &mut Launch, arguments: &Arguments, context: &Context) -> Result<(), Failure> {
+    let runtime = launch.runtime().clone();
+    launch.set_up(|app| {
+        if !arguments.background {
+            print(
+                context,
+                &Answer {
+                    app,
+                    ..Answer::default()
+                },
+            )?;
+        }
+        if !(arguments.background || arguments.no_browser || context.json) {
+            runtime.spawn(browser::open(app.to_owned()));
+        }
+        Ok(())
+    })
 }
 
-fn tell(context: &Context, answer: &Answer<'_>) -> Result<(), Failure> {
+fn print(context: &Context, answer: &Answer<'_>) -> Result<(), Failure> {
     if context.json {
         let line = serde_json::to_string(answer)?;
         return context.output.raw(&format!("{line}\n"));

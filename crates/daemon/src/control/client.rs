@@ -1,0 +1,114 @@
+//! The control socket client, used by CLI commands.
+
+use std::{
+    io::{self, BufRead as _, BufReader, Write as _},
+    os::unix::net::UnixStream,
+    path::Path,
+    time::Duration,
+};
+
+use serde_json::Value;
+
+use super::{Line, Request, socket_path};
+use crate::{error::Result, net::connect_local, status::NetworkView};
+
+/// How long to wait for a response before treating the node as unresponsive.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A connection to the running node.
+#[derive(Debug)]
+pub struct Client {
+    stream: BufReader<UnixStream>,
+}
+
+impl Client {
+    /// Connects, or returns `None` if no node is running.
+    ///
+    /// # Errors
+    /// If a running node is unreachable.
+    pub fn connect(home: &Path) -> Result<Option<Self>> {
+        match connect_local(&socket_path(home)) {
+            Ok(stream) => {
+                stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
+                stream.set_write_timeout(Some(RESPONSE_TIMEOUT))?;
+                Ok(Some(Self {
+                    stream: BufReader::new(stream),
+                }))
+            }
+            Err(error) => match error.kind() {
+                io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused => Ok(None),
+                _ => Err(anyhow::Error::msg(format!(
+                    "could not connect to the running node: {error}"
+                ))),
+            },
+        }
+    }
+
+    /// Sends a request and streams each part of the response to `take`.
+    ///
+    /// # Errors
+    /// If the node reports an error or does not respond.
+    pub fn ask<E: From<anyhow::Error>>(
+        &mut self,
+        request: &Request,
+        mut take: impl FnMut(Value) -> Result<(), E>,
+    ) -> Result<(), E> {
+        self.send(request)?;
+        while let Some(part) = self.next_part()? {
+            take(part)?;
+        }
+        Ok(())
+    }
+
+    fn send(&mut self, request: &Request) -> Result<()> {
+        let line = serde_json::to_string(request)? + "\n";
+        Ok(self.stream.get_mut().write_all(line.as_bytes())?)
+    }
+
+    fn next_part(&mut self) -> Result<Option<Value>> {
+        let mut line = String::new();
+        anyhow::ensure!(
+            self.stream.read_line(&mut line)? > 0,
+            "the node has stopped"
+        );
+        match serde_json::from_str(&line)? {
+            Line::Part(value) => Ok(Some(value)),
+            Line::Done => Ok(None),
+            Line::Failed(why) => anyhow::bail!(why),
+        }
+    }
+
+    /// Sends a request that has a single-part response.
+    ///
+    /// # Errors
+    /// As [`ask`](Self::ask).
+    pub fn one(&mut self, request: &Request) -> Result<Value> {
+        let mut answer = Value::Null;
+        self.ask(request, |part| {
+            answer = part;
+            anyhow::Ok(())
+        })?;
+        Ok(answer)
+    }
+}
+
+/// How the node of a home is doing; empty where none runs.
+///
+/// # Errors
+/// As [`Client::connect`] and [`Client::ask`].
+pub fn network(home: &Path) -> Result<NetworkView> {
+    match Client::connect(home)? {
+        Some(mut node) => Ok(serde_json::from_value(node.one(&Request::Network)?)?),
+        None => Ok(NetworkView::default()),
+    }
+}
+
+/// Notifies the running node, if any, of a change. Errors are ignored, because the node soon
+/// detects changes itself.
+pub fn changed(home: &Path) {
+    if let Ok(Some(mut client)) = Client::connect(home)
+        && client.one(&Request::Changed).is_err()
+    {
+        tracing::debug!("could not notify the node; it will detect the change itself");
+    }
+}

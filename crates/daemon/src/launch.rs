@@ -1,0 +1,274 @@
+//! Starts a node: opens the data directory, serves the setup pages if it has no account, and hands
+//! the services to the supervisor.
+
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use ourspace_node::{
+    Home, HomeError,
+    account::{self, Place, Unfinished},
+    api::Node,
+    disk::{self, Need},
+    mirror::Served,
+    running::Running as NodeLock,
+};
+use ourspace_store::StoreError;
+use ourspace_web::{AppRouter, Hosts, Key, Site};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    clock,
+    control::Control,
+    error::Result,
+    handle::{Executor, Handle},
+    http::{WebServer, new_key},
+    in_process::{InProcess, Offline},
+    options::Options,
+    port::Port,
+    services,
+    setup_lock::SetupLock,
+    shutdown::truncate_log,
+    supervisor::Supervisor,
+    wiring,
+};
+
+/// Preferred ports for the app and the feed, so that bookmarks keep working.
+const APP_PORT: u16 = 7878;
+const FEED_PORT: u16 = 7879;
+
+/// Starts the node of a data directory. It runs until its handle is stopped or dropped.
+///
+/// # Errors
+/// If the directory has no account, another node runs there, or a requested port is taken.
+pub fn start(home: impl AsRef<Path>, options: Options) -> Result<Handle> {
+    Launch::new(home.as_ref(), options)?.start()
+}
+
+/// A node whose app has a port, but whose other services have not started. Use it instead of
+/// [`start`] to let the user create the account in a browser.
+pub struct Launch {
+    executor: Executor,
+    path: PathBuf,
+    options: Options,
+    app: WebServer,
+    key: Key,
+    opened: Option<Opened>,
+}
+
+impl std::fmt::Debug for Launch {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Launch({})", self.path.display())
+    }
+}
+
+/// A data directory and the lock for running its node; no lock if it is read-only.
+type Opened = (Arc<Home>, Option<NodeLock>);
+
+impl Launch {
+    /// Opens the data directory, which need not exist, and the app's port.
+    ///
+    /// # Errors
+    /// If another node runs there, or the port is taken.
+    pub fn new(path: &Path, options: Options) -> Result<Self> {
+        options.validate()?;
+        let (opened, mut key) = (open(path)?, new_key()?);
+        if let Some((home, _)) = &opened {
+            if options.new_link {
+                new_key()?.replace(home)?;
+                ourspace_node::access::sign_out_all(path)?;
+            }
+            key = key.of(home)?;
+        }
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(2)
+            .enable_all()
+            .build()?;
+        let app = runtime.block_on(WebServer::bind(app_port(&options), path))?;
+        let router = AppRouter::new(Hosts::loopback(app.address), key.clone());
+        let mut supervisor = Supervisor::default();
+        runtime.block_on(async { supervisor.start(services::http("app", &app, router.router())) });
+        let stop = CancellationToken::new();
+        Ok(Self {
+            executor: Executor {
+                supervisor,
+                router,
+                stop,
+                runtime,
+            },
+            path: path.to_owned(),
+            options,
+            app,
+            key,
+            opened,
+        })
+    }
+
+    /// The data directory; `None` while it has no account.
+    #[must_use]
+    pub fn home(&self) -> Option<&Home> {
+        self.opened.as_ref().map(|(home, _)| &**home)
+    }
+
+    /// The node's async runtime.
+    #[must_use]
+    pub fn runtime(&self) -> &tokio::runtime::Handle {
+        self.executor.runtime.handle()
+    }
+
+    /// The token that asks for a stop; see [`Handle::stop_token`].
+    #[must_use]
+    pub fn stop_token(&self) -> &CancellationToken {
+        &self.executor.stop
+    }
+
+    fn link(&self) -> String {
+        format!("http://{}/enter/{}", self.app.address, self.key.code())
+    }
+
+    /// If there is no account, serves the setup pages, passes their link to `on_ready`, and waits until
+    /// the user has created one or a stop is requested.
+    ///
+    /// # Errors
+    /// Those of `on_ready`, or if the new data directory cannot be opened.
+    pub fn set_up<E: From<anyhow::Error>>(
+        &mut self,
+        on_ready: impl FnOnce(&str) -> Result<(), E>,
+    ) -> Result<(), E> {
+        if self.opened.is_some() {
+            return Ok(());
+        }
+        let Executor {
+            router,
+            stop,
+            runtime,
+            ..
+        } = &self.executor;
+        let mut created = runtime.block_on(async { router.begin(self.path.clone(), clock::now) });
+        let _lock = SetupLock::create(&self.path, &self.link())
+            .inspect_err(|error| tracing::warn!(%error, "`ourspace open` will not find this node"));
+        on_ready(&self.link())?;
+        if runtime
+            .block_on(stop.run_until_cancelled(created.recv()))
+            .is_some()
+        {
+            self.opened = open(&self.path)?;
+        }
+        Ok(())
+    }
+
+    /// Starts all services. On a read-only disk it only serves the app and the feed.
+    ///
+    /// # Errors
+    /// If there is no account, or a requested port is taken.
+    pub fn start(mut self) -> Result<Handle> {
+        let (home, lock) = self
+            .opened
+            .take()
+            .ok_or_else(|| HomeError::NoAccount(self.path.clone()))?;
+        app_port(&self.options).remember(home.path(), self.app.address.port());
+        // Keep browsers signed in if the account was just created.
+        self.key.clone().of(&home)?;
+        let runtime = self.runtime().clone();
+        let port = Port {
+            requested: self.options.feed_port,
+            usual: FEED_PORT,
+        };
+        let feed = runtime.block_on(WebServer::bind(port, home.path()))?;
+        let (node, control) = runtime.block_on(self.start_services(home, &feed, lock.is_some()))?;
+        if let Some(lock) = &lock {
+            lock.announce(&self.link())?;
+        }
+        Ok(Handle {
+            app_link: self.link(),
+            app_port: self.app.address.port(),
+            feed_url: format!("http://{}/", feed.address),
+            executor: self.executor,
+            node,
+            control,
+            _lock: lock,
+        })
+    }
+
+    async fn start_services(
+        &mut self,
+        home: Arc<Home>,
+        feed: &WebServer,
+        is_writable: bool,
+    ) -> Result<(Arc<Node>, Option<Control>)> {
+        let Executor {
+            supervisor,
+            router,
+            stop,
+            ..
+        } = &mut self.executor;
+        let served = Arc::new(Served::new(Arc::clone(&home))?);
+        let site = Arc::new(Site::new(Arc::clone(&home), Arc::clone(&served))?);
+        let pages = Arc::clone(&site).router(Hosts::loopback(feed.address));
+        supervisor.start(services::http("feed", feed, pages));
+        let (node, control) = if is_writable {
+            home.changes().set_monitored();
+            let (parts, loops) = wiring::assemble(&home, served, &self.options)?;
+            if let Some(switch) = &parts.uplink.gittorrent {
+                switch
+                    .set(self.options.gittorrent || switch.view().enabled)
+                    .await?;
+            }
+            let control = Control::new(
+                parts,
+                router.clone(),
+                supervisor.health.clone(),
+                stop.clone(),
+            );
+            let daemon = InProcess::new(control.clone(), Arc::clone(&site), &self.options)?;
+            let node = Arc::new(Node::new(home, Arc::new(daemon))?);
+            for service in services::all(&node, &control, &site, loops, &self.options)? {
+                supervisor.start(service);
+            }
+            (node, Some(control))
+        } else {
+            // Nothing can be stored, so do not contact peers.
+            (Arc::new(Node::new(home, Arc::new(Offline))?), None)
+        };
+        router.serve_shared(site, Arc::clone(&node));
+        Ok((node, control))
+    }
+}
+
+fn app_port(options: &Options) -> Port {
+    Port {
+        requested: options.app_port,
+        usual: APP_PORT,
+    }
+}
+
+/// Opens the data directory. Returns `None` if the account has yet to be set up in the browser.
+fn open(path: &Path) -> Result<Option<Opened>> {
+    disk::make_room(path, Need::Open);
+    let reader = match Home::open_reader(path) {
+        Err(HomeError::NoAccount(_) | HomeError::Store(StoreError::Absent(_)))
+            if can_set_up_in_browser(path)? =>
+        {
+            return Ok(None);
+        }
+        reader => reader?,
+    };
+    match NodeLock::claim(&reader) {
+        Ok(lock) => {
+            let home = Home::open_resident(path)?;
+            truncate_log(&home);
+            Ok(Some((Arc::new(home), Some(lock))))
+        }
+        Err(error) if error.is_read_only() => Ok(Some((Arc::new(reader), None))),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Whether no CLI setup is pending. An unanswered wallet request from a browser is repeated.
+fn can_set_up_in_browser(path: &Path) -> Result<bool> {
+    Ok(match account::place(path)? {
+        Place::Free => true,
+        Place::Begun => !matches!(account::unfinished(path)?, Some(Unfinished::Wallet(_))),
+    })
+}

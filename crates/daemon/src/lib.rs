@@ -1,0 +1,56 @@
+//! A running OurSpace node, as a library.
+//!
+//! [`start`] opens a data directory, starts every service under one supervisor, and returns a
+//! [`Handle`]. `examples/bot.rs` is a complete program.
+//!
+//! The node has its own threads and async runtime, and this API blocks. In async code, call it, and
+//! drop the handle, on a blocking thread.
+
+mod demo_process;
+mod handle;
+mod in_process;
+mod internet;
+mod known_peers;
+mod launch;
+mod options;
+mod people;
+mod port;
+mod services;
+mod shutdown;
+mod supervisor;
+mod wiring;
+
+// Hidden items serve the `ourspace` program of the same version, and may change in any release.
+#[doc(hidden)]
+pub mod adapters;
+#[doc(hidden)]
+pub mod bootstrap;
+#[doc(hidden)]
+pub mod clock;
+#[doc(hidden)]
+pub mod control;
+#[doc(hidden)]
+pub mod egress;
+#[doc(hidden)]
+pub mod error;
+#[doc(hidden)]
+pub mod gittorrent;
+#[doc(hidden)]
+pub mod http;
+#[doc(hidden)]
+pub mod invite_link;
+#[doc(hidden)]
+pub mod net;
+#[doc(hidden)]
+pub mod resolve;
+#[doc(hidden)]
+pub mod setup_lock;
+#[doc(hidden)]
+pub mod status;
+#[doc(hidden)]
+pub mod tor;
+
+pub use error::Result;
+pub use handle::Handle;
+pub use launch::{Launch, start};
+pub use options::Options;

@@ -1,0 +1,190 @@
+//! The options of a node, and what they mean for each adapter.
+
+use std::path::PathBuf;
+
+use anyhow::{anyhow, ensure};
+use ourspace_node::autostart::Autostart;
+use ourspace_p2p::{IPFS_BOOTSTRAP, Internet, Ipfs, NodeError, Switches, external_addresses};
+use ourspace_tox::BootstrapNode;
+
+use crate::{bootstrap::MainlineOptions, error::Result, gittorrent::GitTorrentOptions};
+
+/// Preferred port for peer connections; fixed so that it can be forwarded on a router.
+pub(crate) const NODE_PORT: u16 = 4011;
+
+/// How a node runs. The fields and their defaults are the flags of `ourspace run`.
+///
+/// A port of `None` is the one that the data directory used before, and 0 is any free one. A Tor-only
+/// data directory ignores every option that would connect outside Tor.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Options {
+    /// The `ourspace` program of this version, which runs Tor, Tox and the demo in child processes.
+    /// By default it is found in `PATH`.
+    pub program: PathBuf,
+    /// Uses loopback only.
+    pub local: bool,
+    /// The port of the web app and the HTTP API.
+    pub app_port: Option<u16>,
+    /// The port of the user's feed.
+    pub feed_port: Option<u16>,
+    /// The port for peers.
+    pub node_port: Option<u16>,
+    /// Replaces the sign-in link, and signs out all browsers.
+    pub new_link: bool,
+    /// The service that the app offers to install.
+    pub autostart: Option<Autostart>,
+    /// Multiaddrs to dial at startup.
+    pub peers: Vec<String>,
+    /// Public addresses with a forwarded port.
+    pub external_addresses: Vec<String>,
+    /// Searches for peers on the local network.
+    pub mdns: bool,
+    /// Asks the router to forward ports.
+    pub upnp: bool,
+    /// Relays for other peers.
+    pub relay: bool,
+    /// Allows the built-in bootstrap hosts of IPFS, Mainline and Tox.
+    pub well_known_hosts: bool,
+    /// Joins the IPFS DHT.
+    pub ipfs: bool,
+    /// Multiaddrs that replace the IPFS bootstrap list.
+    pub ipfs_peers: Vec<String>,
+    /// Joins BitTorrent's Mainline DHT.
+    pub mainline: bool,
+    /// Its bootstrap nodes, as `host:port`.
+    pub mainline_nodes: Vec<String>,
+    /// Runs Tox. Without it, messages travel in feeds only.
+    pub tox: bool,
+    /// Nodes that replace the Tox bootstrap list.
+    pub tox_nodes: Vec<BootstrapNode>,
+    /// Runs Tor even if the settings do not ask for it.
+    pub tor: bool,
+    /// Seeds over GitTorrent even if the settings do not ask for it.
+    pub gittorrent: bool,
+    /// The port for GitTorrent.
+    pub gittorrent_port: Option<u16>,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            program: "ourspace".into(),
+            local: false,
+            app_port: None,
+            feed_port: None,
+            node_port: None,
+            new_link: false,
+            autostart: None,
+            peers: Vec::new(),
+            external_addresses: Vec::new(),
+            mdns: true,
+            upnp: true,
+            relay: true,
+            well_known_hosts: true,
+            ipfs: true,
+            ipfs_peers: Vec::new(),
+            mainline: true,
+            mainline_nodes: Vec::new(),
+            tox: true,
+            tox_nodes: Vec::new(),
+            tor: false,
+            gittorrent: false,
+            gittorrent_port: None,
+        }
+    }
+}
+
+impl Options {
+    /// Loopback only, on any free ports and without Tox, as for a test.
+    #[must_use]
+    pub fn local() -> Self {
+        Self {
+            local: true,
+            app_port: Some(0),
+            feed_port: Some(0),
+            node_port: Some(0),
+            tox: false,
+            ..Self::default()
+        }
+    }
+
+    /// Checks the options without starting a node.
+    ///
+    /// # Errors
+    /// If an external address is malformed, or a local node is given a remote Tox node.
+    pub fn validate(&self) -> Result<()> {
+        self.internet()?;
+        ensure!(
+            !self.local || self.tox_nodes.iter().all(BootstrapNode::is_loopback),
+            "with --local, --tox-node must be on this computer, such as 127.0.0.1"
+        );
+        Ok(())
+    }
+
+    pub(crate) fn uses_well_known_hosts(&self) -> bool {
+        self.well_known_hosts && !self.local
+    }
+
+    /// The port for peers, unless any will do. A forwarded port leads to the usual one.
+    pub(crate) fn required_node_port(&self) -> Option<u16> {
+        self.node_port
+            .or((!self.external_addresses.is_empty()).then_some(NODE_PORT))
+    }
+
+    pub(crate) fn switches(&self) -> Switches {
+        let mut switches = match self.local {
+            true => Switches {
+                relay: true,
+                ipfs: Ipfs::Lan,
+                ..Switches::OFF
+            },
+            false => Switches {
+                mdns: self.mdns,
+                upnp: self.upnp,
+                relay: self.relay,
+                ..Switches::default()
+            },
+        };
+        if !self.ipfs {
+            switches.ipfs = Ipfs::Off;
+        }
+        switches
+    }
+
+    pub(crate) fn internet(&self) -> Result<Internet> {
+        let uses_standard = self.ipfs && self.uses_well_known_hosts() && self.ipfs_peers.is_empty();
+        let standard = IPFS_BOOTSTRAP.iter().filter(|_| uses_standard);
+        let mut external = Vec::new();
+        for text in &self.external_addresses {
+            let expanded = external_addresses(text, self.node_port.unwrap_or(NODE_PORT));
+            external.extend(expanded.map_err(|error| match error {
+                NodeError::Address(_, why) => anyhow!("--external-address {text:?}: {why}"),
+                error => error.into(),
+            })?);
+        }
+        Ok(Internet {
+            ipfs_peers: self.ipfs_peers.clone(),
+            fallback_ipfs_peers: standard.map(|peer| (*peer).to_owned()).collect(),
+            external_addresses: external,
+            ..Internet::default()
+        })
+    }
+
+    pub(crate) fn mainline(&self) -> MainlineOptions {
+        MainlineOptions {
+            on: self.mainline,
+            dht_nodes: self.mainline_nodes.clone(),
+            well_known: self.uses_well_known_hosts(),
+            private: self.local,
+        }
+    }
+
+    pub(crate) fn gittorrent(&self) -> GitTorrentOptions {
+        GitTorrentOptions {
+            port: self.gittorrent_port,
+            upnp: self.switches().upnp,
+            local: self.local,
+        }
+    }
+}

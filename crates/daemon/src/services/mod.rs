@@ -1,0 +1,200 @@
+//! The list of a node's services.
+
+mod messages;
+mod monitor;
+
+use std::{sync::Arc, time::Duration};
+
+use axum::Router;
+use ourspace_node::{
+    api::{BackgroundCheck, Node},
+    gittorrent::Outputs,
+    network::{Input, NEWS, Runtime},
+    notices::{Letter, NoticeService},
+};
+use ourspace_p2p::{Event, Task};
+use ourspace_web::Site;
+use tokio::sync::{Mutex, mpsc};
+use tokio_util::sync::CancellationToken;
+
+use self::messages::Messages;
+use crate::{
+    control::{self, Control},
+    error::Result,
+    http::{WebServer, phone::PhoneServer},
+    internet::presence,
+    known_peers,
+    options::Options,
+    supervisor::{
+        Service,
+        Stage::{Delivery, Network, Producers},
+    },
+    tor::TorService,
+    wiring::{Loops, Parts},
+};
+
+/// The minimum interval between notifications of network changes.
+const CHANGE_INTERVAL: Duration = Duration::from_millis(250);
+
+/// State that passes from one run of a service to the next. This lock is not poisoned by a panic.
+type Shared<T> = Arc<Mutex<T>>;
+
+/// Every service except the two of [`http`], which also run without a writable data directory.
+pub(crate) fn all(
+    node: &Arc<Node>,
+    control: &Control,
+    site: &Arc<Site>,
+    loops: Loops,
+    options: &Options,
+) -> Result<Vec<Service>> {
+    let parts = &control.parts;
+    let socket = (
+        control.clone(),
+        Arc::new(control::listen(parts.home.path())?),
+    );
+    let events = (Arc::clone(parts), shared(loops.network_events));
+    let messages = Messages::new(Arc::clone(node), control, options);
+    let tor = TorService {
+        switch: parts.uplink.tor.clone(),
+        site: Arc::clone(site),
+        node: parts.node.clone(),
+        inputs: parts.inputs.clone(),
+    };
+    Ok(vec![
+        // A panic can leave libp2p's state inconsistent, and every other service has a handle to it.
+        Service::once("network", Network, loops.network, network),
+        Service::new("tor", Network, &tor, TorService::run),
+        Service::new("control", Network, &socket, control::serve),
+        Service::new("monitor", Delivery, control, monitor::run),
+        Service::new("events", Delivery, &events, route_events),
+        Service::new("sync", Delivery, &shared(loops.sync), sync),
+        Service::new("notices", Delivery, &shared(loops.notices), notices),
+        Service::new("discovery", Delivery, parts, discovery),
+        Service::new("mainline", Delivery, parts, mainline),
+        Service::new("peers", Delivery, parts, peers),
+        Service::new("contacts", Delivery, parts, contacts),
+        Service::new("gittorrent", Delivery, parts, gittorrent),
+        Service::new("messages", Producers, &messages, Messages::run),
+        Service::new("phone", Producers, &control.phone, PhoneServer::run),
+        check("payments", node, BackgroundCheck::Payments),
+        check("names", node, BackgroundCheck::Names),
+        check("friends", node, BackgroundCheck::Friends),
+        check("export", node, BackgroundCheck::Export),
+        check("account", node, BackgroundCheck::Account),
+        check("backups", node, BackgroundCheck::Backups),
+    ])
+}
+
+/// The server of the app or of the feed.
+pub(crate) fn http(name: &'static str, server: &WebServer, router: Router) -> Service {
+    Service::new(name, Producers, server, move |server, stop| {
+        server.serve(router.clone(), stop)
+    })
+}
+
+fn check(name: &'static str, node: &Arc<Node>, check: BackgroundCheck) -> Service {
+    Service::new(name, Producers, node, move |node, stop| async move {
+        node.run_check(check, stop).await;
+        Ok(())
+    })
+}
+
+fn shared<T>(state: T) -> Shared<T> {
+    Arc::new(Mutex::new(state))
+}
+
+async fn network(task: Box<Task>, stop: CancellationToken) -> Result<()> {
+    task.run(stop).await;
+    Ok(())
+}
+
+async fn sync(runtime: Shared<Runtime>, stop: CancellationToken) -> Result<()> {
+    Ok(runtime.lock().await.serve(stop).await?)
+}
+
+async fn notices(service: Shared<NoticeService>, stop: CancellationToken) -> Result<()> {
+    service.lock().await.serve(stop).await;
+    Ok(())
+}
+
+async fn discovery(parts: Arc<Parts>, stop: CancellationToken) -> Result<()> {
+    parts
+        .uplink
+        .clone()
+        .discover(Arc::clone(&parts.home), stop)
+        .await;
+    Ok(())
+}
+
+async fn mainline(parts: Arc<Parts>, stop: CancellationToken) -> Result<()> {
+    stop.run_until_cancelled(parts.uplink.mainline.keep_announcing(&parts.home))
+        .await;
+    Ok(())
+}
+
+async fn peers(parts: Arc<Parts>, stop: CancellationToken) -> Result<()> {
+    stop.run_until_cancelled(known_peers::run(&parts))
+        .await
+        .unwrap_or(Ok(()))
+}
+
+async fn contacts(parts: Arc<Parts>, stop: CancellationToken) -> Result<()> {
+    stop.run_until_cancelled(Box::pin(parts.uplink.people.contacts.run()))
+        .await;
+    Ok(())
+}
+
+async fn gittorrent(parts: Arc<Parts>, stop: CancellationToken) -> Result<()> {
+    if let Some(switch) = &parts.uplink.gittorrent {
+        let outputs = Outputs {
+            inputs: parts.inputs.clone(),
+            events: parts.events.clone(),
+            push: Arc::clone(&parts.adapters.push),
+            transfers: Arc::clone(&parts.transfers),
+        };
+        let run = switch.service.run(outputs, presence(parts.node.clone()));
+        stop.run_until_cancelled(Box::pin(run)).await;
+    }
+    Ok(())
+}
+
+/// Passes network events on to the other services.
+async fn route_events(
+    (parts, events): (Arc<Parts>, Shared<mpsc::Receiver<Event>>),
+    stop: CancellationToken,
+) -> Result<()> {
+    let (mut events, mut changes) = (events.lock().await, parts.node.changes());
+    let messages = async {
+        while let Some(event) = events.recv().await {
+            route(&parts, event).await;
+        }
+    };
+    let changes = async {
+        while changes.changed().await.is_ok() {
+            parts.home.changes().notify_network();
+            tokio::time::sleep(CHANGE_INTERVAL).await;
+        }
+    };
+    stop.run_until_cancelled(async { tokio::join!(messages, changes) })
+        .await;
+    Ok(())
+}
+
+/// A slow notice service never blocks this, since mailboxes are resynced later.
+async fn route(parts: &Parts, event: Event) {
+    let input = match event {
+        Event::News { news, .. } => {
+            parts
+                .transfers
+                .came(news.record().record().account, NEWS, news.size());
+            // It fails only during shutdown.
+            drop(parts.inputs.send(Input::News(Arc::clone(&news))).await);
+            Letter::News(news)
+        }
+        Event::Mail { from, origin, mail } => Letter::Mail { from, origin, mail },
+        Event::Met { peer, accounts } => Letter::Met { peer, accounts },
+    };
+    if parts.notices.try_send(input).is_err() {
+        tracing::debug!("dropped a notification message");
+    }
+}

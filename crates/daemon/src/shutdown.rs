@@ -1,0 +1,78 @@
+//! Graceful shutdown: delivers recently published items to peers before the node exits.
+//!
+//! Otherwise, a reply written just before the user goes offline would not be delivered until the
+//! node runs again.
+
+use std::time::Duration;
+
+use ourspace_node::{Home, HomeError, network::Input, notices};
+use ourspace_p2p::Node;
+use ourspace_protocol::time::Millis;
+use tokio::sync::mpsc;
+
+use crate::clock::now;
+
+/// Maximum shutdown delay.
+const MAX_DELAY: Duration = Duration::from_secs(4);
+/// Interval between completion checks.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Older items have had time to propagate.
+const PROPAGATION_TIME: Millis = 60 * 1000;
+
+/// Waits for connected peers, if any, to receive items from the last minute.
+pub(crate) async fn deliver_recent(home: &Home, node: &Node, inputs: &mpsc::Sender<Input>) {
+    let Ok(status) = node.status().await else {
+        return;
+    };
+    let since = now().saturating_sub(PROPAGATION_TIME);
+    if !status.peers.iter().any(|peer| peer.speaks) || !is_new(home, since).unwrap_or(false) {
+        return;
+    }
+    tracing::info!("delivering recent posts before shutdown");
+    tokio::select! {
+        () = all(home, (node, inputs), since) => {}
+        () = tokio::time::sleep(MAX_DELAY) => tracing::info!("delivery to some peers timed out"),
+    }
+}
+
+async fn all(home: &Home, (node, inputs): (&Node, &mpsc::Sender<Input>), since: Millis) {
+    // A command may have just published something.
+    drop(inputs.send(Input::Changed).await);
+    while has_outbox(home).unwrap_or(false) {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    let stored = async {
+        if let Ok(account) = home.account()
+            && let Err(error) = node.put(account).await
+        {
+            tracing::debug!(%error, "could not store the latest record in the DHT");
+        }
+    };
+    let told = async {
+        while notices::unheard(home, since).unwrap_or(false) {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    };
+    tokio::join!(stored, told);
+}
+
+/// Whether anything was published after `since` or is still unannounced.
+fn is_new(home: &Home, since: Millis) -> Result<bool, HomeError> {
+    let heads = home.store().read()?.heads(home.account()?)?;
+    let newest = heads.newest().map(|head| head.record().timestamp);
+    Ok(newest.is_some_and(|newest| newest > since) || has_outbox(home)?)
+}
+
+/// Whether the outbox has pending announcements.
+fn has_outbox(home: &Home) -> Result<bool, HomeError> {
+    Ok(!home.store().read()?.outbox(1)?.is_empty())
+}
+
+/// Truncates the write-ahead log, so that deleted data does not remain in it.
+pub(crate) fn truncate_log(home: &Home) {
+    match home.store().empty_log() {
+        Ok(true) => {}
+        Ok(false) => tracing::debug!("the write-ahead log is still in use"),
+        Err(error) => tracing::warn!(%error, "could not truncate the write-ahead log"),
+    }
+}

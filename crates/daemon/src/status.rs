@@ -1,0 +1,174 @@
+//! JSON representations of the network status.
+
+use ourspace_node::{connectivity::Connectivity, network::ResolverKind};
+use ourspace_p2p::Status;
+use ourspace_protocol::{account::Account, time::Millis};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// A node's network status.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct NetworkView {
+    /// The local peer ID.
+    pub peer: String,
+    /// Listen addresses, as multiaddrs with the peer ID.
+    pub listen: Vec<String>,
+    /// Addresses confirmed as reachable by peers.
+    pub confirmed: Vec<String>,
+    /// Connected nodes.
+    pub peers: Vec<PeerView>,
+    /// Nodes in the routing table of the DHT.
+    pub routing: usize,
+    /// Number of DHT entries stored.
+    pub rows: usize,
+    /// How far peers' clocks are ahead of ours, in milliseconds.
+    pub clock: Option<i64>,
+    /// Traffic on this node's relayed connections.
+    pub relayed: RelayedView,
+    /// Named event counters.
+    pub counts: BTreeMap<String, u64>,
+    /// How it is reached, and what it is searching for. An older node that still runs sends none.
+    #[serde(default)]
+    pub connectivity: Connectivity,
+}
+
+/// Encrypted bytes transferred over relayed connections since startup.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct RelayedView {
+    pub bytes_in: u64,
+    pub bytes_out: u64,
+}
+
+/// A connected node.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PeerView {
+    /// The peer ID.
+    pub peer: String,
+    /// The connection's address.
+    pub address: String,
+    /// The peer's agent string.
+    pub agent: String,
+    /// Whether the connection is relayed.
+    pub relayed: bool,
+    /// Whether a relayed connection was upgraded to a direct one.
+    pub punched: bool,
+    /// Whether the peer speaks the OurSpace protocol.
+    pub ourspace: bool,
+    /// Number of public follows in common.
+    pub overlap: usize,
+    pub round_trip_ms: Option<f64>,
+}
+
+impl NetworkView {
+    pub fn new(status: &Status, connectivity: Connectivity) -> Self {
+        let peers = status.peers.iter().map(|peer| PeerView {
+            peer: peer.peer.clone(),
+            address: peer.address.clone(),
+            agent: peer.agent.clone(),
+            relayed: peer.relayed,
+            punched: peer.punched,
+            ourspace: peer.speaks,
+            overlap: peer.overlap,
+            round_trip_ms: peer.round_trip.map(|time| time as f64 / 1000.0),
+        });
+        Self {
+            connectivity,
+            peer: status.peer.clone(),
+            listen: status.listen.clone(),
+            confirmed: status.confirmed.clone(),
+            peers: peers.collect(),
+            routing: status.routing,
+            rows: status.rows,
+            clock: status.clock,
+            relayed: RelayedView {
+                bytes_in: status.relayed.bytes_in,
+                bytes_out: status.relayed.bytes_out,
+            },
+            counts: status
+                .counts
+                .iter()
+                .map(|(name, count)| ((*name).to_owned(), *count))
+                .collect(),
+        }
+    }
+}
+
+/// A step of a lookup.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct LookupStepView {
+    /// `found`, `refused` or `ended`.
+    pub step: String,
+    /// The resolver's name.
+    pub source: String,
+    /// The responding peer or host.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    /// Time since the lookup started.
+    pub elapsed_ms: f64,
+    /// The reason for a rejection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
+    /// The record found.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub record: Option<RecordView>,
+}
+
+/// Summary of a signed record.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct RecordView {
+    pub account: Account,
+    /// When it was signed.
+    pub timestamp: Millis,
+    /// Root of the feed.
+    pub root: String,
+    /// Where the feed can be downloaded.
+    pub locations: Vec<String>,
+    pub signer: Account,
+}
+
+impl LookupStepView {
+    pub fn new(way: &ResolverKind) -> Self {
+        let empty = |step: &str, source: &str, elapsed: &std::time::Duration| Self {
+            step: step.to_owned(),
+            source: source.to_owned(),
+            from: None,
+            elapsed_ms: elapsed.as_secs_f64() * 1000.0,
+            why: None,
+            record: None,
+        };
+        match way {
+            ResolverKind::Found(found) => {
+                let record = found.record.record();
+                Self {
+                    from: Some(found.from.clone()),
+                    record: Some(RecordView {
+                        account: record.account,
+                        timestamp: record.timestamp,
+                        root: record.root.to_string(),
+                        locations: record.locations.clone(),
+                        signer: found.record.signer(),
+                    }),
+                    ..empty("found", found.source, &found.elapsed)
+                }
+            }
+            ResolverKind::Refused {
+                source,
+                from,
+                why,
+                elapsed,
+            } => Self {
+                from: Some(from.clone()),
+                why: Some(why.clone()),
+                ..empty("refused", source, elapsed)
+            },
+            ResolverKind::Ended {
+                source,
+                why,
+                elapsed,
+            } => Self {
+                why: why.clone(),
+                ..empty("ended", source, elapsed)
+            },
+        }
+    }
+}

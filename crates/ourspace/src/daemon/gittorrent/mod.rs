@@ -1,7 +1,0 @@
-//! Connects the node's GitTorrent service with its adapters.
-
-mod swarm;
-mod switch;
-
-pub(crate) use swarm::{Directories, Found, client};
-pub(crate) use switch::{GitTorrentOptions, GitTorrentSwitch};
